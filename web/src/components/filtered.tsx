@@ -17,6 +17,7 @@ export function Filtered<T>({
   more = false,
   readMore,
   scope = '',
+  elsewhere,
   children,
 }: {
   /** What is listed. */
@@ -30,6 +31,8 @@ export function Filtered<T>({
   readonly readMore?: (() => void) | undefined;
   /** Prefix of its parameters in the address, for a page with several lists. */
   readonly scope?: string;
+  /** Offers another place to look for a filter that matches nothing. */
+  readonly elsewhere?: ((filter: string) => ReactNode) | undefined;
   readonly children: (shown: readonly T[]) => ReactNode;
 }) {
   const [search, setSearch] = useSearchParams();
@@ -119,7 +122,8 @@ export function Filtered<T>({
       {found.length === 0 && isReading && <Loading what="Searching" />}
       {found.length === 0 && !more && (
         <p className="muted">
-          Nothing in {label} matches the filter. <Button onClick={() => setFilter('')}>Show all</Button>
+          Nothing in {label} matches the filter. <Button onClick={() => setFilter('')}>Show all</Button>{' '}
+          {elsewhere?.(filter.trim())}
         </p>
       )}
     </div>

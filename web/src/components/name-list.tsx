@@ -1,7 +1,7 @@
 /** Names that lead somewhere: folders, secrets, users, policies. */
 import './daily.css';
 import { FileText, Folder, type LucideIcon } from 'lucide-react';
-import type { ReactNode } from 'react';
+import type { ComponentProps, ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { Names } from '../api/use-names.ts';
 import { Filtered } from './filtered.tsx';
@@ -12,6 +12,7 @@ type ListProps = {
   readonly list: Names;
   /** Shown when there is nothing. */
   readonly empty: ReactNode;
+  readonly elsewhere?: ComponentProps<typeof Filtered>['elsewhere'];
 };
 
 export function NameList({
@@ -62,6 +63,7 @@ export function NamePages({
   label,
   list,
   empty,
+  elsewhere,
   text = (name) => name,
   children,
 }: ListProps & {
@@ -76,7 +78,14 @@ export function NamePages({
       <ErrorNotice error={list.error} title="The list cannot be read" />
       {nothing && list.error === undefined && empty}
       {!nothing && (
-        <Filtered label={label} items={list.names} text={text} more={list.more} readMore={list.readMore}>
+        <Filtered
+          label={label}
+          items={list.names}
+          text={text}
+          more={list.more}
+          readMore={list.readMore}
+          elsewhere={elsewhere}
+        >
           {children}
         </Filtered>
       )}

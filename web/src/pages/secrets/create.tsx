@@ -1,14 +1,17 @@
 /** Writing a secret to a path where none is. */
 import { useState } from 'react';
 import { isDenied } from '../../api/denied.ts';
+import { ANY_REST } from '../../api/reach.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
-import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
 import { kvCrumbs } from './crumbs.ts';
+import { creatableFolder, isFolder, lackText } from './granted-paths.ts';
 import type { Mount } from './mounts.ts';
 import { checkPath } from './path.ts';
 import { SecretForm } from './secret-form.tsx';
@@ -25,9 +28,15 @@ export default function CreateSecret() {
   /** A path that the token cannot read, and whether the user agreed to replace what may be there. */
   const [unreadable, setUnreadable] = useState<{ readonly at: string; readonly isAgreed: boolean }>();
   const at = mountPath + path;
-  const checkFree = async (engine: Mount): Promise<void> => {
+  const acl = useAcl();
+  // No warning while the path may still grow into one that is granted.
+  const lack =
+    mount && creatableFolder(acl, mount, path) === undefined
+      ? lackText(acl, mount, isFolder(path) ? path + ANY_REST : path, 'create')
+      : undefined;
+  const checkFree = async (engine: Mount, refusal: string | undefined): Promise<void> => {
     const stored = await storedV1(engine, path).catch((failure: unknown) => {
-      if (!isDenied(failure)) throw failure;
+      if (!isDenied(failure) || refusal !== undefined) throw failure;
       if (unreadable?.at === at && unreadable.isAgreed) return undefined;
       setUnreadable({ at, isAgreed: false });
       throw new Error(
@@ -51,8 +60,13 @@ export default function CreateSecret() {
             why={wrong}
             cancel={<ButtonLink to={folderPlace(mount.path, folder)}>Cancel</ButtonLink>}
             act={async (document) => {
-              if (mount.version === 1) await checkFree(mount);
-              await writeSecret(mount, path, document, 0);
+              const refusal = lackText(acl, mount, path, 'create');
+              try {
+                if (mount.version === 1) await checkFree(mount, refusal);
+                await writeSecret(mount, path, document, 0);
+              } catch (failure) {
+                throw isDenied(failure) && refusal !== undefined ? new Error(refusal) : failure;
+              }
               go(secretPlace(mount.path, path));
             }}
           >
@@ -63,6 +77,7 @@ export default function CreateSecret() {
               error={path === '' || path === `${folder}/` ? undefined : wrong}
               help={`Under ${mount.path}. Slashes create folders.`}
             />
+            {lack !== undefined && <Notice tone="warning">{lack}</Notice>}
             {unreadable?.at === at && (
               <CheckboxField
                 label="Replace any existing secret"

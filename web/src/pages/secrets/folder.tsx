@@ -23,6 +23,7 @@ import {
   literalPart,
   mayOpen,
   placeOf,
+  version1Rules,
 } from './granted-paths.ts';
 import { type Mount, typeWords } from './mounts.ts';
 import { checkPath, joinPath, leafOf } from './path.ts';
@@ -42,9 +43,7 @@ export default function Folder() {
         tags={mount !== undefined && folder === '' && <Tag tone="info">{typeWords(mount)}</Tag>}
         actions={
           <>
-            <ButtonLink to={`/secrets/search?${new URLSearchParams({ below: path + folder })}`}>
-              Search below
-            </ButtonLink>
+            <ButtonLink to={searchPlace({ below: path + folder })}>Search subfolders</ButtonLink>
             {folder === '' && (
               <SettingsLink mount={path} config={mount?.version === 2 ? 'config' : undefined} />
             )}
@@ -77,6 +76,11 @@ export function Contents({ mount, folder }: Props) {
         list={list}
         to={(name) => (mayOpen(acl, mount, prefix + name) ? placeOf(mount, prefix + name) : undefined)}
         icon={KeyRound}
+        elsewhere={(word) => (
+          <ButtonLink to={searchPlace({ q: word, below: mount.path + folder })}>
+            Search subfolders for “{word}”
+          </ButtonLink>
+        )}
         empty={
           <Empty
             title={folder === '' ? 'There are no secrets here yet' : 'This folder is empty'}
@@ -99,6 +103,11 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
   const names = [...new Set(granted.map(literalPart))].filter((name) => name !== '');
   const patterns = granted.filter(isPattern).map(patternText);
   const blank = patterns.find((pattern) => pattern.startsWith('+/'));
+  const { data, metadata } = kvPrefixes(mount);
+  const rules = version1Rules(acl, mount);
+  const misplaced = rules.find(
+    (rule) => rule.startsWith(prefix) || prefix.startsWith(rule.replace(/[+*].*/, '')),
+  );
   const find = async (typed: string): Promise<string | undefined> => {
     const path = prefix + typed;
     const asFolder = isFolder(path) ? path : `${path}/`;
@@ -121,8 +130,9 @@ function Unlisted({ mount, folder, list }: Props & { readonly list: Names }) {
           title="Nothing here is shared with you"
           action={<ButtonLink to="/">Show your secrets</ButtonLink>}
         >
-          An administrator can grant access with a policy for {kvPrefixes(mount).data}
-          {prefix}*.
+          {misplaced === undefined
+            ? `An administrator can grant access with a policy for ${data}${prefix === '' ? 'FOLDER/' : prefix}*.`
+            : `Your policy names ${mount.path}${misplaced}, as for KV version 1, but this engine is version 2. Ask an administrator to grant ${data}${misplaced} for the secrets, and ${metadata}${misplaced} to list them.`}
         </Empty>
       ) : (
         <p className="help">
@@ -164,6 +174,10 @@ function CreateLink({ mount, folder, kind }: Props & { readonly kind: ButtonKind
       </ButtonLink>
     )
   );
+}
+
+function searchPlace(query: Readonly<Record<string, string>>): string {
+  return `/secrets/search?${new URLSearchParams(query)}`;
 }
 
 function listEndpoint({ version }: Mount) {

@@ -8,7 +8,9 @@ import { Braces } from 'lucide-react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
+import { isDenied } from '../../api/denied.ts';
 import { jsonText } from '../../api/exact-json.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { CopyButton } from '../../components/copy.tsx';
@@ -20,6 +22,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { folderPlace, secretPlace } from '../../places.ts';
 import type { SecretAddress } from './calls.ts';
 import { CopyAsCall } from './copy-as-call.tsx';
+import { lackText } from './granted-paths.ts';
 import { versionState } from './history.ts';
 import type { Mount } from './mounts.ts';
 import { parentOf } from './path.ts';
@@ -64,6 +67,7 @@ function Shown({
   readonly version: number;
 }) {
   const secret = useSecret(mount, path, version, may);
+  const acl = useAcl();
   const now = useNow();
   useEffect(() => () => savedStore.set(''), []);
   if (secret.loading) return <Loading what="Loading the secret" />;
@@ -89,7 +93,11 @@ function Shown({
   const current = version === 0 || number === latest;
   return (
     <>
-      <ErrorNotice error={secret.error} title="This secret cannot be read" />
+      <ErrorNotice
+        error={secret.error}
+        title="This secret cannot be read"
+        denied={isDenied(secret.error) ? lackText(acl, mount, path, 'read') : undefined}
+      />
       {version > 0 && (!current || secret.document !== undefined) && (
         <Notice
           tone="info"
