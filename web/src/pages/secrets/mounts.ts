@@ -55,7 +55,9 @@ export function writingArea({ path: mount, version }: Mount, path = ''): Area {
 
 /** What the settings page of a mount reads first. An auth method's path begins with `auth/`. */
 export function settingsArea(mount: string): Area {
-  return { path: `sys/${mount.startsWith('auth/') ? '' : 'mounts/'}${mount}tune`, can: 'read' };
+  return mount.startsWith('auth/')
+    ? { path: `sys/${mount}tune`, can: 'read', sudo: true }
+    : { path: `sys/mounts/${mount}tune`, can: 'read' };
 }
 
 /** Everybody sees the auth methods of the login page, but their pages need a rule. */

@@ -1,9 +1,28 @@
-import { sysInternalUiMount } from '@holdfast/api/endpoints/sys-internal';
+import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
+import { sysInternalUiMount, sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { sysMounts } from '@holdfast/api/endpoints/sys-mounts';
+import { reaches } from '../../api/reach.ts';
+import { ServerError } from '../../api/server-error.ts';
+import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
-import { type Mount, parseMount } from './mounts.ts';
+import { type Mount, parseMount, parseMounts } from './mounts.ts';
 
 /** The mount at `path`, or why it cannot be known. */
 export function useMount(path: string): { readonly mount: Mount | undefined; readonly error: unknown } {
   const { answer, error } = useRead(sysInternalUiMount, { path });
-  return { mount: answer === undefined ? undefined : parseMount(path, answer.data), error };
+  // The server describes a mount only to a token with a rule inside it. One that manages mounts finds it in a list.
+  const isMethod = path.startsWith('auth/');
+  const table = isMethod ? sysAuth : sysMounts;
+  const mayReadTable = reaches(useAcl(), { path: `sys/${table.path}`, can: 'read' });
+  const listing = useRead(
+    mayReadTable ? table : sysInternalUiMounts,
+    {},
+    { when: error instanceof ServerError && error.status === 403 },
+  );
+  if (answer !== undefined) return { mount: parseMount(path, answer.data), error };
+  const data = listing.answer?.data;
+  const listed = parseMounts(mayReadTable ? data : data?.[isMethod ? 'auth' : 'secret']).find(
+    (mount) => (isMethod ? `auth/${mount.path}` : mount.path) === path,
+  );
+  return { mount: listed && { ...listed, path }, error: listed || listing.loading ? undefined : error };
 }
