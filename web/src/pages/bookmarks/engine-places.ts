@@ -1,6 +1,9 @@
 /** The part of a Vault or OpenBao address that follows the mount of a secrets engine. Pure. */
+
+import type { Json } from '../../api/call.ts';
 import { mountType } from '../../mount-types.ts';
 import { fromUrl, inUrl, mountPlace, segmentInUrl } from '../../places.ts';
+import { transitKeysOf } from '../secrets/collections.ts';
 import type { Mount } from '../secrets/mounts.ts';
 import { placeBy, type Rules } from './vault-places.ts';
 
@@ -42,12 +45,15 @@ export function enginePlace(
   mount: Pick<Mount, 'path' | 'type'>,
   path: string,
   query: URLSearchParams,
+  acl: Json,
 ): string {
   const type = ALIASES[mount.type] ?? mount.type;
   const isSettings = /^configuration|^(?:kv|pki)\/configur(?:e|ation)$/.test(path);
   const page = isSettings && type === 'kv' ? undefined : placeBy(rulesOf(type, query), path);
   if (page === undefined) return ((!isSettings && mountType(type).contents) || mountPlace)(mount.path);
   const engine = `/secrets/${type}/${segmentInUrl(mount.path.slice(0, -1))}`;
+  const key = type === 'transit' ? /^key\/(.+)/.exec(page)?.[1] : undefined;
+  if (key !== undefined) return transitKeysOf(mount.path).place(fromUrl(key), acl);
   if (type !== 'kv') return `${engine}/${page}`;
   const version = Number(query.get('version'));
   return `${engine}/${inUrl(fromUrl(page))}${version > 0 ? `?version=${version}` : ''}`;
@@ -59,7 +65,7 @@ function rulesOf(type: string, query: URLSearchParams): Rules {
   const roles = (query.get('type') ?? query.get('roleType')) === 'static' ? 'static-roles' : 'roles';
   const action = /^(?:encrypt|decrypt|rewrap|datakey|sign|hmac|verify)$/.exec(query.get('action') ?? '')?.[0];
   const rules: Readonly<Record<string, Rules>> = {
-    kv: KV,
+    kv: query.has('folder') ? [['show/(.+)', 'list/$1']] : KV,
     pki: PKI,
     ldap: LDAP,
     database: [

@@ -1,5 +1,6 @@
 /** A bookmark into a secrets engine, whose type decides the page. */
 import { Redirect, useParams, useSearchParams } from 'wouter';
+import { useAcl } from '../../api/use-acl.ts';
 import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { usePlace } from '../../use-place.ts';
 import { useMount } from '../secrets/use-mount.ts';
@@ -10,7 +11,8 @@ export default function EngineBookmark() {
   const { '*': rest = '' } = useParams<{ readonly '*'?: string }>();
   const [query] = useSearchParams();
   const { mount, error } = useMount(place.mount);
-  if (mount !== undefined) return <Redirect replace to={enginePlace(mount, rest, query)} />;
+  const acl = useAcl();
+  if (mount !== undefined) return <Redirect replace to={enginePlace(mount, rest, query, acl)} />;
   if (error === undefined) return <Loading what="Loading the engine" />;
   return (
     <>

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Json } from '../../api/call.ts';
 import { safeNext } from '../../cluster/screen.ts';
 import { fromUrl } from '../../places.ts';
 import { enginePlace } from './engine-places.ts';
 import { vaultPlace } from './vault-places.ts';
 
 /** Through the login. The last segment of a mount is its type. */
-function followed(address: string): string | undefined {
+function followed(address: string, acl: Json = { root: true }): string | undefined {
   const place = safeNext(vaultPlace(`/ui/vault/${address}`));
   const [, mount, rest = '', query] = /^\/secrets\/open\/([^/?]+)\/?([^?]*)(.*)/.exec(place ?? '') ?? [];
   if (mount === undefined) return place;
@@ -14,6 +15,7 @@ function followed(address: string): string | undefined {
     { path: `${fromUrl(mount)}/`, type: mount.replace(/.*~2F/, '') },
     rest,
     new URLSearchParams(query),
+    acl,
   );
 }
 
@@ -32,6 +34,8 @@ test('bookmarks lead to the matching page', () => {
     'secrets/kv/kv/create?initialKey=team%2F': '/secrets/kv/kv/create/team/',
     'secrets/kv/kv/configuration': '/secrets/mount/kv',
     'secrets/kv/kv/..%2F..%2Fa': '/secrets/kv/kv/show/~2E~2E/~2E~2E/a',
+    'secrets/kv/show/team/': '/secrets/kv/kv/list/team',
+    'secrets/transit/show/a/?tab=actions': '/secrets/transit/transit/key/a',
     'secrets/kv/show/100%': '/secrets/kv/kv/show/100~25',
     'secrets/kv': '/secrets/kv/kv/list',
     'secrets/cubbyhole/show/a': '/secrets/kv/cubbyhole/show/a',
@@ -55,4 +59,10 @@ test('bookmarks lead to the matching page', () => {
     license: undefined,
   }))
     assert.equal(followed(address), place, address);
+});
+
+test('a bookmark of a key that the token can use but not read leads to its use', () => {
+  const acl = { glob_paths: { 'transit/+/orders': { capabilities: ['update'] } } };
+  for (const address of ['show/orders?tab=actions', 'show/orders', 'actions/orders'])
+    assert.equal(followed(`secrets/transit/${address}`, acl), '/secrets/transit/transit/use/orders/encrypt');
 });

@@ -73,10 +73,13 @@ export function vaultPlace(address: string): string | undefined {
   // The exception: this query is the request of an application.
   if (providerNamespace) return inNamespace(`/vault/${provider}?${outer.query}`, providerNamespace);
   const redirect = outer.query.get('redirect_to');
-  const { path, query } = redirect && /^(?:\/ui)?\/vault\//.test(redirect) ? partsOf(redirect) : outer;
+  const { path, query, isFolder } =
+    redirect && /^(?:\/ui)?\/vault\//.test(redirect) ? partsOf(redirect) : outer;
   const place = placeBy(RULES, path);
   if (place === undefined) return undefined;
   const kept = [...query].filter(([name, value]) => KEPT.includes(name) && /^\w+$/.test(value));
+  // Only the final slash tells a folder from a secret, and the router drops it.
+  if (isFolder && /^\/secrets\/open\/[^/]+\/show\//.test(place)) kept.push(['folder', 'true']);
   const folder =
     /\/create$/.test(path) &&
     place.startsWith('/secrets/open/') &&
@@ -99,12 +102,17 @@ export function placeBy(rules: Rules, path: string): string | undefined {
 }
 
 /** The path is below /ui/vault, with each segment written as in `places.ts`. */
-function partsOf(address: string): { readonly path: string; readonly query: URLSearchParams } {
+function partsOf(address: string): {
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly isFolder: boolean;
+} {
   const [, path = '', query] = /^(?:\/ui)?\/vault([^?#]*)([^#]*)/i.exec(address) ?? [];
   const segments = path.split('/').filter((segment) => segment !== '');
   return {
     path: segments.map((segment) => segmentInUrl(decoded(segment))).join('/'),
     query: new URLSearchParams(query),
+    isFolder: /(?:\/|%2F)$/i.test(path),
   };
 }
 
