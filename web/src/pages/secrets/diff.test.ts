@@ -68,3 +68,15 @@ test('values that look alike are compared as JSON', () => {
     ['1', '"1"', '"x\\r\\n"', '"x\\n"'],
   );
 });
+
+test('an invisible difference is spelled out, also beside a visible one', () => {
+  for (const [before, after, shown] of [
+    ['pass', 'pass\u200b', '"pass\\u200b"'],
+    ['pass', 'pa\u200dss', '"pa\\u200dss"'],
+    ['a b', 'a\u00a0b', '"a\\u00a0b"'],
+    ['\u00e9', 'e\u0301', '"e\\u0301"'],
+    ['old', 'new\ufeff', '"new\\ufeff"'],
+    ['old', 'n\u00e9', 'n\u00e9'],
+  ])
+    assert.equal(diffDocuments({ k: before }, { k: after })[0]?.after, shown);
+});

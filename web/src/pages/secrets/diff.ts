@@ -1,7 +1,7 @@
 /** What differs between two versions of a secret. Pure. */
 import type { Json } from '../../api/call.ts';
 import { jsonText, sameJson } from '../../api/exact-json.ts';
-import { shownText } from './document.ts';
+import { hasInvisible, shownText } from './document.ts';
 
 export type Change = 'added' | 'removed' | 'changed' | 'same';
 
@@ -20,7 +20,10 @@ export function diffDocuments(before: Json, after: Json): readonly Difference[] 
     const [left, right] = [before, after].map((side) => (Object.hasOwn(side, key) ? side[key] : undefined));
     const change = changeOf(left, right);
     // JSON shows what differs between 1 and "1", or between two line endings.
-    const text = change === 'changed' && visible(left) === visible(right) ? jsonText : shownText;
+    const isSubtle =
+      change === 'changed' &&
+      (visible(left) === visible(right) || [left, right].some((side) => hasInvisible(shownText(side))));
+    const text = isSubtle ? escapedText : shownText;
     return {
       key,
       change,
@@ -41,7 +44,17 @@ function changeOf(before: unknown, after: unknown): Change {
 }
 
 function visible(value: unknown): string {
-  return shownText(value).replace(/[\s\p{Cc}]/gu, '');
+  return shownText(value)
+    .normalize()
+    .replace(/[\s\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu, '');
+}
+
+/** JSON in ASCII, in which no character is invisible or looks like another. */
+export function escapedText(value: unknown): string {
+  return jsonText(value).replace(
+    /[^\n -~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 }
 
 export type LineDifference = { readonly line: string; readonly kind: 'gone' | 'come' | 'kept' };

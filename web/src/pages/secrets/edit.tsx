@@ -3,19 +3,23 @@ import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import type { Json } from '../../api/call.ts';
+import { lackingText } from '../../api/denied.ts';
 import { sameJson } from '../../api/exact-json.ts';
-import { ButtonLink } from '../../components/button.tsx';
+import { useAcl } from '../../api/use-acl.ts';
+import { Button, ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { secretPlace } from '../../places.ts';
+import { Comparison } from './comparison.tsx';
 import { patchBetween } from './document.ts';
+import { kvPrefixes, lackText } from './granted-paths.ts';
 import type { Mount } from './mounts.ts';
 import { SecretForm } from './secret-form.tsx';
 import { SecretLayout } from './secret-layout.tsx';
 import type { May } from './use-rights.ts';
 import { useSecret } from './use-secret.ts';
-import { storedV1, writeSecret } from './write.ts';
+import { CAS_MISMATCH, storedV1, writeSecret } from './write.ts';
 
 type Props = { readonly mount: Mount; readonly path: string; readonly version: number; readonly may: May };
 
@@ -35,6 +39,10 @@ function Edit({ mount, path, version, may }: Props) {
   const [keepsOthers, setKeepsOthers] = useState(true);
   /** Asked for only when the server requires check-and-set and the token cannot find the version out. */
   const [typedBase, setTypedBase] = useState<string>();
+  /** The version that the draft began with, once a newer one has made a save fail. */
+  const [outdated, setOutdated] = useState<number>();
+  const [isComparing, setComparing] = useState(false);
+  const acl = useAcl();
   const isBlind = secret.denied;
   if (secret.loading) return <Loading what="Loading the secret" />;
   if (secret.error !== undefined && !isBlind)
@@ -52,7 +60,7 @@ function Edit({ mount, path, version, may }: Props) {
         title="You cannot change this secret"
         action={!isBlind && <ButtonLink to={back}>Show the secret</ButtonLink>}
       >
-        Your token lacks the capability "update" on {`${mount.path}${two ? 'data/' : ''}${path}`}.
+        {lackText(acl, mount, path, 'update') ?? lackingText(kvPrefixes(mount).data + path, 'update')}
       </Empty>
     );
   }
@@ -72,6 +80,8 @@ function Edit({ mount, path, version, may }: Props) {
       );
     } catch (error) {
       if (messageOf(error).includes('check-and-set parameter required')) setTypedBase('');
+      if (messageOf(error).includes(CAS_MISMATCH) && !isBlind && base) setOutdated(base);
+      setComparing(false);
       throw error;
     }
     go(back);
@@ -104,7 +114,16 @@ function Edit({ mount, path, version, may }: Props) {
           base={current.number}
           submit="Save"
           why={/^\d+$/.test(typedBase ?? '0') ? undefined : 'Enter the number of the current version.'}
-          cancel={<ButtonLink to={back}>Cancel</ButtonLink>}
+          cancel={
+            <>
+              {outdated !== undefined && (
+                <Button aria-expanded={isComparing} onClick={() => setComparing(!isComparing)}>
+                  Compare with the new version
+                </Button>
+              )}
+              <ButtonLink to={back}>Cancel</ButtonLink>
+            </>
+          }
           act={save}
         >
           {isBlind && mayPatch && mayReplace && (
@@ -122,6 +141,15 @@ function Edit({ mount, path, version, may }: Props) {
           )}
         </SecretForm>
       </Card>
+      {outdated !== undefined && isComparing && (
+        <div ref={scrollTo}>
+          <Comparison mount={mount} path={path} from={outdated} to={0} />
+        </div>
+      )}
     </>
   );
+}
+
+function scrollTo(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'center' });
 }

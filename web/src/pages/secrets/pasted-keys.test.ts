@@ -39,6 +39,8 @@ test('what programs read differently is named, with the value as it was written'
     ['"a\\nb\\""', 'a\nb"', 'a\\nb\\"'],
     ['a#b', 'a#b'],
     ['a\\nb', 'a\\nb'],
+    ['"a\\\nb"', 'a\\\nb'],
+    ['"a\\\r\nb"', 'a\\\r\nb'],
     ['"$HOME"', '$HOME'],
     ['“a”', '“a”'],
   ]) {

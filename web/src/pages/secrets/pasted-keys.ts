@@ -144,8 +144,16 @@ function quotedValue(quoted: string, rest: string, line: number): Value {
   const literal = quoted.slice(1, -1);
   if (quoted.startsWith("'")) return { value: literal, remarks: [] };
   const meanings = [...literal.matchAll(/\\(.)/gs)].map(([, sign = '']) => ESCAPES[sign]);
-  if (meanings.every((meaning) => meaning === undefined))
-    return { value: literal, remarks: variables(literal) };
+  if (meanings.every((meaning) => meaning === undefined)) {
+    const continued = /\\[\r\n]/.test(literal)
+      ? [
+          {
+            text: 'the backslash and the line break after it are part of the value. A shell would drop both.',
+          },
+        ]
+      : [];
+    return { value: literal, remarks: [...continued, ...variables(literal)] };
+  }
   // Such as "C:\new\folder".
   if (meanings.includes(undefined))
     throw new LineError(

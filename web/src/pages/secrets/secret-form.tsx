@@ -10,7 +10,7 @@ import { Notice } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
 import { countedText } from '../../components/time.ts';
-import { checkStorable } from './document.ts';
+import { checkStorable, rowsOf } from './document.ts';
 import { holdsKeys, type Remark } from './pasted-keys.ts';
 import { type PasteReport, useEditor } from './use-editor.ts';
 import { ValueTools } from './value-tools.tsx';
@@ -40,6 +40,7 @@ export function SecretForm({
   const { errors, pasted, set } = editor;
   const [shown, setShown] = useState(false);
   const frame = useRef<HTMLDivElement>(null);
+  const [needsJson] = useState(() => rowsOf(initial) === undefined);
   const isPasting = pasted !== undefined;
   useEffect(() => {
     if (isPasting) bringIntoView(frame.current?.querySelector('textarea'));
@@ -117,6 +118,12 @@ export function SecretForm({
           </div>
         )}
         {editor.report && <Pasted {...editor.report} onKeep={editor.keepLiteral} />}
+        {editor.view === 'JSON' && (needsJson || !shown) && (
+          <p className="help">
+            {needsJson && 'This secret opens as JSON, because one of its keys is empty or has a line break. '}
+            {!shown && 'The text is masked: “Show all values” reveals it.'}
+          </p>
+        )}
         {editor.view === 'JSON' ? (
           <SecretArea
             key={String(shown)}

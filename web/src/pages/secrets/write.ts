@@ -10,6 +10,9 @@ import type { Mount } from './mounts.ts';
 /** The mount and path of the last write, until its page is left: a token that cannot read has no other confirmation. */
 export const savedStore: Store<string> = createStore('');
 
+/** In the server's refusal of a write whose base is no longer the current version. */
+export const CAS_MISMATCH = 'parameter did not match';
+
 /** What a write would replace in KV version 1, which has no check-and-set. Undefined when nothing. */
 export async function storedV1(mount: Mount, path: string): Promise<Json | undefined> {
   try {
@@ -36,7 +39,7 @@ export async function writeSecret(
     if (!(error instanceof ServerError)) throw error;
     if (operation === 'patch' && error.status === 404)
       throw new ServerError(404, ['There is no current version to add the keys to.']);
-    if (!error.message.includes('parameter did not match')) throw error;
+    if (!error.message.includes(CAS_MISMATCH)) throw error;
     const cause =
       cas === 0
         ? 'A secret exists or existed at this path. Open it to write a new version.'
