@@ -23,7 +23,8 @@ export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode 
     if (of.isNested && name.endsWith('/')) return `${of.listPlace}/in/${segmentInUrl(name.slice(0, -1))}`;
     return usesOf(acl, uses, name).length > 0 ? of.place(name, acl) : undefined;
   };
-  if (!isDenied(shown.list.error)) return <NameList {...shown} to={(name) => placeOf(folder + name)} />;
+  if (!isDenied(shown.list.error) || shown.list.names.length > 0)
+    return <NameList {...shown} to={(name) => placeOf(folder + name)} />;
   // The status of a library set has a path like that of a nested set.
   const granted = grantedNames(acl, uses, of.isNested).filter((name) => !name.endsWith('/status'));
   const patterns = granted.filter(isPattern).map(patternText);

@@ -68,7 +68,8 @@ export function Contents({ mount, folder }: Props) {
     { path: prefix },
     { mount: mount.path, pageSize: NAMES_PER_PAGE },
   );
-  if (isDenied(list.error)) return <Unlisted mount={mount} folder={folder} list={list} />;
+  if (isDenied(list.error) && list.names.length === 0)
+    return <Unlisted mount={mount} folder={folder} list={list} />;
   return (
     <Card title="Contents">
       <NameList
