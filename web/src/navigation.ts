@@ -61,6 +61,13 @@ export const TOKEN_AREAS = {
   roles: listing('auth/token/roles/'),
 } as const;
 
+/** Writing a policy and the role that gets it. */
+export const GRANTING_LOGINS: Area = {
+  path: 'sys/policies/acl/',
+  change: true,
+  along: { path: 'auth/', without: 'auth/token/', change: true },
+};
+
 export const NAVIGATION: readonly NavigationGroup[] = [
   {
     entries: [
@@ -71,7 +78,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
         icon: ListChecks,
         words: 'guided setup get started',
         needs: [
-          { path: 'sys/policies/acl/', change: true },
+          GRANTING_LOGINS,
           mounting('mounts'),
           { path: 'sys/replication/dr/primary/', change: true },
           { path: 'sys/replication/dr/backup/', change: true },

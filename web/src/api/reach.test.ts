@@ -82,3 +82,9 @@ test('a rule on a part of an item neither creates nor mounts one', () => {
     assert.equal(reaches(acl, area), expected, path);
   }
 });
+
+test('an area may need a second one', () => {
+  const area = { path: 'a/', along: { path: 'b/' } };
+  assert.equal(reaches({ glob_paths: { 'a/': rule('read') } }, area), false);
+  assert.equal(reaches({ glob_paths: { 'a/': rule('read'), 'b/': rule('read') } }, area), true);
+});

@@ -19,6 +19,8 @@ export type Area = {
   readonly can?: 'read' | 'list' | 'update';
   /** With `can`: the endpoint also requires `sudo`. */
   readonly sudo?: true;
+  /** It is of use only to a token that reaches this too. */
+  readonly along?: Area;
 };
 
 /** What holds on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_REST`. */
@@ -52,7 +54,8 @@ export function mounting(table: 'mounts' | 'auth'): Area {
   return { path: `sys/${table}/`, change: true, except: /\/tune$/ };
 }
 
-export function reaches(acl: Json, { path, without, except, change, can, sudo }: Area): boolean {
+export function reaches(acl: Json, { path, without, except, change, can, sudo, along }: Area): boolean {
+  if (along !== undefined && !reaches(acl, along)) return false;
   if (can !== undefined) {
     const granted = capabilitiesOn(acl, path);
     return granted.includes(can) && (!sudo || granted.includes('sudo'));

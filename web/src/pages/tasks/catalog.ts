@@ -11,6 +11,7 @@ import {
   Siren,
 } from 'lucide-react';
 import { type Area, mounting } from '../../api/reach.ts';
+import { GRANTING_LOGINS } from '../../navigation.ts';
 
 export type Task = {
   readonly to: string;
@@ -31,7 +32,7 @@ export const TASKS: readonly Task[] = [
     title: 'Give an application a login',
     text: 'An AppRole login with a policy for its own secrets.',
     icon: KeyRound,
-    needs: [{ path: 'sys/policies/acl/', change: true }],
+    needs: [GRANTING_LOGINS],
   },
   {
     to: '/tasks/certificate',
