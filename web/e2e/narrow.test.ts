@@ -7,7 +7,9 @@ import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/is
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser } from 'playwright-core';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
-import { violationsEverywhere } from './accessibility.ts';
+import { shareOf } from '../../tools/campaign.ts';
+import { FILTER_FROM } from '../src/components/filter.ts';
+import { DESK, PHONE, violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
 import { logIn } from './pair.ts';
@@ -88,8 +90,27 @@ async function links(within: string): Promise<readonly string[]> {
   return visitor.page.locator(`${within} a`).allInnerTexts();
 }
 
+const AUDITED_THIRDS = shareOf("thirds of the narrow users' layouts audited by axe", [0, 1, 2], 3);
+const layouts = new Set<string>();
+
+/** The audits of the screen tour. Pages that are built of the same parts get them once. */
+async function auditNewLayout({ page }: Visitor): Promise<readonly string[]> {
+  const layout = await page.evaluate<string>(
+    `[...new Set([...document.querySelectorAll('main .card, main .empty, main .notice, main .tabs, main form, main ul, main table, main dl')]
+      .map((part) => part.tagName + part.className))].sort().join()`,
+  );
+  if (layouts.has(layout)) return [];
+  layouts.add(layout);
+  return AUDITED_THIRDS.includes(layouts.size % 3) ? violationsEverywhere(visitor) : [];
+}
+
+async function mainText(): Promise<string> {
+  await settled(visitor);
+  return visitor.page.locator('main').innerText();
+}
+
 async function assertNoRefusal(): Promise<void> {
-  assert.deepEqual([...(await followEveryLink(visitor, TOOLS)), ...visitor.complaints], []);
+  assert.deepEqual([...(await followEveryLink(visitor, TOOLS, auditNewLayout)), ...visitor.complaints], []);
 }
 
 test('a developer finds folders and secrets of own, templated and group policies', async () => {
@@ -166,6 +187,166 @@ test('roles and keys can be used without listing or reading them', async () => {
   await visitor.press('Encrypt');
   await visitor.see('vault:v1:');
   await assertNoRefusal();
+});
+
+test('a secret ID, a password and a token of a role need no right on the role or user itself', async () => {
+  await write('auth/approle/role/ci');
+  await write('auth/token/roles/ci', { allowed_policies: 'deploy' });
+  await arrive('jo', {
+    'auth/approle/role/ci/role-id': 'read',
+    'auth/approle/role/ci/secret-id': 'update',
+    'auth/userpass/users/jo/password': 'update',
+    'auth/token/create/ci': 'update',
+  });
+  assert.deepEqual(await links('.task-cards'), ['auth/approle/ci', 'auth/token/ci', 'auth/userpass/jo']);
+  await visitor.follow('auth/approle/ci');
+  await visitor.see(Object((await server.call('GET', 'auth/approle/role/ci/role-id'))['data']).role_id);
+  await visitor.press('New secret ID');
+  await visitor.press('Generate secret ID');
+  await visitor.copy('Copy secret ID');
+  await visitor.press('Done');
+  await visitor.follow('approle/');
+  assert.deepEqual(await links('.card'), ['ci']);
+  await visitor.follow('Overview');
+  await visitor.follow('auth/userpass/jo');
+  await visitor.fill('New password', 'another one');
+  await visitor.press('Change password');
+  await visitor.see('The password is changed.');
+  await write('auth/userpass/login/jo', { password: 'another one' });
+  await visitor.follow('Tokens');
+  await visitor.press('Create token');
+  await visitor.see('default, deploy');
+  await visitor.copy('Copy token');
+  await assertNoRefusal();
+  await arrive('jo', { 'auth/token/create/c*': 'update' });
+  await visitor.follow('auth/token/c*');
+  await visitor.see('Your token can create tokens only with a role.');
+  await visitor.fill('Role', 'ci');
+  await visitor.press('Create token');
+  await visitor.see('default, deploy');
+  await visitor.copy('Copy token');
+});
+
+test('a request goes to the path that names the granted issuer, algorithm or kind of data key', async () => {
+  await write('pki/root/generate/internal', { common_name: 'Root', key_type: 'ec' });
+  await write('pki/roles/web', { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+  await write('transit/keys/releases', { type: 'ecdsa-p256' });
+  await arrive('kim', {
+    'pki/issuer/default/issue/web': 'update',
+    'transit/sign/releases/sha2-512': 'update',
+    'transit/datakey/wrapped/orders': 'update',
+  });
+  assert.deepEqual(await links('.task-cards'), ['pki/web', 'transit/orders', 'transit/releases']);
+  await visitor.follow('transit/releases');
+  await visitor.fill('Data', 'v1');
+  await visitor.press('Sign');
+  await visitor.see('vault:v1:');
+  await visitor.walk('/vault/secrets/transit/show/orders?tab=actions');
+  await visitor.press('Generate a data key');
+  await visitor.see('vault:v1:');
+  await assertNoRefusal();
+  await visitor.walk('/');
+  await visitor.follow('pki/web');
+  await visitor.fill(/^Common name/, 'web.example.com');
+  await visitor.press('Issue certificate');
+  await visitor.see('Download certificate');
+  await visitor.copy('Copy key');
+});
+
+test('a token that only reads or tunes a part of the cluster gets no warning and no task', async () => {
+  const watching = { 'sys/replication/dr/status': 'read', 'sys/key-status': 'read' };
+  await arrive('lea', {
+    ...TEAM,
+    ...watching,
+    'sys/mounts/secret/tune': 'read update',
+    'sys/policies/acl/crew': 'update',
+  });
+  assert.deepEqual(await links('main'), ['Find a secret', 'secret/team/']);
+  assert.doesNotMatch(await mainText(), /lost|Protection/);
+  assert.ok(!(await links('#navigation')).includes('Tasks'));
+  for (const rules of [watching, { ...TEAM, 'sys/replication/dr/primary/enable': 'update sudo' }]) {
+    await arrive('lea', rules);
+    assert.match(await mainText(), /Protection/);
+  }
+});
+
+test('the settings of a mount open without a rule inside it, and are offered only where they open', async () => {
+  for (const [rights, isOffered] of [
+    ['read', false],
+    ['read sudo', true],
+  ] as const) {
+    await arrive('max', { 'sys/*': rights });
+    await visitor.follow('Auth methods');
+    await settled(visitor);
+    assert.equal(await visitor.page.locator('main a[href$="/approle/settings"]').count(), Number(isOffered));
+  }
+  for (const place of ['/auth/mount/approle/settings', '/secrets/mount/transit']) {
+    await visitor.walk(place);
+    assert.match(await mainText(), /Accessor/);
+    assert.equal(await visitor.alert.count(), 0);
+  }
+});
+
+test("a refusal in KV names what is missing, and the token's own folder", async () => {
+  await arrive('nina', TEAM);
+  await visitor.walk('/secrets/kv/secret/show/other/db');
+  await visitor.see(
+    'lacks the capability "read" on secret/data/other/db. You can read secrets at secret/team/.',
+  );
+  await visitor.walk('/secrets/kv/secret/create/other');
+  await visitor.see(
+    'lacks the capability "create" on secret/data/other/*. You can create secrets at secret/team/.',
+  );
+  await visitor.fill('Path', 'team');
+  assert.doesNotMatch(await mainText(), /lacks/);
+  await visitor.press('Create');
+  await visitor.alert.getByText('lacks the capability "create" on secret/data/team.').waitFor();
+  await visitor.fill('Path', 'other/');
+
+  await arrive('nina', { 'secret/team/*': 'read list' });
+  await visitor.follow('secret/');
+  await visitor.see(/as for KV version 1.* secret\/data\/team\/\* /);
+  await arrive('nina', { 'secret/metadata/team/*': 'read' });
+  await visitor.follow('secret/team/');
+  await visitor.fill('Path', 'ledger');
+  await visitor.press('Open');
+  await visitor.see('Version 1');
+  await assertNoRefusal();
+});
+
+test('the pages of a folder explain what does not show, and lead on from a conflict or an empty filter', async () => {
+  for (let number = 0; number <= FILTER_FROM; number++)
+    await write(`secret/data/crew/s${number}`, { data: { word: ' x ' } });
+  await write('secret/data/crew/deep/mailer', { data: { '': 'x' } });
+  await arrive('olga', {
+    'secret/data/crew/*': 'read update',
+    'secret/metadata/crew/*': 'read list',
+    'secret/undelete/crew/*': 'update',
+  });
+  await visitor.walk('/secrets/kv/secret/list/crew');
+  await visitor.fill('Filter', 'mailer');
+  await visitor.follow('Search subfolders for “mailer”');
+  await visitor.follow('mailer');
+  await visitor.follow('Create new version');
+  await visitor.see(/opens as JSON.*Show all values/);
+
+  await visitor.walk('/secrets/kv/secret/edit/crew/s0');
+  await visitor.see('This value begins with a space and ends with a space.');
+  await visitor.fill('Value 1', 'mine');
+  await write('secret/data/crew/s0', { data: { word: ' x ', added: 'theirs' } });
+  await visitor.press('Save');
+  await visitor.press('Compare with the new version');
+  await visitor.see('From version 1 to 2');
+  assert.equal(await visitor.page.getByLabel('Value 1', { exact: true }).inputValue(), 'mine');
+  assert.deepEqual(await violationsEverywhere(visitor), []);
+  await visitor.page.setViewportSize(PHONE);
+  assert.deepEqual((await visitor.page.locator('.pair-head').innerText()).split('\n'), ['Key', 'Type']);
+  await visitor.fill('Value 1', ' x ');
+  await visitor.follow('Versions');
+  await visitor.see('Compare with 1');
+  assert.equal(await visitor.page.locator('td[data-column=Actions]').count(), 2);
+  assert.equal(await visitor.page.locator('td[data-column=Actions]:visible').count(), 0);
+  await visitor.page.setViewportSize(DESK);
 });
 
 test('a few administrative rights lead to the tabs that they open', async () => {

@@ -76,8 +76,15 @@ async function show(screen: Screen, visitor: Visitor, scene: Scene): Promise<voi
 /** Bounds a tour whose links never repeat. */
 const PAGES_MAX = 150;
 
-/** Opens every link that the visitor is offered, and those on the pages behind them. Gives the pages that refuse or do not exist. */
-export async function followEveryLink(visitor: Visitor, skipped?: RegExp): Promise<readonly string[]> {
+/**
+ * Opens every link that the visitor is offered, and those on the pages behind them. Gives the pages that refuse or do not
+ * exist, and what `audit` finds on each.
+ */
+export async function followEveryLink(
+  visitor: Visitor,
+  skipped?: RegExp,
+  audit?: (visitor: Visitor) => Promise<readonly string[]>,
+): Promise<readonly string[]> {
   const origins = new Map<string, string>();
   const refusals: string[] = [];
   const look = async (place: string): Promise<void> => {
@@ -89,6 +96,7 @@ export async function followEveryLink(visitor: Visitor, skipped?: RegExp): Promi
         .map((node) => node.innerText),
     })`);
     refusals.push(...alerts.map((text) => `${place} (from ${origins.get(place)}): ${text}`));
+    refusals.push(...((await audit?.(visitor)) ?? []));
     for (const link of links.map((one) => one.replace(/\?below=[^&]*$|(?<=.)\/$/, ''))) {
       if (!origins.has(link) && !skipped?.test(link)) origins.set(link, place);
     }
