@@ -476,7 +476,10 @@ test("single sign-on with the manual's redirect URI and policy leads to the grou
     groups_claim: 'groups',
     allowed_redirect_uris: server.address + /allowed_redirect_uris=https:\/\/[^/]+(\S+)/.exec(manual)?.[1],
   });
-  await write('sys/policies/acl/payments', { policy: manual.match(/^path ".*/gm)?.join('\n') });
+  const policies = readFileSync(new URL('../../docs/policies.md', import.meta.url), 'utf8');
+  await write('sys/policies/acl/payments', {
+    policy: policies.match(/^path "secret\/\w+\/payments\/.*/gm)?.join('\n'),
+  });
   const group = await write('identity/group', { name: 'payments', type: 'external', policies: 'payments' });
   await write('identity/group-alias', {
     name: 'payments',

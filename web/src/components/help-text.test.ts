@@ -9,6 +9,8 @@ test('help that only restates its label goes', () => {
     ['Allow IP SANs', 'Allows IP SANs.'],
     ['Policy', 'Its policies.'],
     ['Name', ''],
+    ['Password', 'Required. The password.'],
+    ['Secret ID', 'Required unless bind_secret_id is false. The secret ID.'],
   ] as const) {
     assert.equal(helpBeyond(label, help), undefined, help);
   }
@@ -22,6 +24,7 @@ test('help that says more stays whole', () => {
   for (const [label, help] of [
     ['Maximum token TTL', 'Maximum TTL of a token, including renewals.'],
     ['Roles', 'Roles, or *.'],
+    ['Audience', 'Required audience of the JWT.'],
     ['Renewable', 'It is not renewable.'],
   ] as const) {
     assert.equal(helpBeyond(label, help), help);

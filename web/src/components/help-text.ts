@@ -5,9 +5,15 @@ const FILLER: ReadonlySet<string> = new Set(
   'a an the of for to with in its it this that be is are whether name can allow'.split(' '),
 );
 
+/** The API reference's mark, whose conditions name fields by their API names. */
+const REQUIRED = /^Required(?:(?:,| (?:for|in|unless|with|without) )[^.]*)?\. /;
+
 /** The help without a first sentence that only restates the label; undefined when nothing is left. */
 export function helpBeyond(label: string, help: string): string | undefined {
-  const [first = '', ...others] = help.trim().split(/(?<=\.)\s+/);
+  const [first = '', ...others] = help
+    .trim()
+    .replace(REQUIRED, '')
+    .split(/(?<=\.)\s+/);
   const said = wordsOf(label);
   const restates = wordsOf(first).every((word) => said.includes(word));
   return (restates ? others : [first, ...others]).join(' ') || undefined;
