@@ -5,8 +5,8 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
   {
     name: 'parsed-outlives-its-bytes',
     file: 'storage/barrier/entry-cache.ts',
-    find: 'if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);',
-    replace: `if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
+    find: 'if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value, undefined, indexOf?.(result));',
+    replace: `if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value, undefined, indexOf?.(result));
         if (!key.includes('/core/')) Object.assign(this.get(key) ?? {}, { parse: writing.wanted.parse, parsed: writing.wanted.parsed });`,
     also: [
       {

@@ -6,9 +6,11 @@ export function matchesAny(patterns: readonly string[], value: string): boolean 
 }
 
 function matches(pattern: string, value: string): boolean {
+  const star = pattern.indexOf('*');
+  if (star < 0) return pattern === value;
+  const first = pattern.slice(0, star);
+  if (star === pattern.length - 1) return value.startsWith(first);
   const parts = pattern.split('*');
-  const first = parts[0] ?? '';
-  if (parts.length === 1) return pattern === value;
   const last = parts.at(-1) ?? '';
   if (!value.startsWith(first) || value.length < first.length + last.length || !value.endsWith(last))
     return false;

@@ -111,6 +111,20 @@ describe('sources of events', () => {
     assert.doesNotMatch(JSON.stringify(all.events), /hunter2|password/);
   });
 
+  test('only a write that a later one has overtaken is decrypted for its event', async (t) => {
+    const { a, listen, put } = await setUp();
+    await put('kv/data/x');
+    const all = await listen();
+    const { mock } = t.mock.method(a.vault.core.barrier, 'openEntry');
+    await put('kv/data/x', 'kv/data/x');
+    await all.news();
+    assert.deepEqual(
+      all.events.map(({ metadata }) => metadata['current_version']),
+      ['2', '3'],
+    );
+    assert.equal(mock.callCount(), 1);
+  });
+
   test('a note that an older version has copied into another history does not count', async () => {
     const { a, listen } = await setUp();
     await a.write('kv/metadata/x', { max_versions: 3 });

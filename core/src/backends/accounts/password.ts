@@ -11,7 +11,7 @@ import {
   parsePasswordPolicy,
   passwordPolicyText,
 } from '../../model/policy/password-policy.ts';
-import { getJson, parseJsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Task } from './agenda.ts';
 import { failure } from './failure.ts';
@@ -44,8 +44,7 @@ export function putPassword(view: Tx, owner: Task, password: Password, isNew = f
 }
 
 /** Whether the write of this entry completed a rotation (docs/formats/event-notes.md). */
-export function isRotation(stored: Bytes): boolean {
-  const { isNew, pending } = parseJsonEntry<Password & { readonly isNew?: true }>(stored);
+export function isRotation({ isNew, pending }: Password & { readonly isNew?: true }): boolean {
   return isNew === true && pending === undefined;
 }
 

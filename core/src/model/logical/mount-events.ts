@@ -1,5 +1,4 @@
 /** How a secrets engine reports events. They hold names and numbers, and never a stored value or the text of an error. */
-import type { Bytes } from '../../base/bytes.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 
@@ -19,8 +18,8 @@ export type MountEvent = {
 export type CommittedWrite = {
   readonly key: string;
   readonly change: 'create' | 'update' | 'delete';
-  /** Decrypts the new value. Not for a deletion. */
-  value(): Bytes;
+  /** The new value, as a frozen JSON document. Not for a deletion. */
+  document<T>(): T;
   /** Whether the same commit writes or deletes another key. */
   comesWith(key: string): boolean;
 };

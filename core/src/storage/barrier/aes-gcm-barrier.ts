@@ -57,7 +57,7 @@ import {
 } from './keyring.ts';
 import { OtherRootKey, RootKeys, type StoredRootKeys } from './root-keys.ts';
 import { isSetKey, READ_ONLY_KEY, SharedWrite } from './set-keys.ts';
-import type { ReadTx, Tx } from './store.ts';
+import type { Parse, ReadTx, Tx } from './store.ts';
 
 /** Tries of a transaction that runs alone; only what writes past the barrier can come in between. */
 const ALONE_RETRIES_MAX = 64;
@@ -368,6 +368,11 @@ class AesGcmBarrier implements BarrierControl {
     return openEntryWith(this.#open(), key, stored);
   }
 
+  cachedWrite<T>(key: string, index: number, parse: Parse<T>): T | undefined {
+    const cached = this.#cache.writtenAt(key, index);
+    return cached && this.#cache.parsed(key, cached, parse);
+  }
+
   resealKeyrings(kept: Bytes, rootKey?: Bytes): Bytes {
     const { own, set } = splitKept(kept);
     const reseal = (sealed: Bytes) => this.#roots().reseal(sealed, this.#env.entropy, rootKey);
@@ -647,7 +652,9 @@ class AesGcmBarrier implements BarrierControl {
         }
       }
       const begun = clock.monotonic();
-      const { position } = await this.#cache.through(tx.writes, commit, tx.forms);
+      const { position } = await this.#cache.through(tx.writes, commit, tx.forms, (done) =>
+        done.appended ? done.position.index : undefined,
+      );
       if (tx.writes.size > 0) metrics.sample('vault.barrier.put', clock.monotonic() - begun);
       if (tx.hasDeleted) metrics.sample('vault.barrier.delete', clock.monotonic() - begun);
       if (writtenSet !== undefined && set !== undefined && set.active >= (this.#keyring?.set?.active ?? 0))

@@ -3,7 +3,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Entry } from '../engine/engine.ts';
 import type { Epoch, Ledger, LedgerTransaction, Op } from '../ledger/ledger.ts';
 import type { BarrierCipher } from './cipher.ts';
-import type { ReadTx, Store, Tx } from './store.ts';
+import type { Parse, ReadTx, Store, Tx } from './store.ts';
 
 /**
  * Sees a transaction after its work, and may add to it or refuse it. The function that it gives is called when the attempt has
@@ -138,6 +138,8 @@ export interface BarrierControl extends Store {
   openerOf(keyring: Bytes): ((key: string, stored: Bytes) => Bytes | undefined) | undefined;
   /** The plaintext of a write in the WAL; undefined when no present key opens it. Refusal 503 while sealed. */
   openEntry(key: string, stored: Bytes): Bytes | undefined;
+  /** What the WAL entry `index` wrote to `key`, if the cache still has that value. Later reads share the parsed form. */
+  cachedWrite<T>(key: string, index: number, parse: Parse<T>): T | undefined;
   /** A kept or stored keyring under `rootKey` or the present one, for a cluster that may lack the key that it is under. */
   resealKeyrings(kept: Bytes, rootKey?: Bytes): Bytes;
   /** The stored form of the entry `key` below `own/`, for a snapshot that takes it to another storage. */

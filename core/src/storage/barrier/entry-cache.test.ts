@@ -93,6 +93,24 @@ it('parses an entry once for each function and value', async () => {
   assert.deepEqual(read(boxed), ['new']);
 });
 
+it('knows which WAL entry wrote a value, until the next change', async () => {
+  const cache = cacheWithA();
+  const writeAt = (index: number) =>
+    cache.through(
+      new Map([['a', utf8(`of ${index}`)]]),
+      async () => cache.forget('a'),
+      undefined,
+      () => index,
+    );
+  assert.equal(cache.writtenAt('a', 7), undefined);
+  await writeAt(7);
+  assert.deepEqual(cache.writtenAt('a', 7)?.value, utf8('of 7'));
+  const next = writeAt(8);
+  assert.equal(cache.writtenAt('a', 7), undefined);
+  await next;
+  assert.deepEqual([cache.writtenAt('a', 7), cache.writtenAt('a', 8)?.value], [undefined, utf8('of 8')]);
+});
+
 it('takes no written entry that nobody has read', async () => {
   const cache = cacheWithA();
   await write(cache, 'b');

@@ -36,6 +36,8 @@ type Entry = Cached & {
   readonly owner: Owner;
   bytes: number;
   spared: number;
+  /** The index of the WAL entry that brought the value, where `through` has seen it. */
+  writtenAt: number | undefined;
   /** It only keeps the place of a key that is about to come back: each deletion leaves a hole in the map that lookups walk over. */
   isStale: boolean;
 };
@@ -73,6 +75,12 @@ export class EntryCache {
     return entry?.isStale ? undefined : entry;
   }
 
+  /** The entry, only if its value is the one that the WAL entry `index` wrote. */
+  writtenAt(key: string, index: number): Cached | undefined {
+    const entry = this.#entries.get(key);
+    return entry?.writtenAt === index && !entry.isStale ? entry : undefined;
+  }
+
   /** What `parse` makes of `cached`, which `get` has just given for `key`. */
   parsed<T>(key: string, cached: Cached, parse: Parse<T>): T | undefined {
     const { value } = cached;
@@ -92,7 +100,7 @@ export class EntryCache {
   }
 
   /** An entry that is here keeps its owner. */
-  set(key: string, value: Bytes | undefined, reader?: Namespace): void {
+  set(key: string, value: Bytes | undefined, reader?: Namespace, writtenAt?: number): void {
     if (!this.#enabled) return;
     const before = this.#entries.get(key);
     const entry: Entry = {
@@ -104,6 +112,7 @@ export class EntryCache {
       owner: before?.owner ?? this.#shares.ownerOfKey(key, reader),
       bytes: before?.bytes ?? 0,
       spared: 0,
+      writtenAt,
     };
     this.#entries.set(key, entry);
     this.#resize(entry, cost(key, value));
@@ -117,6 +126,7 @@ export class EntryCache {
     writes: ReadonlyMap<string, Bytes | undefined>,
     commit: () => Promise<T>,
     forms?: ReadonlyMap<Bytes, ParsedForm>,
+    indexOf?: (result: T) => number | undefined,
   ): Promise<T> {
     const begun = [...writes].map(([key, value]) => ({ key, value, writing: this.#begin(key) }));
     try {
@@ -124,7 +134,7 @@ export class EntryCache {
       for (const { key, value, writing } of begun) {
         // The deletion of a missing entry is no change, so its events prove nothing.
         if (value === undefined || !writing.wanted) continue;
-        if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value);
+        if (writing.events === EVENTS_OF_ONE_COMMIT) this.set(key, value, undefined, indexOf?.(result));
         const form = forms?.get(value);
         const cached = form && writing.events === EVENTS_OF_ONE_COMMIT ? this.get(key) : undefined;
         if (form && cached) this.#setParsed(key, cached, form.parse, form.build());

@@ -60,7 +60,7 @@ export function renamed(document: object, names: ReadonlyMap<string, string>): o
   );
 }
 
-function parseFrozen<T>(bytes: Bytes): T {
+export function parseFrozen<T>(bytes: Bytes): T {
   const document = parseJsonEntry<T>(bytes);
   freeze(document);
   return document;

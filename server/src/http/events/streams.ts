@@ -31,7 +31,8 @@ export class EventStreams {
   readonly #behind = new Set<HttpResponse>();
   /** By the cluster address that they come from. */
   readonly #relays = new Map<string, Relays>();
-  readonly #frames = { json: new WeakMap<Event, Buffer>(), protobuf: new WeakMap<Event, Buffer>() };
+  /** An event goes to all its subscribers in a row, so only the last frame of each encoding is worth keeping. */
+  readonly #last = new Map<Subscription['encoding'], { readonly event: Event; readonly frame: Buffer }>();
 
   constructor(log: Log, metrics: Metrics) {
     this.#log = log;
@@ -106,10 +107,10 @@ export class EventStreams {
   }
 
   #frameOf(event: Event, encoding: Subscription['encoding']): Buffer {
-    const known = this.#frames[encoding].get(event);
-    if (known !== undefined) return known;
+    const last = this.#last.get(encoding);
+    if (last?.event === event) return last.frame;
     const frame = frameOf(encoding === 'json' ? FRAME.text : FRAME.binary, encodeEvent(event, encoding));
-    this.#frames[encoding].set(event, frame);
+    this.#last.set(encoding, { event, frame });
     return frame;
   }
 }

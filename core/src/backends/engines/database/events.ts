@@ -67,7 +67,7 @@ function eventsOf(write: CommittedWrite): readonly MountEvent[] {
   const [, kind, name = ''] = ENTRY.exec(key) ?? [];
   if (kind === 'config') return [databaseEvent(change === 'delete' ? 'config-delete' : 'config-write', name)];
   if (kind === 'role' || kind === 'static-role') return [databaseEvent(`${kind}-${change}`, name)];
-  if (kind === undefined || change === 'delete' || !isRotation(write.value())) return [];
+  if (kind === undefined || change === 'delete' || !isRotation(write.document())) return [];
   return kind === 'password/root'
     ? [databaseEvent('rotate-root', name)]
     : [databaseEvent('rotate', name), databaseEvent('static-creds-create', name)];

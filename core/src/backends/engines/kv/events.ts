@@ -4,7 +4,7 @@
  */
 import type { CommittedWrite, EventSource, MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
-import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { V1_PREFIX } from '../kv-v1/secret.ts';
 import { type History, isDeleted } from '../kv-v2/history.ts';
 import { lastChangeOf, type VersionOperation } from '../kv-v2/last-change.ts';
@@ -72,7 +72,7 @@ export const kvEvents: EventSource = {
 
 function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
   if (write.change === 'delete') return [v2Event('metadata-delete', name), v2Event('data-delete', name)];
-  const history = parseJsonEntry<History>(write.value());
+  const history = write.document<History>();
   const last = lastChangeOf(history);
   return [
     v2Event(last?.operation ?? 'data-write', name, {
@@ -85,7 +85,7 @@ function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
 
 /** A history without a note may come from an import or a put-back, which can delete any version. */
 function unnamedDeletions(write: CommittedWrite, now: number): readonly number[] {
-  const history = parseJsonEntry<History>(write.value());
+  const history = write.document<History>();
   const last = lastChangeOf(history);
   if (last !== undefined) return last.operation === 'data-delete' ? [history.currentVersion] : [];
   return Object.entries(history.versions).flatMap(([number, one]) =>

@@ -3,7 +3,8 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { CommittedWrite } from '../../../model/logical/mount-events.ts';
 import type { BarrierControl, StoredWrite } from '../../../storage/barrier/barrier.ts';
-import type { Op } from '../../../storage/ledger/ledger.ts';
+import { parseFrozen } from '../../../storage/barrier/json-entry.ts';
+import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 
 /** Matches the storage prefix of a secrets engine. */
 export const OF_ENGINE = /^(?:shared|local)\/logical\/[^/]+\//;
@@ -14,7 +15,7 @@ export const OF_ENGINE = /^(?:shared|local)\/logical\/[^/]+\//;
  */
 export function* committedWrites(
   barrier: BarrierControl,
-  ops: readonly Op[],
+  { index, ops }: Pick<LogRecord, 'index' | 'ops'>,
   replicated: readonly StoredWrite[] | undefined,
 ): Generator<CommittedWrite & { readonly prefix: string }> {
   const exists = new Map(ops.map(({ key, was }) => [key, was !== undefined]));
@@ -27,7 +28,9 @@ export function* committedWrites(
       key: key.slice(prefix.length),
       change: value === undefined ? 'delete' : exists.get(key) ? 'update' : 'create',
       comesWith: (other) => exists.has(prefix + other),
-      value: () => plaintextOf(barrier, key, value),
+      document: <T>() =>
+        (isOfPrimary ? undefined : barrier.cachedWrite(key, index, parseFrozen<T>)) ??
+        parseFrozen<T>(plaintextOf(barrier, key, value)),
     };
     exists.set(key, value !== undefined);
   }

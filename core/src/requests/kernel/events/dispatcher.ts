@@ -229,8 +229,9 @@ export class Dispatcher {
       return mount && this.#deliver(mount, item.event, env.clock.now(), sequence, round);
     }
     for (const { bytes } of item.records) {
-      const { ops, time } = decodeRecord(bytes);
-      for (const write of committedWrites(barrier, ops, item.replicated)) {
+      const record = decodeRecord(bytes);
+      const { time } = record;
+      for (const write of committedWrites(barrier, record, item.replicated)) {
         await round.pace();
         const mount = await this.#mounts.find(write.prefix);
         if (mount === undefined) continue;
