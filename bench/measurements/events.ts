@@ -1,4 +1,8 @@
-/** Writes on three Raft nodes while each secret has its own subscriber, beside the same writes without subscribers. */
+/**
+ * Writes on three Raft nodes while each secret has its own subscriber, beside a second cluster without subscribers. A machine's speed
+ * varies within the time that a thousand sockets take to open, so the sockets stay open and the clusters take short turns. Halfway the
+ * subscribers change clusters.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
@@ -6,9 +10,9 @@ import { type Subscriber, subscriberAt } from '../../server/src/http/testing/eve
 import { until } from '../../tools/cluster/node.ts';
 import { needBundledEtcd } from '../../tools/need.ts';
 import { chosen, measurement } from '../measurement.ts';
-import { atLeast, median, percentile } from '../results/figure.ts';
+import { atLeast, type Figure, median, percentile } from '../results/figure.ts';
 import { warm } from '../rig/contest.ts';
-import { type Served, writes } from '../rig/load.ts';
+import { writes } from '../rig/load.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { secretPath } from '../rig/secrets.ts';
 import { Server } from '../rig/server.ts';
@@ -20,8 +24,8 @@ const CASES = [
   { name: 'on all nodes', hasFilter: false, isSpread: true },
 ] as const;
 
-const WARM_TURNS_MAX = 6;
-const REWARM_S = 4;
+const WARM_TURNS_MAX = 12;
+const REWARM_TURNS = 2;
 const ARRIVAL_MS_MAX = 30_000;
 
 /** Messages are parsed after the turn, because the subscribers share their cores with the servers. */
@@ -29,41 +33,73 @@ type Watcher = Subscriber & { readonly versionBefore: number; readonly arrivals:
 
 export const events = measurement({
   about: 'KV writes on three Raft nodes with a subscriber for each secret, beside no subscribers',
-  sizes: { subscribers: 1000, connections: 32, seconds: 6, rounds: 3 },
+  sizes: { subscribers: 1000, connections: 32, seconds: 2, rounds: 16 },
   prepare: needBundledEtcd,
   async measure(run, { subscribers, connections, seconds, rounds }) {
     const cases = chosen(run, CASES);
     const options = raftOptions(run);
-    const cluster = await RaftCluster.around(
-      run,
-      await Server.withSecrets(run, subscribers, options),
-      options,
-    );
-    const active = await cluster.active();
-    const write = (forSeconds = seconds) =>
-      cluster.load({ calls: writes(subscribers), connections, seconds: forSeconds });
-    // Opening or closing a thousand TLS connections leaves garbage and deoptimized code behind, so both sides warm up again.
-    const load = () => write(Math.min(seconds, REWARM_S)).then(() => write());
+    const write = (cluster: RaftCluster) =>
+      cluster.load({ calls: writes(subscribers), connections, seconds });
+    const warmUp = (cluster: RaftCluster, turns: number) => warm(() => write(cluster), run.tiny ? 0 : turns);
+    const start = async () => {
+      const cluster = await RaftCluster.around(
+        run,
+        await Server.withSecrets(run, subscribers, options),
+        options,
+      );
+      await warmUp(cluster, WARM_TURNS_MAX);
+      return cluster;
+    };
+    const [one, other] = [await start(), await start()];
     for (const { name, hasFilter, isSpread } of cases) {
-      run.say(`subscribers ${name}`);
-      const tokens = await createTokens(active, subscribers, hasFilter);
-      const watched = async (work: () => Promise<Served> = load) => {
-        const watchers = await subscribe(active, isSpread ? cluster.servers : [active], tokens, hasFilter);
-        const served = await work();
+      const halves: Figure[][] = [];
+      for (const [watched, plain] of [
+        [one, other],
+        [other, one],
+      ] as const) {
+        run.say(`subscribers ${name}, half ${halves.length + 1} of 2`);
+        const active = await watched.active();
+        const tokens = await createTokens(active, subscribers, hasFilter);
+        const watchers = await subscribe(active, isSpread ? watched.servers : [active], tokens, hasFilter);
+        // The code of events is cold at first. Later, opening or closing the sockets leaves garbage and deoptimized code behind.
+        await warmUp(watched, name === cases[0]?.name ? WARM_TURNS_MAX : REWARM_TURNS);
+        await warmUp(plain, REWARM_TURNS);
+        const figures: Figure[] = [];
+        let count = 0;
+        const tell = await inTurns(
+          { say: run.say, report: (figure) => figures.push(figure) },
+          Math.ceil(rounds / 2),
+          async () => {
+            const served = await write(watched);
+            count += served.count;
+            return served;
+          },
+          { name: 'no subscribers', turn: () => write(plain) },
+        );
+        tell('perSecond', `KV write, subscribers ${name}`, '/s', atLeast(0.8, 'ratio'));
+        tell('cpuUs', `KV write, subscribers ${name}: CPU`, 'µs');
         const delays = await finish(active, watchers);
-        assert.ok(delays.length >= served.count, `${served.count} writes had ${delays.length} events`);
-        return { ...served, delayMs: median(delays), delayP99Ms: percentile(delays, 0.99) };
-      };
-      if (name === cases[0]?.name)
-        await watched(() => warm(() => write(), run.tiny ? 0 : WARM_TURNS_MAX).then(() => write()));
-      const tell = await inTurns(run, rounds, watched, { name: 'no subscribers', turn: load });
-      tell('perSecond', `KV write, subscribers ${name}`, '/s', atLeast(0.8, 'ratio'));
-      tell('cpuUs', `KV write, subscribers ${name}: CPU`, 'µs');
-      tell('delayMs', `delivery ${name}: median`, 'ms');
-      tell('delayP99Ms', `delivery ${name}: p99`, 'ms');
+        assert.ok(delays.length >= count, `${count} writes had ${delays.length} events`);
+        figures.push(
+          { name: `delivery ${name}: median`, unit: 'ms', samples: [median(delays)] },
+          { name: `delivery ${name}: p99`, unit: 'ms', samples: [percentile(delays, 0.99)] },
+        );
+        halves.push(figures);
+      }
+      for (const [at, figure] of (halves[0] ?? []).entries())
+        run.report(joined(figure, halves[1]?.[at] ?? assert.fail()));
     }
   },
 });
+
+function joined(first: Figure, second: Figure): Figure {
+  const { samples, beside } = first;
+  return {
+    ...first,
+    samples: [...samples, ...second.samples],
+    beside: beside && { ...beside, samples: [...beside.samples, ...(second.beside?.samples ?? [])] },
+  };
+}
 
 /** Each has a policy of its own. Where a filter selects the secret, that policy allows all secrets. */
 async function createTokens(
