@@ -38,9 +38,16 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   await visitor.confirm('Recover');
   await visitor.see('Recovered payments/');
   assert.equal(await get('payments/data/db'), 'original');
+  let unloads = 0;
+  await visitor.page.route(/snapshot-load\//, (route) =>
+    route.request().method() === 'DELETE' && ++unloads === 1
+      ? route.fulfill({ status: 400, json: { errors: ['the snapshot is still loading or in use'] } })
+      : route.continue(),
+  );
   await visitor.press('Unload');
 
   await visitor.fill('Point in time', before.slice(11, -1));
+  assert.equal(unloads, 2);
   await visitor.see(new RegExp(`${before.slice(11, 19)} UTC, .* ago`));
   await visitor.press('Load the backup');
   await visitor.press('View secret/data/db');

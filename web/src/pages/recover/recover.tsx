@@ -4,7 +4,7 @@ import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { RETRY_MS, ServerError } from '../../api/server-error.ts';
 import { useAgainWhile, useAnswer } from '../../api/use-answer.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Button } from '../../components/button.tsx';
@@ -15,6 +15,8 @@ import { useSending } from '../../components/use-sending.ts';
 import { Changes } from './changes.tsx';
 import { Plan } from './plan.tsx';
 import { PointInTime } from './point-in-time.tsx';
+
+const UNLOAD_TRIES_MAX = 10;
 
 export default function Recover() {
   const [search, setSearch] = useSearchParams();
@@ -36,7 +38,7 @@ export default function Recover() {
   const isReady = loaded?.status === 'ready' || isDelegated;
   const { busy, failure, send } = useSending();
   const unload = async (): Promise<void> => {
-    await call(sysSnapshotLoadId, 'delete', { snapshot_id: id, force: loaded?.status === 'loading' });
+    await unloadWhenIdle(id, loaded?.status === 'loading');
     setSearch({});
   };
   const choose = (chosen: string): void => {
@@ -81,7 +83,7 @@ export default function Recover() {
         title="See what has changed"
         state={isReady ? (path === '' ? 'current' : 'done') : 'later'}
       >
-        {isReady && <Changes key={`${id} ${recoveries}`} id={id} onChoose={choose} />}
+        {isReady && !busy && <Changes key={`${id} ${recoveries}`} id={id} onChoose={choose} />}
       </Step>
       {isReady ? (
         <Plan
@@ -98,6 +100,18 @@ export default function Recover() {
       )}
     </>
   );
+}
+
+/** The page stops its list of changes, but the server may still be working on the last request of it. */
+async function unloadWhenIdle(snapshot_id: string, force: boolean): Promise<unknown> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await call(sysSnapshotLoadId, 'delete', { snapshot_id, force });
+    } catch (error) {
+      if (!(error instanceof ServerError) || error.status !== 400 || tries === UNLOAD_TRIES_MAX) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
 }
 
 function Snapshot({ loaded }: { readonly loaded: LoadedSnapshotStatus }) {
