@@ -107,7 +107,7 @@ async function dispatch(
   const lacking = await absentCommand(name, args.slice(Math.max(0, start)));
   if (lacking !== undefined) {
     screen.error(`"${program} ${lacking.name}" is ${lacking.text}`);
-    // Whoever has installed Vault as well may think that they ran it.
+    // A user who also has Vault installed may have meant to run that program.
     if (program === 'vault')
       screen.error('This "vault" is Holdfast\'s. To run Vault\'s own program, use its full path.');
     return lacking.code;
