@@ -38,6 +38,11 @@ export function whyNoStoreMajority(remaining: readonly Known[], all: readonly Kn
     : `only ${holders} of the other ${remaining.length} voters are known to have a complete copy of the data, which is not a majority. See "operator raft autopilot state"`;
 }
 
+/** Whether the remaining voters are enough by their own reports only. After a swap that lasts until each has read the log. */
+export function isStoreMajorityPending(remaining: readonly Known[], all: readonly Known[]): boolean {
+  return whyNoStoreMajority(remaining, all) !== undefined && whyNoStoreMajority(remaining, []) === undefined;
+}
+
 /** A store reports itself as complete until it meets a trim, or a swap whose files it lacks, so the others' reports count too. */
 function holdsData(store: StoreStatus, all: readonly Known[]): boolean {
   const lacksSwapOf = (other: Known) =>

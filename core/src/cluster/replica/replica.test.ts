@@ -203,6 +203,16 @@ describe('a replica', () => {
     }
   });
 
+  it('reports no prepared swap once it has applied it', async (t) => {
+    const { env, a, b } = await threeNodes(t);
+    const adopted = a.ledger.adopt(await a.ledger.stage()).then(async () => {
+      const before = b.replica.status()?.prepared;
+      await b.ledger.follow();
+      return [before !== undefined, a.replica.status()?.prepared, b.replica.status()?.prepared];
+    });
+    assert.deepEqual(await waitedFor(env, adopted), [true, undefined, undefined]);
+  });
+
   it('refuses a swap that no majority holds, and goes on with the old data', async (t) => {
     const { env, a, b, c } = await threeNodes(t);
     for (const { peers } of [b, c]) peers.alterCopy = () => new Uint8Array();

@@ -142,7 +142,7 @@ export class Replica implements ReplicaService {
       synced: local.synced,
       logStart: this.#parts.ledger.writer?.logStart,
       swapped: local.position.swapped,
-      prepared: local.store.prepared()?.id,
+      prepared: local.hasObsoletePrepared() ? undefined : local.store.prepared()?.id,
       // Another generation may still have what was purged from this one.
       compacted: local.generations.hasOtherFolders() ? 0 : local.compacted,
       copy: copier.progress,

@@ -4,6 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
+import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { shareOf } from '../../../../tools/campaign.ts';
 import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
 import { etcdCommitLog } from '../log/commit-log.ts';
@@ -12,7 +14,7 @@ import { MemoryCopy, readFiles } from '../log/testing/copies.ts';
 import { findEtcd } from './find-etcd.ts';
 import { openStoppedMember } from './offline.ts';
 import { ENTRY_BYTES } from './padding.ts';
-import { eventually, form, isRecovered, testNodes } from './testing/nodes.ts';
+import { eventually, form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
 
 const [debian, bundled] = await Promise.all([
   findEtcd({ HOLDFAST_ETCD: needEtcd() }),
@@ -136,6 +138,19 @@ describe('Raft members', { concurrency: 2 }, () => {
           await c.stop();
         },
       );
+
+      await t.test('a change of voters waits a limited time for the others to apply a swap', async () => {
+        let behind = Number.POSITIVE_INFINITY;
+        const swapped = storeAt(9, { swapped: 9 });
+        const serve = (one: TestNode, status: () => StoreStatus) =>
+          one.member.replicaPeers.serve({ status, exportCopy: () => assert.fail() });
+        for (const one of [a, again]) serve(one, () => swapped);
+        serve(b, () => (behind-- > 0 ? storeAt(8, { prepared: 'x' }) : swapped));
+        await assert.rejects(a.member.cluster.remove('c'), /complete copy of the data/);
+        behind = 8;
+        await a.member.cluster.setVoter('c', false);
+        for (const one of [a, b, again]) one.member.replicaPeers.serve(undefined);
+      });
 
       await t.test('a voter is demoted, and the leader removes itself', async () => {
         await a.member.cluster.setVoter('c', false);

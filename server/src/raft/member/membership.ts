@@ -9,6 +9,7 @@ import type { MemberOptions } from './options.ts';
 import type { Peers } from './peers.ts';
 import {
   admitted,
+  areStoresPending,
   type Live,
   nodeWithId,
   type Registry,
@@ -25,6 +26,9 @@ import type { Report } from './status.ts';
 /** How long `remove` waits for the reconciler, which finishes the removal in any case. */
 const REMOVAL_MS_MAX = 5000;
 const REMOVAL_POLL_MS = 25;
+/** How long a change waits for the other voters to apply a swap, which a restore does not wait for. */
+const STORES_MS_MAX = 3000;
+const STORES_POLL_MS = 100;
 /** How long a node that was admitted and has not answered yet counts as running, ms. */
 const STARTING_MS = 15_000;
 
@@ -87,7 +91,7 @@ export class Membership implements RaftCluster {
       ({ id, address }) => id === candidate.id || address === candidate.address,
     );
     await Promise.all(rivals.map((rival) => peers.ask(rival.pin)));
-    if (rivals.length > 0) await peers.refresh();
+    if (rivals.length > 0) await this.#refreshWithout(candidate.id);
     this.#admittedAt.set(pin, clock.monotonic());
     await this.#update((registry) =>
       admitted(registry, candidate, pin, peers.live, this.#starting(), this.#parts.stores()),
@@ -107,7 +111,7 @@ export class Membership implements RaftCluster {
 
   async setVoter(id: string, voter: boolean): Promise<void> {
     const { peers } = this.#parts;
-    if (!voter) await peers.refresh();
+    if (!voter) await this.#refreshWithout(id);
     await this.#update((registry) => withVote(registry, id, voter, peers.live, this.#parts.stores()));
   }
 
@@ -118,7 +122,7 @@ export class Membership implements RaftCluster {
   async remove(id: string): Promise<void> {
     const { options, peers } = this.#parts;
     const isListed = (registry: Registry) => registry.nodes.some((node) => node.id === id);
-    await peers.refresh();
+    await this.#refreshWithout(id);
     await this.#update((registry) =>
       isListed(registry) ? withLeaving(registry, id, peers.live, this.#parts.stores()) : registry,
     );
@@ -133,6 +137,18 @@ export class Membership implements RaftCluster {
     const isLeaving = () => roster.registry.nodes.some((node) => node.id === id && node.leaving);
     for (let waited = 0; waited < REMOVAL_MS_MAX * multiplier && isLeaving(); waited += REMOVAL_POLL_MS)
       await options.env.timers.sleep(REMOVAL_POLL_MS);
+  }
+
+  /** Gets the reports that decide whether the cluster can do without the node `id`. */
+  async #refreshWithout(id: string): Promise<void> {
+    const { options, roster, peers, stores } = this.#parts;
+    const { clock, timers } = options.env;
+    const deadline = clock.monotonic() + STORES_MS_MAX * (options.performanceMultiplier ?? 1);
+    await peers.refresh();
+    while (areStoresPending(roster.registry, id, stores()) && clock.monotonic() < deadline) {
+      await timers.sleep(STORES_POLL_MS);
+      await peers.refresh();
+    }
   }
 
   #starting(): Live {

@@ -9,7 +9,7 @@
  */
 import { isObject } from '@holdfast/api/values';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
-import { whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
+import { isStoreMajorityPending, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
 import type { RaftCandidate } from '@holdfast/core/model/ha/raft';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { minorOf, versionProblem } from './versions.ts';
@@ -231,19 +231,24 @@ export function nodeWithId(registry: Registry, id: string): NodeRecord {
   return node;
 }
 
+/** Whether a change that takes the vote of the node `id` should wait for the next reports. */
+export function areStoresPending(registry: Registry, id: string, stores: Stores): boolean {
+  return (
+    stores !== undefined && isStoreMajorityPending(storesWithout(registry, id, stores), [...stores.values()])
+  );
+}
+
+function storesWithout(registry: Registry, id: string, stores: NonNullable<Stores>) {
+  return registry.nodes.filter((node) => node.id !== id && keepsVote(node)).map(({ pin }) => stores.get(pin));
+}
+
 function withEtcdMinor(registry: Registry): Registry {
   const oldest = Math.min(...registry.nodes.map((node) => minorOf(node.etcdVersion)));
   return { ...registry, etcdMinor: Math.max(registry.etcdMinor, oldest) };
 }
 
 function assertStoresWithout(registry: Registry, node: NodeRecord, stores: Stores, operation: string): void {
-  const rest = registry.nodes.filter((other) => other !== node && keepsVote(other));
-  const why =
-    stores &&
-    whyNoStoreMajority(
-      rest.map(({ pin }) => stores.get(pin)),
-      [...stores.values()],
-    );
+  const why = stores && whyNoStoreMajority(storesWithout(registry, node.id, stores), [...stores.values()]);
   if (why !== undefined) throw badRequest(`cannot ${operation} node "${node.id}": ${why}`);
 }
 

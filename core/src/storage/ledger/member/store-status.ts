@@ -24,7 +24,7 @@ export type StoreStatus = {
   readonly synced: LogMark;
   /** Of the writer: the oldest commit that the log keeps. */
   readonly logStart?: number | undefined;
-  /** The ID of the swap whose files it holds durably. */
+  /** The ID of the swap whose files it holds durably, until it has applied the swap or its cancellation. */
   readonly prepared?: string | undefined;
   /** The last swap that it has applied. */
   readonly swapped?: number | undefined;
