@@ -320,7 +320,12 @@ export class Node {
     const { barrier, seal } = this.#core;
     if (this.#state.kind !== 'standby' || barrier.sealed()) return;
     const advice = await this.#reloadKeys();
-    if (advice !== undefined) return seal.seal(async () => this.#noteOtherKeys(advice));
+    if (advice !== undefined) {
+      await seal.seal(async () => this.#noteOtherKeys(advice));
+      // No start has failed, so an auto seal need not wait for its next retry.
+      void seal.checkNow();
+      return;
+    }
     const cluster = await this.#readCluster();
     if (this.#state.kind === 'standby') this.#become({ ...this.#state, cluster });
   }

@@ -8,6 +8,7 @@ import { UnwrapRefused } from '../../replication/link/enroll/unwrap.ts';
 import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
 import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
 import { ROOT_KEYS_KEY } from '../../storage/barrier/barrier.ts';
+import { SEAL_RETRY_MS } from '../../storage/seal/seal-checks.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 
@@ -184,7 +185,9 @@ test('the standby nodes of a new secondary with an auto seal unseal themselves u
   await order(a, 'primary/enable');
   await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
   await inSync(a, b);
+  const begun = b.env.clock.monotonic();
   await allUnderKeyOf(b, a.active());
+  assert.ok(b.env.clock.monotonic() - begun < SEAL_RETRY_MS / 2, 'they do not wait for the next retry');
   await a.close();
   await b.close();
 });

@@ -104,7 +104,7 @@ for (const isAuto of [false, true]) {
     await pass(61_000);
     await write(active, ROTATE);
     cluster.leases.cut.clear();
-    await cluster.until('it is sealed', () => standby.state === 'sealed');
+    await cluster.until('it has sealed', () => wasSealed(standby));
     if (!isAuto) {
       const { json } = await cluster.ask(standby, 'read', 'sys/seal-status');
       assert.match(String(json['seal_reason']), /root key was replaced while this node was out of contact/);

@@ -63,10 +63,16 @@ for (const kind of ['Shamir', 'auto'] as const) {
     await takeOver(b);
     await inStep('joined');
     for (const { name } of a.nodes) links.heal(`${name}.test:8201`, `${first.name}.test:8201`);
-    await b.until('the standby node seals', () => first.state === 'sealed');
     b.keys = a.keys;
-    if (kind === 'Shamir') await b.unseal(first);
-    await b.until('it is a standby again', () => first.state === 'standby');
+    if (kind === 'Shamir') {
+      await b.until('the standby node seals', () => first.state === 'sealed');
+      await b.unseal(first);
+    }
+    const keyOf = ({ vault }: typeof first) => vault.core.barrier.rootKeyInfo().id;
+    await b.until(
+      'it is a standby with the new key',
+      () => first.state === 'standby' && keyOf(first) === keyOf(activeOf(b)),
+    );
 
     await write(a, 'sys/rotate');
     await write(a, 'sys/rotate/root');
