@@ -99,7 +99,7 @@ export class JoinRequests {
       throw error;
     }
     // A later request may have replaced this join, and given up.
-    return life.state.kind !== 'joining' && life.state.kind !== 'lone';
+    return this.#isMember();
   }
 
   /** Before an unseal: a script unseals the next node at once after the first, when this one has not looked again yet. */
@@ -160,10 +160,22 @@ export class JoinRequests {
    * Provisioning scripts repeat the join on every node, the first one too, and that succeeds as in Vault. The request needs no
    * token, so a node with data calls nobody for it.
    */
-  #isJoined({ targets }: JoinRequest): boolean {
+  async #isJoined({ targets, retry }: JoinRequest): Promise<boolean> {
     const { life, vault } = this.#deps;
+    if (life.state.kind === 'joining' && !life.mayJoin()) {
+      // Another join has the root key already, and the caller relies on the membership.
+      await awaitJoin(life, life.state.joiner).catch((error: unknown) => {
+        if (!retry) throw error;
+      });
+      return this.#isMember();
+    }
     if (life.state.kind !== 'lone' || targets.every((target) => isOwn(target, vault.config))) return true;
     throw badRequest(HAS_DATA);
+  }
+
+  #isMember(): boolean {
+    const { kind } = this.#deps.life.state;
+    return kind !== 'joining' && kind !== 'lone';
   }
 }
 

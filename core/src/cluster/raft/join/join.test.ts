@@ -129,6 +129,22 @@ describe('under an auto seal', () => {
     await raft.close();
   });
 
+  test('a join waits for the one that retry_join has begun', async () => {
+    const { raft } = withRetryJoin(['a', 'b'], true);
+    const a = await raft.startLone('a');
+    let isHeld = false;
+    raft.intercept = async (request, send) => {
+      isHeld = request.path.includes('bootstrap/answer');
+      if (isHeld) await raft.env.timers.sleep(2000);
+      return send(request);
+    };
+    const b = await raft.start('b');
+    await raft.until('it has proved the seal', () => isHeld);
+    assert.deepEqual((await raft.join(b, a)).json, { joined: true });
+    assert.deepEqual(raft.machine('a').member?.raft.ids(), ['a', 'b']);
+    await raft.close();
+  });
+
   test('a join with retry waits for the cluster and for the key service', async () => {
     const { raft, kms } = withRetryJoin(['a'], true);
     raft.machine('b').seals = raft.machine('a').seals;
