@@ -23,6 +23,17 @@ test('another cluster behind the same address does not count as this one', () =>
   assert.equal(seen('a', { mode: 'primary', cluster_name: 'b' }).state, 'unreachable');
 });
 
+test('a rebuilt site is not its own rival at the addresses of its other nodes', () => {
+  const at = (cluster_id: string, own: string) =>
+    sightingOf(
+      { cluster_name: 'a', cluster_id, api_address: `https://${cluster_id}` },
+      { data: { mode: 'primary', serving: { this_cluster: true, cluster_id: own } } },
+    );
+  const { summary, clusters } = whoServes([{ ...at('new', 'new'), this_cluster: true }, at('old', 'new')]);
+  assert.deepEqual([summary, writersIn(clusters)], ['a (https://new) serves now.', []]);
+  assert.match(whoServes([at('new', 'new'), at('old', 'old')]).summary, /also accepts writes/);
+});
+
 test('a cluster that serves outside the replication set counts as a writer', () => {
   const cluster = { cluster_name: 'a', cluster_id: '1', api_address: 'https://a' };
   const writes = (answer: StatusAnswer) => writersIn([sightingOf(cluster, answer, 'set')]).length === 1;

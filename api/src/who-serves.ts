@@ -45,8 +45,11 @@ export function sightingOf(
     role === 'serving' && lease.stop_reads === true && lease.state === 'lapsed' ? 'out-of-service' : role;
   const serves = state === 'serving' || state === 'left';
   if (setId !== '' && (data.cluster_id || setId) !== setId) return { ...unseen, state: 'left', serves };
+  const serving = Object(data.serving);
   return {
     ...unseen,
+    // A rebuilt site is also listed under its former IDs, each with the address of the node that was active then.
+    cluster_id: (serving.this_cluster === true && wordOrNull(serving.cluster_id)) || cluster_id,
     state,
     serves,
     epoch: numberOrNull(Object(data.epoch).counter),
@@ -65,7 +68,8 @@ export function statusOfHealth(status: number, health: Readonly<Record<string, u
   return { data: { mode, cluster_name: health['cluster_name'], ...(fenced && { role: 'fenced' }) } };
 }
 
-export function whoServes(clusters: readonly Sighting[]): WhoServes {
+export function whoServes(sightings: readonly Sighting[]): WhoServes {
+  const clusters = sightings.filter((seen, at) => !sightings.slice(0, at).some(isSameWriterAs(seen)));
   const inState = (state: Sighting['state']) => clusters.filter((cluster) => cluster.state === state);
   const [first, ...rivals] = [
     ...inState('serving').toSorted((one, other) => (other.epoch ?? 0) - (one.epoch ?? 0)),
@@ -110,6 +114,11 @@ export function servingUrl(apiAddress: string): string | undefined {
 
 export function placeOf({ cluster_name, cluster_id, api_address }: Cluster): string {
   return `${cluster_name || cluster_id}${api_address && ` (${api_address})`}`;
+}
+
+function isSameWriterAs({ cluster_id, state }: Sighting): (other: Sighting) => boolean {
+  return (other) =>
+    cluster_id !== '' && other.cluster_id === cluster_id && state === 'serving' && other.state === 'serving';
 }
 
 function numberOrNull(value: unknown): number | null {
