@@ -1,7 +1,7 @@
 /** Hints for the keys and tokens that a DR secondary has refused. */
 
 export const WHOSE_KEYS =
-  "A DR secondary uses the primary's key shares. Its own keys stopped working when it became a secondary, and a rekey retires earlier shares.";
+  "A DR secondary uses the primary's key shares once its initial sync has finished. Its own keys stop working then, and a rekey retires earlier shares.";
 
 export function tokenHint(program: string): string {
   return [
