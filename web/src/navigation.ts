@@ -22,7 +22,7 @@ import {
   Timer,
   Users,
 } from 'lucide-react';
-import { type Area, listing, mounting } from './api/reach.ts';
+import { ANY_REST, type Area, listing, mounting } from './api/reach.ts';
 
 export type NavigationEntry = {
   readonly to: string;
@@ -61,11 +61,14 @@ export const TOKEN_AREAS = {
   roles: listing('auth/token/roles/'),
 } as const;
 
+/** Below `auth/`: neither a role nor a wildcard that may cover one. */
+const NO_ROLE = new RegExp(`^(?!.*(?:/role/[^/]*|${ANY_REST})$)|/(?:users|groups|certs)/`);
+
 /** Writing a policy and the role that gets it. */
 export const GRANTING_LOGINS: Area = {
   path: 'sys/policies/acl/',
   change: true,
-  along: { path: 'auth/', without: 'auth/token/', change: true },
+  along: { path: 'auth/', without: 'auth/token/', except: NO_ROLE, change: true },
 };
 
 export const NAVIGATION: readonly NavigationGroup[] = [

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { GRANTING_LOGINS } from '../navigation.ts';
 import { creating, mounting, reaches } from './reach.ts';
 
 const rule = (...capabilities: string[]) => ({ capabilities });
@@ -78,7 +79,7 @@ test('a rule on a part of an item neither creates nor mounts one', () => {
     [mounting('mounts'), 'sys/mounts/secret/tune', false],
     [mounting('auth'), 'sys/auth/+/tune', false],
   ] as const) {
-    const acl = { [path.includes('+') ? 'glob_paths' : 'exact_paths']: { [path]: rule('update') } };
+    const acl = { [path.includes('+') ? 'glob_paths' : 'exact_paths']: { [path]: rule('update', 'sudo') } };
     assert.equal(reaches(acl, area), expected, path);
   }
 });
@@ -87,4 +88,29 @@ test('an area may need a second one', () => {
   const area = { path: 'a/', along: { path: 'b/' } };
   assert.equal(reaches({ glob_paths: { 'a/': rule('read') } }, area), false);
   assert.equal(reaches({ glob_paths: { 'a/': rule('read'), 'b/': rule('read') } }, area), true);
+});
+
+test('enabling an auth method needs sudo', () => {
+  const may = (...names: string[]) =>
+    reaches({ glob_paths: { 'sys/auth/': { capabilities: names } } }, mounting('auth'));
+  assert.deepEqual([may('update'), may('update', 'sudo')], [false, true]);
+});
+
+test('granting a login needs a rule that can cover a role', () => {
+  for (const [path, expected] of [
+    ['auth/*', true],
+    ['auth/eu/approle/*', true],
+    ['auth/approle/role/shop', true],
+    ['auth/approle/role/shop/secret-id', false],
+    ['auth/userpass/users/ann/password', false],
+    ['auth/userpass/users/*', false],
+    ['auth/token/*', false],
+  ] as const) {
+    const named = { [path.replace('*', '')]: rule('update') };
+    const policies = { 'sys/policies/acl/': rule('update') };
+    const acl = path.endsWith('*')
+      ? { glob_paths: { ...policies, ...named } }
+      : { glob_paths: policies, exact_paths: named };
+    assert.equal(reaches(acl, GRANTING_LOGINS), expected, path);
+  }
 });

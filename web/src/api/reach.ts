@@ -17,7 +17,7 @@ export type Area = {
   readonly change?: true;
   /** Only this capability on `path` itself counts. A path to list ends with a slash. */
   readonly can?: 'read' | 'list' | 'update';
-  /** With `can`: the endpoint also requires `sudo`. */
+  /** With `can` or `change`: the endpoint also requires `sudo`. */
   readonly sudo?: true;
   /** It is of use only to a token that reaches this too. */
   readonly along?: Area;
@@ -51,7 +51,7 @@ export function creating(path: string): Area {
 
 /** Enabling a secrets engine or an auth method, whose path may have slashes. */
 export function mounting(table: 'mounts' | 'auth'): Area {
-  return { path: `sys/${table}/`, change: true, except: /\/tune$/ };
+  return { path: `sys/${table}/`, change: true, except: /\/tune$/, ...(table === 'auth' && { sudo: true }) };
 }
 
 export function reaches(acl: Json, { path, without, except, change, can, sudo, along }: Area): boolean {
@@ -63,6 +63,7 @@ export function reaches(acl: Json, { path, without, except, change, can, sudo, a
   for (const grant of grantsBelow(acl, path)) {
     if (without !== undefined && grant.path.startsWith(without)) continue;
     if (except?.test(grant.path.slice(path.length))) continue;
+    if (sudo && !grant.capabilities.includes('sudo')) continue;
     if (!change || grant.capabilities.some((name) => CHANGING.includes(name))) return true;
   }
   return false;
