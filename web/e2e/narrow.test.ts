@@ -253,6 +253,35 @@ test('a request goes to the path that names the granted issuer, algorithm or kin
   await visitor.copy('Copy key');
 });
 
+test('a link that is opened before the rules have loaded leads to the same form', async (t) => {
+  await arrive('lou', {
+    'pki/issuer/default/issue/web': 'update',
+    'transit/sign/releases/sha2-512': 'update',
+    'auth/token/create/ci': 'update',
+  });
+  const { auth } = await write('auth/userpass/login/lou', { password: 'narrow' });
+  const late = await Visitor.open(browser, server.address);
+  t.after(() => late.close());
+  await late.page.getByLabel('Stay logged in').check();
+  await logIn(late, Object(auth).client_token);
+  await late.page.route(/resultant-acl/, async (route) => {
+    await late.page.getByText('Loading your permissions').waitFor({ state: 'attached' });
+    await route.continue();
+  });
+  await late.go('/vault/secrets/transit/show/releases');
+  await late.fill('Data', 'v1');
+  await late.press('Sign');
+  await late.see('vault:v1:');
+  await late.page.reload();
+  await late.fill('Data', 'v1');
+  await late.press('Sign');
+  await late.see('vault:v1:');
+  await late.go('/secrets/pki/pki/new/issue/web');
+  await late.page.getByLabel('Issuer', { exact: true }).waitFor();
+  await late.go('/tokens/create');
+  assert.equal(await late.page.getByLabel('Role').first().inputValue(), 'ci');
+});
+
 test('a token that only reads or tunes a part of the cluster gets no warning and no task', async () => {
   const watching = { 'sys/replication/dr/status': 'read', 'sys/key-status': 'read' };
   await arrive('lea', {

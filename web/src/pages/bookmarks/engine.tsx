@@ -1,6 +1,8 @@
 /** A bookmark into a secrets engine, whose type decides the page. */
+
 import { Redirect, useParams, useSearchParams } from 'wouter';
 import { useAcl } from '../../api/use-acl.ts';
+import { AfterAcl } from '../../components/after-acl.tsx';
 import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { usePlace } from '../../use-place.ts';
 import { useMount } from '../secrets/use-mount.ts';
@@ -12,7 +14,13 @@ export default function EngineBookmark() {
   const [query] = useSearchParams();
   const { mount, error } = useMount(place.mount);
   const acl = useAcl();
-  if (mount !== undefined) return <Redirect replace to={enginePlace(mount, rest, query, acl)} />;
+  if (mount !== undefined) {
+    return (
+      <AfterAcl>
+        <Redirect replace to={enginePlace(mount, rest, query, acl)} />
+      </AfterAcl>
+    );
+  }
   if (error === undefined) return <Loading what="Loading the engine" />;
   return (
     <>

@@ -1,4 +1,5 @@
 /** One form of `orders.ts`, and its result. */
+
 import { useState } from 'react';
 import type { Answer } from '../../api/call.ts';
 import { usesOf } from '../../api/granted-names.ts';
@@ -6,6 +7,7 @@ import { isThere } from '../../api/is-there.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
+import { AfterAcl } from '../../components/after-acl.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { SelectField } from '../../components/field.tsx';
 import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
@@ -29,7 +31,11 @@ export default function OrderPage() {
   if (order === undefined) return <NotFound />;
   if (role.loading) return <Loading what="Loading the role" />;
   const initial = order.initial ?? { common_name: allowedName(role.answer?.data ?? {}) };
-  return <Ordering key={`${mount}${tab}/${name}`} order={{ ...order, initial }} />;
+  return (
+    <AfterAcl>
+      <Ordering key={`${mount}${tab}/${name}`} order={{ ...order, initial }} />
+    </AfterAcl>
+  );
 }
 
 function Ordering({ order }: { readonly order: Order }) {

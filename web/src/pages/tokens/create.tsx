@@ -1,4 +1,5 @@
 /** Making a token; it is shown once. */
+
 import {
   tokenCreate,
   tokenCreateOrphan,
@@ -14,6 +15,7 @@ import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useNames } from '../../api/use-names.ts';
+import { AfterAcl } from '../../components/after-acl.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
@@ -47,7 +49,9 @@ export default function CreateToken() {
   return (
     <TokenTabs>
       {made === undefined ? (
-        <NewToken onDone={setMade} />
+        <AfterAcl>
+          <NewToken onDone={setMade} />
+        </AfterAcl>
       ) : (
         <Made answer={made} onAnother={() => setMade(undefined)} />
       )}

@@ -1,4 +1,5 @@
 /** What a transit engine does without a key. */
+import { AfterAcl } from '../../components/after-acl.tsx';
 import { Notice } from '../../components/page.tsx';
 import { usePlace } from '../../use-place.ts';
 import { ActionForm } from './action-form.tsx';
@@ -14,7 +15,9 @@ export default function Tools() {
       {tool === undefined ? (
         <Notice tone="warning" title={`This engine has no tab "${tab}".`} />
       ) : (
-        <ActionForm key={tool.name} mount={mount} action={tool} />
+        <AfterAcl>
+          <ActionForm key={tool.name} mount={mount} action={tool} />
+        </AfterAcl>
       )}
     </>
   );

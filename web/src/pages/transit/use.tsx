@@ -1,8 +1,10 @@
 /** Encrypting, signing and the like with a key, by hand: to try it, or for a single value. */
+
 import { transitKey } from '@holdfast/api/endpoints/transit-keys';
 import { isDenied } from '../../api/denied.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
+import { AfterAcl } from '../../components/after-acl.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
 import { keyPlace, keyUsePlace, transitPlace } from '../../places.ts';
 import { usePlace } from '../../use-place.ts';
@@ -42,13 +44,15 @@ export default function UseKey() {
         <Notice tone="warning" title={`A key of type ${String(answer.data['type'])} cannot do this.`} />
       )}
       {action !== undefined && (
-        <ActionForm
-          key={action.name}
-          mount={mount}
-          name={name}
-          isDerived={answer === undefined ? 'unknown' : answer.data['derived'] === true}
-          action={action}
-        />
+        <AfterAcl>
+          <ActionForm
+            key={action.name}
+            mount={mount}
+            name={name}
+            isDerived={answer === undefined ? 'unknown' : answer.data['derived'] === true}
+            action={action}
+          />
+        </AfterAcl>
       )}
     </>
   );
