@@ -496,6 +496,13 @@ describe('no cache stays stale', () => {
       'kv/undelete/x/1 [3]',
     );
     await after(a.send('delete', 'kv/metadata/x/1'), 'kv/destroy/x/1 [2]', 'kv/destroy/x/1 [3]');
+    await a.write('kv/metadata/x/2', { max_versions: 200 });
+    await after(put(...Array.from({ length: 100 }, () => 'kv/data/x/2')));
+    await after(put('kv/data/x/2'), 'kv/undelete/x/2 [101]');
+    for (const { metadata } of caches.flatMap(({ events }) => events)) {
+      const namesVersions = Object.keys(metadata).some((name) => name.endsWith('_versions'));
+      assert.equal(metadata['cache_invalidation'], namesVersions ? 'true' : undefined);
+    }
   });
 
   test('a queue that is delayed for five seconds ends the subscriptions that cause it', async (t) => {

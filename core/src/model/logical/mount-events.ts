@@ -42,7 +42,7 @@ export type EventSource = {
   readonly types: readonly string[];
   /** Called after the commit, whichever handler, job, thread or performance primary has written. */
   eventsOf(write: CommittedWrite, mount: MountEntry): readonly MountEvent[];
-  /** Only for subscribers that cache versions by number: the versions that the write has ended or replaced. */
+  /** Only for subscribers that cache versions by number: the versions that the write has ended or may have replaced. */
   versionEventsOf?(write: CommittedWrite, now: number): readonly MountEvent[];
   /** `read` sees the mount's storage. */
   secretsOf?(mount: MountEntry, read: Store['read']): CacheableSecrets;

@@ -50,7 +50,8 @@ export const kvEvents: EventSource = {
   versionEventsOf(write, now) {
     const { key, change } = write;
     const version = parseVersionKey(key);
-    if (version !== undefined && change !== 'create')
+    // A new version may reuse a lost number that lay beyond the catch-up.
+    if (version !== undefined && (change !== 'create' || version.number > CATCH_UP_VERSIONS))
       return [versionEvent(change === 'delete' ? 'destroy' : 'undelete', version.path, [version.number])];
     const deleted = key.startsWith(METADATA) && change !== 'delete' ? unnamedDeletions(write, now) : [];
     return deleted.length === 0 ? [] : [versionEvent('delete', key.slice(METADATA.length), deleted)];

@@ -239,8 +239,10 @@ export class Dispatcher {
         for (const event of source?.eventsOf(write, mount) ?? [])
           await this.#deliver(mount, event, time, sequence, round);
         if (!this.#audience.hasVersionCaches) continue;
-        for (const event of source?.versionEventsOf?.(write, env.clock.now()) ?? [])
-          await this.#deliver(mount, event, time, sequence, round, 'version-caches');
+        for (const event of source?.versionEventsOf?.(write, env.clock.now()) ?? []) {
+          const details = { ...event.details, cache_invalidation: 'true' };
+          await this.#deliver(mount, { ...event, details }, time, sequence, round, 'version-caches');
+        }
       }
       await round.pace();
     }
