@@ -24,6 +24,12 @@ export type Part = {
 export const PARTS: Readonly<Record<string, Part>> = {
   tools: { kind: 'test', places: ['tools', 'api/src', 'packaging/manual.test.ts'] },
   core: { kind: 'test', places: ['core/src'], pure: true },
+  scenarios: {
+    kind: 'proof',
+    places: ['core/src/scenarios', 'core/src/replication/scenarios'],
+    pure: true,
+    behind: true,
+  },
   server: { kind: 'test', places: ['server/src'] },
   cli: { kind: 'test', places: ['cli/src'] },
   web: { kind: 'test', places: ['web/src'] },
