@@ -128,6 +128,19 @@ test('an older standby node blocks the first use on its own cluster and on its D
   for (const cluster of [a, b]) await cluster.close();
 });
 
+test('a new Raft member does not block the first use once autopilot has reported it as healthy', async () => {
+  const raft = new RaftNodes();
+  const a = await raft.startLone('a');
+  await raft.startJoined('b', a);
+  await raft.startJoined('c', a);
+  await raft.until('autopilot knows it', async () => {
+    const { json } = await raft.read(a, 'sys/storage/raft/autopilot/state');
+    return Object(json['data']).servers.c?.healthy === true;
+  });
+  assert.equal((await raft.write(a, ENABLE)).status, 200);
+  await raft.close();
+});
+
 test('a Raft member without a heartbeat blocks the first use, and an older node cannot join afterwards', async () => {
   const raft = new RaftNodes();
   const a = await raft.startLone('a');

@@ -46,7 +46,7 @@ export class ClusterMode implements HaMode {
   }
 
   members(): Promise<readonly Member[]> {
-    return this.#parts.leaser.members();
+    return this.#parts.membership.readMembers();
   }
 
   activeSeenAgoMs = (): number | undefined => this.#parts.membership.activeSeenAgoMs();

@@ -17,7 +17,9 @@ export class Membership {
   readonly #readGrants: ReadGrants;
   readonly #sealNotices: SealNotices;
   readonly #handover: KeyHandover;
+  /** As of this node's last heartbeat, and as of the last read for any purpose. */
   #members: readonly Member[] = [];
+  #lastRead: readonly Member[] = [];
   #leader: NodeInfo | undefined;
   /** ID of the node that the log last named as active. */
   #loggedLeader = '';
@@ -46,7 +48,13 @@ export class Membership {
       ...this.#readGrants.fields(reads, this.#members),
       ...this.#sealNotices.fields(disarm),
     });
-    this.#members = await this.#leaser.members();
+    this.#members = await this.readMembers();
+  }
+
+  /** A node that a status has shown is also among `otherNodes` from then on. */
+  async readMembers(): Promise<readonly Member[]> {
+    this.#lastRead = await this.#leaser.members();
+    return this.#lastRead;
   }
 
   announceSeal(): Promise<boolean> {
@@ -100,15 +108,15 @@ export class Membership {
       .map(({ clusterAddress }) => clusterAddress);
   }
 
-  /** At the last heartbeat. A restarted node has a new ID, and its earlier process stays listed for a while. */
+  /** At the last read. A restarted node has a new ID, and its earlier process stays listed for a while. */
   otherNodes(): readonly Member[] {
     const isRestartOf = (earlier: Member, later: Member) =>
       later.lastEchoAgoMs < earlier.lastEchoAgoMs &&
       later.hostname === earlier.hostname &&
       later.apiAddress === earlier.apiAddress &&
       later.clusterAddress === earlier.clusterAddress;
-    return this.#members.filter(
-      (node) => node.id !== this.self.id && !this.#members.some((other) => isRestartOf(node, other)),
+    return this.#lastRead.filter(
+      (node) => node.id !== this.self.id && !this.#lastRead.some((other) => isRestartOf(node, other)),
     );
   }
 
