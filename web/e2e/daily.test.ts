@@ -326,7 +326,7 @@ describe('daily work', () => {
     await row.getByRole('button', { name: 'Delete', exact: true }).click();
     await accessible();
     await visitor.confirm('Delete');
-    await row.getByText('Deleted').waitFor();
+    await row.getByText('Deleted', { exact: true }).waitFor();
     await row.getByRole('link', { name: 'Version 2' }).click();
     await visitor.see('Version 2 is deleted');
     await accessible();
