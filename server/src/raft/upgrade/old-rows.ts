@@ -5,7 +5,6 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import type { EtcdEngine } from '../../storage/etcd/engine.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
-import { hasReason } from '../../storage/etcd/problem.ts';
 import { AWAY_MS_MAX } from '../../storage/remote-engine.ts';
 import { raiseToLog } from '../log/format.ts';
 
@@ -24,7 +23,7 @@ export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type
       for (const { name } of client.endpoints) {
         await client
           .status(name)
-          .then(() => client.compactAt(name, revision).catch(unlessCompacted))
+          .then(() => client.compactAt(name, revision))
           .then(() => client.defragment(name))
           .catch(() => undefined);
       }
@@ -37,8 +36,4 @@ export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type
       );
     },
   };
-}
-
-function unlessCompacted(error: unknown): void {
-  if (!hasReason(error, 'compacted')) throw error;
 }

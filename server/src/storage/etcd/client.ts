@@ -13,7 +13,7 @@ import {
 } from './api.ts';
 import { Call, type CallOptions, type Plan } from './call.ts';
 import { type Endpoint, type Health, Link, type LinkOptions, type Login } from './link.ts';
-import { EtcdProblem } from './problem.ts';
+import { EtcdProblem, hasReason } from './problem.ts';
 import { type EtcdTime, REAL_TIME, stretched } from './time.ts';
 
 /** Defragmentation rewrites the whole database, and compaction may delete most of it, ms. */
@@ -147,18 +147,26 @@ export class EtcdClient {
     await this.#at(endpoint, 'moveLeader', { id }, options);
   }
 
-  /** Discards the history before `revision`. Resolves when the answering member has freed the space. */
+  /**
+   * Discards the history before `revision`. Resolves when the answering member has freed the space, also if an earlier call
+   * began that compaction. The other members may take longer.
+   */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
     await this.#atVoter(
       'compact',
       { revision, physical: true },
       { timeoutMs: MAINTENANCE_MS_MAX, ...options },
-    );
+    ).catch(unlessCompacted);
   }
 
   /** The same at the member behind one endpoint. */
-  async compactAt(endpoint: string, revision: number): Promise<void> {
-    await this.#at(endpoint, 'compact', { revision, physical: true }, { timeoutMs: MAINTENANCE_MS_MAX });
+  async compactAt(endpoint: string, revision: number, options: CallOptions = {}): Promise<void> {
+    await this.#at(
+      endpoint,
+      'compact',
+      { revision, physical: true },
+      { timeoutMs: MAINTENANCE_MS_MAX, ...options },
+    ).catch(unlessCompacted);
   }
 
   /** The member answers nothing else meanwhile. */
@@ -221,4 +229,8 @@ export class EtcdClient {
       .filter(({ endpoint }) => !this.#avoided.includes(endpoint.name))
       .sort((a, b) => rank(a) - rank(b));
   }
+}
+
+function unlessCompacted(error: unknown): void {
+  if (!hasReason(error, 'compacted')) throw error;
 }

@@ -13,7 +13,7 @@ import { type EtcdStatus, revisionOf } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import { SNAPSHOT_ENTRIES, WAL_FILES } from './flags.ts';
 import { mayPause } from './maintenance.ts';
-import { EtcdProblem, hasReason } from './problem.ts';
+import { EtcdProblem } from './problem.ts';
 
 export type EraseOptions = {
   readonly log: Log;
@@ -86,10 +86,7 @@ async function defragment(
   const members = await membersOf(client);
   const member = members.find((one) => one.name === name);
   if (member === undefined || member.isLearner || !mayPause(member, members)) return false;
-  // A member that has this revision compacted already answers when it has freed the space.
-  await client.compactAt(name, revision).catch((error: unknown) => {
-    if (!hasReason(error, 'compacted')) throw error;
-  });
+  await client.compactAt(name, revision);
   await pause(client, options, POLL_MS);
   await awaitMembers(client, options);
   options.log.write('info', 'defragmenting an etcd member for a purge', { member: name });

@@ -7,6 +7,7 @@ import { statusProblem } from './problem.ts';
 import { EtcdWorld, NO_ANSWER } from './testing/world.ts';
 
 const MIB = 1024 * 1024;
+const SLOW_MS = 15_000;
 
 /** Maintains three members with a quota of 1000 MiB for a while, and tells what was done to them. */
 async function maintain(
@@ -20,6 +21,8 @@ async function maintain(
     leader?: string;
     down?: string;
     behind?: string;
+    /** This member ends its compaction only after `SLOW_MS`. */
+    slow?: string;
     compactionMs?: number;
     forMs?: number;
     isWriter?: boolean;
@@ -33,6 +36,8 @@ async function maintain(
   const sizes = new Map<string, number>();
   const done: string[] = [];
   const measured = new Set<string>();
+  const usedAtFirst = state.used;
+  let compacted = 0;
   world.behavior = ({ member, method, request, answer }) => {
     if (member === state.down) return NO_ANSWER;
     const revision = state.ticking ? world.now() : 9;
@@ -41,7 +46,9 @@ async function maintain(
     if (method === 'status') {
       if (state.isDenied) throw statusProblem(7, 'etcdserver: permission denied');
       measured.add(member);
-      const [dbSize, dbSizeInUse] = [(sizes.get(member) ?? state.size) * MIB, state.used * MIB];
+      const dbSize = (sizes.get(member) ?? state.size) * MIB;
+      // Freed pages count as in use until later writes, and under the alarm there are none.
+      const dbSizeInUse = state.alarmed ? dbSize : state.used * MIB;
       return {
         header,
         dbSize,
@@ -53,8 +60,17 @@ async function maintain(
     if (method === 'alarm' && (request as Request<'alarm'>).action === ALARM_ACTIONS.get) {
       return { header, alarms: [{ memberId: 'b', alarm: ALARMS.noSpace }] };
     }
-    if (method === 'compact') state.used = state.compactsTo ?? state.used;
-    if (method === 'defragment') sizes.set(member, state.used);
+    const compactingMs = member === state.slow ? Math.max(0, SLOW_MS - world.now()) : 0;
+    if (method === 'compact') {
+      const { revision: asked = 0 } = request as Request<'compact'>;
+      if (asked <= compacted) {
+        const problem = statusProblem(11, 'etcdserver: mvcc: required revision has been compacted');
+        return new Promise((_, reject) => world.after(compactingMs, () => reject(problem)));
+      }
+      compacted = asked;
+      state.used = state.compactsTo ?? state.used;
+    }
+    if (method === 'defragment') sizes.set(member, compactingMs > 0 ? usedAtFirst : state.used);
     if (method === 'alarm') state.alarmed = false;
     done.push(method === 'defragment' ? `defragment ${member}` : method);
     if (method !== 'compact' || state.compactionMs === undefined) return { header };
@@ -81,6 +97,18 @@ test('an alarm is cleared after compaction and the defragmentation of each membe
   assert.equal(room, 500);
   assert.equal(metrics.value('vault.etcd.used_bytes'), 300 * MIB);
   assert.equal(metrics.value('vault.etcd.limit_bytes'), 800 * MIB);
+});
+
+test('an alarm is cleared although one member compacts more slowly than the others', async () => {
+  const { done, room } = await maintain({
+    size: 1001,
+    used: 1001,
+    compactsTo: 300,
+    alarmed: true,
+    slow: 'b',
+  });
+  assert.deepEqual(done, ['compact', 'defragment a', 'defragment b', 'defragment c', 'alarm']);
+  assert.equal(room, 500);
 });
 
 test('an alarm stays while there is no room', async () => {

@@ -9,7 +9,7 @@ import { ALARMS, type EtcdStatus, revisionOf } from './api.ts';
 import type { EtcdClient } from './client.ts';
 import type { EtcdEngine } from './engine.ts';
 import type { Endpoint } from './link.ts';
-import { EtcdProblem, hasReason } from './problem.ts';
+import { EtcdProblem } from './problem.ts';
 
 const MIB = 1024 * 1024;
 const MEASURE_MS = 1000;
@@ -225,7 +225,7 @@ class Maintainer {
     // Any node may compact. Under the alarm none is active.
     if (!hasLocal && !survey.alarmed && this.#options.isActive?.() !== true) return compact;
     const fragmented = survey.members.find((member) => this.#wantsDefragmentation(survey, member));
-    if (fragmented !== undefined) return () => this.#defragment(fragmented);
+    if (fragmented !== undefined) return () => this.#defragment(fragmented, survey);
     if (compact !== undefined) return compact;
     const hasRoom = survey.size < survey.quota * ALARMING_PART && this.#compacted.revision >= survey.revision;
     return survey.alarmed && hasRoom ? () => this.#disarm() : undefined;
@@ -260,19 +260,21 @@ class Maintainer {
 
   async #compact(revision: number, { inUse }: Survey): Promise<void> {
     const begun = this.#client.time.now();
-    await this.#client.compact(revision, { signal: this.#closed.signal }).catch((error: unknown) => {
-      if (!hasReason(error, 'compacted')) throw error;
-    });
+    await this.#client.compact(revision, { signal: this.#closed.signal });
     const now = this.#client.time.now();
     this.#compacted = { at: now, tookMs: now - begun, revision, inUse };
     this.#defragmented.clear();
     this.#options.env.metrics.increment('vault.etcd.compactions');
   }
 
-  async #defragment({ endpoint, dbSize, dbSizeInUse }: Measured): Promise<void> {
+  async #defragment({ endpoint, dbSize, dbSizeInUse }: Measured, { alarmed }: Survey): Promise<void> {
     const { log, metrics } = this.#options.env;
+    const options = { signal: this.#closed.signal };
+    const { revision } = this.#compacted;
+    // The member may still be compacting. Under the alarm, what it frees afterwards would never show in its status.
+    if (alarmed && revision > 0) await this.#client.compactAt(endpoint, revision, options);
     log.write('info', 'defragmenting an etcd member', { member: endpoint, bytes: dbSize, used: dbSizeInUse });
-    await this.#client.defragment(endpoint, { signal: this.#closed.signal });
+    await this.#client.defragment(endpoint, options);
     this.#defragmented.add(endpoint);
     metrics.increment('vault.etcd.defragmentations');
     // The next one waits for a survey that began after this one.
