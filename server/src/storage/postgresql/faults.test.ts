@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { FencedError, type FencingToken, NoRoom } from '@holdfast/core/storage/engine/engine';
+import { until } from '../../../../tools/cluster/node.ts';
 import { CuttingProxy } from '../testing/cutting-proxy.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import type { PostgresqlEngine } from './engine.ts';
@@ -99,7 +100,7 @@ test('writers go on over a crash of the database, and every acknowledged write i
     await server.stop(how);
     await server.start();
     const count = acknowledged.length;
-    while (acknowledged.length < count + 20) await engine.get('a');
+    await until('writes resume', () => engine.get('a').then(() => acknowledged.length >= count + 20));
   }
   stop = true;
   await Promise.all(writers);
@@ -166,7 +167,7 @@ test('a statement that the database cancels has written nothing, and the next on
   );
   const onSleeper = (what: string) =>
     server.sql(`SELECT ${what} FROM pg_stat_activity WHERE wait_event = 'PgSleep'`, 'postgres');
-  while ((await onSleeper('pid')).length === 0);
+  await until('the row is held', async () => (await onSleeper('pid')).length > 0);
   await assert.rejects(put('b'), /the database cancelled the statement.*the storage is read-only until/);
   await onSleeper('pg_cancel_backend(pid)');
   await held;
@@ -180,7 +181,7 @@ test('without a free connection it waits for one', async () => {
   await server.sql('ALTER ROLE vault CONNECTION LIMIT 0');
   await dropConnections();
   const waiting = Promise.all([put('b'), engine.get('a')]);
-  while (!server.log.includes('too many connections for role')) await server.sql('SELECT 1');
+  await until('a connection is refused', async () => server.log.includes('too many connections for role'));
   await server.sql('ALTER ROLE vault CONNECTION LIMIT -1');
   await waiting;
   assert.deepEqual(await keys(), ['a', 'b']);
@@ -194,7 +195,8 @@ test('a replica that took over without the newest commits is noticed by reads an
   const both = await open(hosts, (reason) => told.push(reason));
   const own = await both.acquire();
   await put('replicated', '1', both, own);
-  while ((await replica.sql(`SELECT FROM "${table}" WHERE key = 'replicated'`)).length === 0);
+  const replicated = `SELECT FROM "${table}" WHERE key = 'replicated'`;
+  await until('the replica has the write', async () => (await replica.sql(replicated)).length > 0);
   await replica.stop('fast');
   await put('lost', '1', both, own);
   await server.stop('immediate');

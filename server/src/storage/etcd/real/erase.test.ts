@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
+import { until } from '../../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../../tools/need.ts';
 import { rewriteFiles } from '../erase.ts';
 import { memberFlags, WAL_FILES } from '../flags.ts';
@@ -40,6 +40,6 @@ test('a deleted row is left only in WAL files that etcd no longer keeps', async 
     [],
   );
   // A snapshot releases the older files.
-  while (indexIn(files('snap').at(-1)) <= indexIn(kept[0])) await sleep(50, undefined, { signal: t.signal });
+  await until('etcd takes a snapshot', async () => indexIn(files('snap').at(-1)) > indexIn(kept[0]));
   assert.deepEqual(await engine.get('stays'), utf8('stays'));
 });

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
+import { until } from '../../../../../tools/cluster/node.ts';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
 import { needEtcd, needEtcdctl } from '../../../../../tools/need.ts';
 import { parseConfig } from '../../../config/load.ts';
@@ -84,12 +84,13 @@ async function startNode(path: string) {
       headers: { 'X-Vault-Token': token },
       ...(body && { method: 'PUT', body: JSON.stringify(body) }),
     };
-    for (; ; await sleep(100)) {
+    return until(`${path} is served`, async () => {
       const response = await fetch(`http://${api}/v1/${path}`, init);
       const answer = await response.text();
       if (response.ok) return JSON.parse(answer || '{}');
       assert.ok(response.status > 500, answer);
-    }
+      return false;
+    });
   };
   return { server, call };
 }

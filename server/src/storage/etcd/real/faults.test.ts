@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { after, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { NoRoom } from '@holdfast/core/storage/engine/engine';
+import { until } from '../../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../../tools/need.ts';
 import { systemClock } from '../../../process/world.ts';
 import { EtcdClient } from '../client.ts';
@@ -12,32 +12,33 @@ import { memberFlags } from '../flags.ts';
 import { etcdLeaser } from '../leaser.ts';
 import { startMaintenance } from '../maintenance.ts';
 import { openEtcdEngine } from '../open.ts';
-import { startEtcd } from '../testing/etcd-cluster.ts';
+import { startEtcd, type TestCluster } from '../testing/etcd-cluster.ts';
 
 const MIB = 1024 * 1024;
 const QUOTA_BYTES = 40 * MIB;
 const NODE = { id: 'n', hostname: 'n', apiAddress: '', clusterAddress: '', version: '1' };
+/** Many pages for each commit. A compaction copies the pages that it touches, which is nearly all of them if a commit is one large row. */
+const ROWS = 32;
+const ROW_BYTES = 16 * 1024;
+/** Half of etcd's defaults, so that a split vote also ends within one renewal of the lease. */
+const QUICK_ELECTIONS = ['--heartbeat-interval=50', '--election-timeout=500'];
 
-const etcd = await startEtcd(needEtcd(), 3, memberFlags(QUOTA_BYTES));
-after(() => etcd.stop());
-const engine = openEtcdEngine(etcd.client, { type: 'raft' });
-const fence = await engine.acquire();
-
-async function until(holds: () => Promise<boolean> | boolean): Promise<void> {
-  while (!(await holds())) await sleep(50);
+function rowsOf(name: string): readonly string[] {
+  return Array.from({ length: ROWS }, (_, i) => `${name}/${i}`);
 }
 
 /** False if the commit was refused for lack of room. */
-function stores(key: string, bytes: number): Promise<boolean> {
-  return engine.commit([{ key, value: randomBytes(bytes) }], fence).then(
+function isStored(commit: Promise<unknown>): Promise<boolean> {
+  return commit.then(
     () => true,
     (error: unknown) => (error instanceof NoRoom ? false : Promise.reject(error)),
   );
 }
 
-async function leader(): Promise<number> {
-  const statuses = await Promise.all(etcd.endpoints.map(({ name }) => etcd.client.status(name)));
-  return statuses.findIndex(({ leader, header }) => leader === header?.memberId);
+async function leaderOf({ endpoints, client }: TestCluster): Promise<number | false> {
+  const statuses = await Promise.all(endpoints.map(({ name }) => client.status(name)));
+  const index = statuses.findIndex(({ leader, header }) => leader === header?.memberId);
+  return index >= 0 && index;
 }
 
 test("a commit beyond etcd's default limits, with a value of 16 MiB, is stored whole", async () => {
@@ -57,9 +58,19 @@ test("a commit beyond etcd's default limits, with a value of 16 MiB, is stored w
   }
 });
 
-test('maintenance clears the alarm, stops writes before the quota, and takes them again after deletions', async () => {
-  await until(async () => !(await stores('history', MIB / 2)));
-  assert.notDeepEqual(await etcd.client.alarms(), []);
+test('maintenance clears the alarm, stops writes before the quota, and takes them again after deletions', async (t) => {
+  const etcd = await startEtcd(needEtcd(), 3, memberFlags(QUOTA_BYTES));
+  t.after(() => etcd.stop());
+  const engine = openEtcdEngine(etcd.client, { type: 'raft' });
+  const fence = await engine.acquire();
+  const stores = async (name: string) => {
+    // As the leader lease does in a server: etcd counts freed pages only at later writes.
+    await isStored(engine.commit([{ key: 'heartbeat', value: utf8('') }], fence, 'urgent'));
+    const writes = rowsOf(name).map((key) => ({ key, value: randomBytes(ROW_BYTES) }));
+    return isStored(engine.commit(writes, fence));
+  };
+  await until('etcd refuses a write', async () => !(await stores('history')));
+  await until('etcd raises its alarm', async () => (await etcd.client.alarms()).length > 0);
   const env = testEnv();
   const maintenance = startMaintenance(etcd.client, {
     engine,
@@ -67,41 +78,42 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
     quotaBytes: QUOTA_BYTES,
     isActive: () => true,
   });
-  try {
-    await until(() => stores('k', 1));
-    let count = 0;
-    await until(async () => !(await stores(`filler/${count++}`, MIB / 2)));
-    await assert.rejects(
-      engine.commit([{ key: 'k', value: randomBytes(20 * MIB) }], fence),
-      /size limit of 32 MiB/,
-    );
-    assert.deepEqual(await etcd.client.alarms(), []);
-    await engine.commit(
-      Array.from({ length: count }, (_, i) => ({ key: `filler/${i}`, value: undefined })),
-      fence,
-    );
-    await until(async () => {
-      // As the leader lease does in a server: etcd counts freed pages only at later writes.
-      await engine.commit([{ key: 'heartbeat', value: utf8('') }], fence, 'urgent');
-      return stores('k', MIB / 2);
-    });
-    assert.ok(env.log.lines.some(({ message }) => message === "cleared etcd's NOSPACE alarm"));
-  } finally {
-    maintenance.close();
-  }
+  t.after(() => maintenance.close());
+  await until('writes resume after the alarm', () => stores('k'));
+
+  // An earlier refusal comes from the engine's estimate, and ends with the next measurement.
+  const fillers: string[] = [];
+  await until('writes stop near the size limit', async () => {
+    const name = `filler/${fillers.length}`;
+    if (!(await stores(name))) return fillers.length * ROWS * ROW_BYTES > QUOTA_BYTES / 2;
+    fillers.push(name);
+    return false;
+  });
+  await assert.rejects(
+    engine.commit([{ key: 'k', value: randomBytes(20 * MIB) }], fence),
+    /size limit of 32 MiB/,
+  );
+  assert.deepEqual(await etcd.client.alarms(), []);
+  await engine.commit(
+    fillers.flatMap(rowsOf).map((key) => ({ key, value: undefined })),
+    fence,
+  );
+  await until('writes resume after the deletions', () => stores('k'));
+  assert.ok(env.log.lines.some(({ message }) => message === "cleared etcd's NOSPACE alarm"));
 });
 
 for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
-  test(`commits, reads and the lease go on after ${signal} of the leader, which is the local member`, async () => {
-    await until(async () => (await leader()) >= 0);
-    const victim = await leader();
+  test(`commits, reads and the lease go on after ${signal} of the leader, which is the local member`, async (t) => {
+    const etcd = await startEtcd(needEtcd(), 3, QUICK_ELECTIONS);
+    t.after(() => etcd.stop());
+    const victim = await until('etcd has a leader', () => leaderOf(etcd));
     const client = new EtcdClient(
       etcd.endpoints.map((endpoint, i) => ({ ...endpoint, local: i === victim })),
     );
     try {
-      const writer = openEtcdEngine(client, { type: 'raft', prefix: `${signal}/` });
+      const writer = openEtcdEngine(client, { type: 'etcd' });
       const token = await writer.acquire();
-      const lease = await etcdLeaser(client, { clock: systemClock(), prefix: `${signal}/` }).acquire(NODE);
+      const lease = await etcdLeaser(client, { clock: systemClock() }).acquire(NODE);
       etcd.signal(victim, signal);
       const [renewed] = await Promise.all([
         lease?.renew(),
@@ -111,7 +123,6 @@ for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
       assert.deepEqual(await writer.get('k'), utf8('v'));
     } finally {
       client.close();
-      etcd.signal(victim, 'SIGCONT');
     }
   });
 }
