@@ -36,6 +36,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   sim: { kind: 'proof', places: ['sim/src'] },
   fuzz: { kind: 'proof', places: ['tests/fuzz'] },
   advice: { kind: 'proof', places: ['tools/advice'], realTime: true },
+  watchdog: { kind: 'proof', places: ['tools/watchdog.test.ts'], realTime: true },
   soak: { kind: 'proof', places: ['tests/soak'] },
   bench: { kind: 'test', places: ['bench'] },
   smoke: {

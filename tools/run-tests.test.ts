@@ -14,6 +14,13 @@ after(() => rmSync(folder, { recursive: true }));
 
 const BEGINNING = `import { test } from 'node:test'; import { existsSync, writeFileSync } from 'node:fs';`;
 
+const QUIET = {
+  atOnce: 2,
+  mayRetry: () => false,
+  fileMsMax: Number.POSITIVE_INFINITY,
+  stdio: 'ignore',
+} as const;
+
 function file(name: string, body: string): string {
   const path = join(folder, `${name}.test.ts`);
   writeFileSync(path, `${BEGINNING}\ntest('${name}', () => { ${body} });\n`);
@@ -27,14 +34,14 @@ function flaky(name: string): string {
 }
 
 async function run(files: readonly string[], mayRetry = true) {
-  const { passed, flaky } = await runTests(files, 2, () => mayRetry, 'ignore');
+  const { passed, flaky } = await runTests(files, { ...QUIET, mayRetry: () => mayRetry });
   return { passed, flaky };
 }
 
 test('a run gives the time of each file, and what ran short', async () => {
   const slow = file('slow', 'return new Promise((done) => setTimeout(done, 300));');
   const brief = file('brief', `console.log('other'); console.log('${SHORT}1 of 2 cases');`);
-  const { times, short } = await runTests([slow, brief], 2, () => false, 'ignore');
+  const { times, short } = await runTests([slow, brief], QUIET);
   assert.deepEqual(times.map(({ file }) => file).sort(), [relative(ROOT, brief), relative(ROOT, slow)]);
   assert.ok(times.some(({ file, ms }) => file === relative(ROOT, slow) && ms >= 300));
   assert.deepEqual(short, [`${SHORT}1 of 2 cases`]);

@@ -2,15 +2,18 @@
  * Runs files of tests. Those with real browsers, processes and clocks get a second try, and whoever needed it is named:
  * docs/decisions/0024-a-second-try.md.
  */
+import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { constants, setPriority, tmpdir } from 'node:os';
-import { basename, join, relative } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Finding } from './findings.ts';
 import { ROOT } from './layers.ts';
 import { rulesOf, runsBehind } from './parts.ts';
 import { processesOf } from './shared-processes.ts';
+import { watchFiles } from './watchdog.ts';
 
 /** More files than this do not fail by chance. */
 const SECOND_TRIES_MAX = 2;
@@ -20,6 +23,16 @@ const FLAKY_LIST = 'tests/flaky.md';
 const REPORTER = fileURLToPath(new URL('findings.ts', import.meta.url));
 
 export type FileTime = { readonly file: string; readonly ms: number };
+
+export type RunOptions = {
+  /** How many files run at the same time. */
+  readonly atOnce: number;
+  /** Whether a file, relative to the root, may be run again. */
+  readonly mayRetry: (file: string) => boolean;
+  /** A file that takes longer is killed, and has failed. */
+  readonly fileMsMax: number;
+  readonly stdio: 'inherit' | 'ignore';
+};
 
 export type TestRun = {
   readonly passed: boolean;
@@ -35,22 +48,14 @@ export type TestRun = {
 
 type Try = Omit<TestRun, 'flaky'> & { readonly failed: readonly string[] };
 
-/**
- * @param atOnce how many files run at the same time.
- * @param mayRetry whether a file, relative to the root, may be run again.
- */
-export async function runTests(
-  files: readonly string[],
-  atOnce: number,
-  mayRetry: (file: string) => boolean,
-  stdio: 'inherit' | 'ignore' = 'inherit',
-): Promise<TestRun> {
-  const { failed, ...first } = await runOnce(files, atOnce, stdio);
+export async function runTests(files: readonly string[], options: RunOptions): Promise<TestRun> {
+  const { mayRetry, stdio } = options;
+  const { failed, ...first } = await runOnce(files, options);
   if (first.passed || failed.length === 0 || failed.length > SECOND_TRIES_MAX || !failed.every(mayRetry)) {
     return { ...first, flaky: [] };
   }
   if (stdio === 'inherit') console.error(`== a second try for ${failed.join(' and ')}: the failure is above`);
-  const second = await runOnce(failed, 1, stdio);
+  const second = await runOnce(failed, { ...options, atOnce: 1 });
   return { ...first, passed: second.passed, flaky: second.passed ? failed : [] };
 }
 
@@ -63,12 +68,13 @@ export function flakyNotice(file: string): string {
   return `FLAKY: ${file} failed once and passed on its retry. Look for its ✖ above. ${advice}`;
 }
 
-async function runOnce(files: readonly string[], atOnce: number, stdio: 'inherit' | 'ignore'): Promise<Try> {
+async function runOnce(files: readonly string[], { atOnce, fileMsMax, stdio }: RunOptions): Promise<Try> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   const list = join(folder, 'findings');
   // A runner that believes to be the child of another one runs nothing.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   try {
+    const processes = processesOf(files, (file) => rulesOf(file).pure === true, folder);
     const child = spawn(
       process.execPath,
       [
@@ -79,19 +85,23 @@ async function runOnce(files: readonly string[], atOnce: number, stdio: 'inherit
         `--test-reporter=${REPORTER}`,
         `--test-reporter-destination=${list}`,
         `--test-concurrency=${atOnce}`,
-        ...processesOf(files, (file) => rulesOf(file).pure === true, folder),
+        ...processes,
       ],
       { cwd: ROOT, stdio, env },
     );
+    await once(child, 'spawn');
+    assert(child.pid !== undefined);
     // The runner hands this on to the processes that it starts.
-    if (child.pid !== undefined && files.every(runsBehind))
-      setPriority(child.pid, constants.priority.PRIORITY_LOW);
-    const status = await new Promise<number | null>((resolve, reject) => {
-      child.once('error', reject);
-      child.once('exit', resolve);
+    if (files.every(runsBehind)) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    const overdue: Finding[] = [];
+    using _watchdog = watchFiles(child.pid, processes, fileMsMax, ({ file, killed }) => {
+      const why = `still running after ${fileMsMax / 1000} s; killed ${killed.join(', ')}`;
+      if (stdio === 'inherit') console.error(`✖ TIMEOUT: ${file}: ${why}`);
+      overdue.push({ kind: 'failed', file: resolve(ROOT, file), why });
     });
+    const [status] = await once(child, 'exit');
     const lines = readFileSync(list, 'utf8').split('\n').filter(Boolean);
-    const found = lines.map((line) => JSON.parse(line) as Finding);
+    const found = [...overdue, ...lines.map((line) => JSON.parse(line) as Finding)];
     const nameOf = (file: string): string =>
       file.startsWith(folder) ? basename(file) : relative(ROOT, file);
     const failed = Map.groupBy(
@@ -99,7 +109,7 @@ async function runOnce(files: readonly string[], atOnce: number, stdio: 'inherit
       ({ file }) => relative(ROOT, file),
     );
     return {
-      passed: status === 0,
+      passed: status === 0 && overdue.length === 0,
       failed: [...failed.keys()],
       failures: [...failed].map(([file, [first]]) => `${file}: ${first?.why}`),
       times: found.flatMap((one) => (one.kind === 'ended' ? [{ file: nameOf(one.file), ms: one.ms }] : [])),

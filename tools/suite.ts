@@ -1,6 +1,7 @@
 /** Runs the tests that a command line asks for, part after part. */
 import { IS_SHORT, SHORT, TODAY } from './campaign.ts';
 import { ROOT } from './layers.ts';
+import { needBundledEtcd } from './need.ts';
 import { asked, PARTS, partOf, rulesOf, runsBehind } from './parts.ts';
 import { deferredOn } from './rotations.ts';
 import { run } from './run.ts';
@@ -9,6 +10,9 @@ import { Timings } from './timings.ts';
 
 /** Files at once in the parts that run together. One more than two cores, because many tests wait for timers and servers. */
 const TOGETHER = 3;
+
+/** In CI. The slowest file takes about half of it on a machine where it first installs its programs. */
+const FILE_MS_MAX = 10 * 60_000;
 
 /** Ends this process with 2 when a word names no test, with 1 when a test fails. */
 export async function runSuite(kind: 'test' | 'proof', words: readonly string[]): Promise<void> {
@@ -27,13 +31,21 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     await timings.stage('build', () => import('./build.ts'));
     await timings.stage('the browser', () => run('the browser', 'node', ['web/e2e/install-main.ts']));
   }
+  if (isWhole && kind === 'proof') {
+    // On a new machine, several files would otherwise compile it at the same time.
+    console.error('== the bundled etcd');
+    await timings.stage('the bundled etcd', async () => needBundledEtcd());
+  }
   const runs: (TestRun & { readonly what: string })[] = [];
   const runFiles = async (what: string, files: readonly string[], atOnce: number): Promise<void> => {
     if (files.length === 0) return;
     console.error(`== ${what}`);
     const mayRetry = (file: string): boolean => rulesOf(file).realTime === true;
+    // A full campaign takes far longer, and so does a file that gets only the CPU time that others leave.
+    const fileMsMax = IS_SHORT && !files.some(runsBehind) ? FILE_MS_MAX : Number.POSITIVE_INFINITY;
+    const options = { atOnce, mayRetry, fileMsMax, stdio: 'inherit' } as const;
     // The other parts still run after a failure, so that one long run shows every failure.
-    runs.push({ what, ...(await timings.stage(what, () => runTests(files, atOnce, mayRetry))) });
+    runs.push({ what, ...(await timings.stage(what, () => runTests(files, options))) });
   };
   const behind = runFiles('tests that run behind the others', due.filter(runsBehind), 1);
   const together = due.filter((file) => rulesOf(file).alone === undefined && !runsBehind(file));

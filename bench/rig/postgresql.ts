@@ -6,9 +6,9 @@ import pg from 'pg';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { must } from '../../tools/need.ts';
+import { familyOf } from '../../tools/processes.ts';
 import type { Run } from '../measurement.ts';
 import { VALUE } from './secrets.ts';
-import { familyOf } from './usage.ts';
 
 export const UPSERT = `INSERT INTO kv VALUES ($1, 1, '${VALUE}')
   ON CONFLICT (key) DO UPDATE SET version = kv.version + 1, value = excluded.value`;

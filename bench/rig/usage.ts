@@ -1,6 +1,6 @@
 /** What a process uses with all its threads and children, as Linux counts it. */
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { familyOf, procFile } from '../../tools/processes.ts';
 
 /** The anonymous part leaves out mapped files, which the kernel takes back when it needs the room. */
 export type Memory = { readonly rssMb: number; readonly anonymousMb: number };
@@ -10,14 +10,9 @@ const TICK_MS = 10;
 const WATCH_MS = 50;
 const REST_MS = 150;
 
-export function familyOf(pid: number): readonly number[] {
-  const children = told(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number);
-  return [pid, ...children.flatMap(familyOf)];
-}
-
 /** User and system time so far. */
 export function cpuMs(pid: number): number {
-  return familyOf(pid).reduce((sum, one) => sum + msIn(told(one, 'stat')), 0);
+  return familyOf(pid).reduce((sum, one) => sum + msIn(procFile(one, 'stat')), 0);
 }
 
 /** The times in `stat`: user and system, then those of children that have ended. */
@@ -36,13 +31,13 @@ export function watchCpu(...pids: readonly number[]): (count: number) => number 
 /** Bytes that it has caused to be sent to a disk so far. */
 export function writtenBytes(pid: number): number {
   return familyOf(pid).reduce(
-    (sum, one) => sum + Number(/^write_bytes: (\d+)/m.exec(told(one, 'io'))?.[1] ?? 0),
+    (sum, one) => sum + Number(/^write_bytes: (\d+)/m.exec(procFile(one, 'io'))?.[1] ?? 0),
     0,
   );
 }
 
 export function memoryOf(pid: number): Memory {
-  const texts = familyOf(pid).map((one) => told(one, 'status'));
+  const texts = familyOf(pid).map((one) => procFile(one, 'status'));
   const mb = (line: RegExp): number =>
     (texts.reduce((sum, text) => sum + Number(line.exec(text)?.[1] ?? 0), 0) * 1024) / 1e6;
   return { rssMb: mb(/^VmRSS:\s+(\d+)/m), anonymousMb: mb(/^RssAnon:\s+(\d+)/m) };
@@ -69,14 +64,5 @@ export async function atRest(pid: number, limitMs: number, quietMs: number = RES
     const before = cpuMs(pid);
     await sleep(quietMs);
     if (cpuMs(pid) - before <= Math.max(TICK_MS, quietMs / 30)) return;
-  }
-}
-
-function told(pid: number, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
-  } catch {
-    // A child may end between two looks.
-    return '';
   }
 }

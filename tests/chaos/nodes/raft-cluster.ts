@@ -1,8 +1,8 @@
 /** Three nodes with Raft storage, each on a host and a small disk of its own. */
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
-import { familyOf } from '../../../bench/rig/usage.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { familyOf } from '../../../tools/processes.ts';
 import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
 import type { Site } from '../../acceptance/site.ts';
 import type { Lan } from '../namespaces.ts';

@@ -1,0 +1,32 @@
+/** Processes as Linux shows them in /proc. On other systems, none has children or files. */
+import { readFileSync, readlinkSync } from 'node:fs';
+
+/** Empty if the process has ended. */
+export function procFile(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+/** Where its standard output and standard error lead, such as `socket:[4711]`. */
+export function outputsOf(pid: number): readonly string[] {
+  return [1, 2].flatMap((descriptor) => {
+    try {
+      return readlinkSync(`/proc/${pid}/fd/${descriptor}`);
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** Those that its main thread started. */
+export function childrenOf(pid: number): readonly number[] {
+  return procFile(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number);
+}
+
+/** The process and its descendants, parents first. */
+export function familyOf(pid: number): readonly number[] {
+  return [pid, ...childrenOf(pid).flatMap(familyOf)];
+}
