@@ -21,6 +21,8 @@ async function maintain(
     leader?: string;
     down?: string;
     behind?: string;
+    /** Member b is a learner, with a file of this size. */
+    learnerSize?: number;
     /** This member ends its compaction only after `SLOW_MS`. */
     slow?: string;
     compactionMs?: number;
@@ -34,6 +36,7 @@ async function maintain(
   const world = new EtcdWorld();
   const env = testEnv();
   const sizes = new Map<string, number>();
+  if (state.learnerSize !== undefined) sizes.set('b', state.learnerSize);
   const done: string[] = [];
   const measured = new Set<string>();
   const usedAtFirst = state.used;
@@ -43,6 +46,7 @@ async function maintain(
     const revision = state.ticking ? world.now() : 9;
     const header = { memberId: member, revision: member === state.behind ? 0 : revision, term: 1 };
     if (method === 'range') return answer();
+    const isLearner = member === 'b' && state.learnerSize !== undefined;
     if (method === 'status') {
       if (state.isDenied) throw statusProblem(7, 'etcdserver: permission denied');
       measured.add(member);
@@ -53,10 +57,12 @@ async function maintain(
         header,
         dbSize,
         dbSizeInUse,
+        isLearner,
         leader: state.leader ?? 'a',
         errors: state.alarmed ? ['alarm:NOSPACE'] : (state.errors ?? []),
       };
     }
+    if (isLearner) throw statusProblem(14, 'etcdserver: rpc not supported for learner');
     if (method === 'alarm' && (request as Request<'alarm'>).action === ALARM_ACTIONS.get) {
       return { header, alarms: [{ memberId: 'b', alarm: ALARMS.noSpace }] };
     }
@@ -109,6 +115,15 @@ test('an alarm is cleared although one member compacts more slowly than the othe
   });
   assert.deepEqual(done, ['compact', 'defragment a', 'defragment b', 'defragment c', 'alarm']);
   assert.equal(room, 500);
+});
+
+test('a learner, which refuses defragmentation, holds up no other member', async () => {
+  const voters = ['defragment a', 'defragment c'];
+  assert.deepEqual((await maintain({ size: 500, used: 50, learnerSize: 500 })).done, voters);
+  const full = { size: 1001, used: 1001, compactsTo: 300, alarmed: true };
+  assert.deepEqual((await maintain({ ...full, learnerSize: 900 })).done, ['compact', ...voters, 'alarm']);
+  // A full learner would raise the alarm again at the next write.
+  assert.deepEqual((await maintain({ ...full, learnerSize: 1001 })).done, ['compact', ...voters]);
 });
 
 test('an alarm stays while there is no room', async () => {

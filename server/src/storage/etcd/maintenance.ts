@@ -247,6 +247,8 @@ class Maintainer {
     member: Measured,
   ): boolean {
     const { dbSize, dbSizeInUse, endpoint } = member;
+    // A learner refuses it, and would be chosen again ahead of all other work.
+    if (member.isLearner) return false;
     if (this.#options.hasDiskRoom?.(endpoint, dbSizeInUse) === false) return false;
     const free = dbSize - dbSizeInUse;
     // What a compaction freed counts as in use until later writes, and under the alarm there are none.
