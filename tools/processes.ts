@@ -1,5 +1,9 @@
 /** Processes as Linux shows them in /proc. On other systems, none has children or files. */
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+
+export function allProcesses(): readonly number[] {
+  return readdirSync('/proc').map(Number).filter(Number.isInteger);
+}
 
 /** Empty if the process has ended. */
 export function procFile(pid: number, file: string): string {

@@ -14,12 +14,7 @@ after(() => rmSync(folder, { recursive: true }));
 
 const BEGINNING = `import { test } from 'node:test'; import { existsSync, writeFileSync } from 'node:fs';`;
 
-const QUIET = {
-  atOnce: 2,
-  mayRetry: () => false,
-  fileMsMax: Number.POSITIVE_INFINITY,
-  stdio: 'ignore',
-} as const;
+const QUIET = { atOnce: 2, mayRetry: () => false, stdio: 'ignore' } as const;
 
 function file(name: string, body: string): string {
   const path = join(folder, `${name}.test.ts`);

@@ -13,7 +13,7 @@ import type { Finding } from './findings.ts';
 import { ROOT } from './layers.ts';
 import { rulesOf, runsBehind } from './parts.ts';
 import { processesOf } from './shared-processes.ts';
-import { watchFiles } from './watchdog.ts';
+import { type TimeLimit, watchFiles } from './watchdog.ts';
 
 /** More files than this do not fail by chance. */
 const SECOND_TRIES_MAX = 2;
@@ -30,7 +30,7 @@ export type RunOptions = {
   /** Whether a file, relative to the root, may be run again. */
   readonly mayRetry: (file: string) => boolean;
   /** A file that takes longer is killed, and has failed. */
-  readonly fileMsMax: number;
+  readonly limit?: TimeLimit | undefined;
   readonly stdio: 'inherit' | 'ignore';
 };
 
@@ -68,7 +68,7 @@ export function flakyNotice(file: string): string {
   return `FLAKY: ${file} failed once and passed on its retry. Look for its ✖ above. ${advice}`;
 }
 
-async function runOnce(files: readonly string[], { atOnce, fileMsMax, stdio }: RunOptions): Promise<Try> {
+async function runOnce(files: readonly string[], { atOnce, limit, stdio }: RunOptions): Promise<Try> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   const list = join(folder, 'findings');
   // A runner that believes to be the child of another one runs nothing.
@@ -94,11 +94,13 @@ async function runOnce(files: readonly string[], { atOnce, fileMsMax, stdio }: R
     // The runner hands this on to the processes that it starts.
     if (files.every(runsBehind)) setPriority(child.pid, constants.priority.PRIORITY_LOW);
     const overdue: Finding[] = [];
-    using _watchdog = watchFiles(child.pid, processes, fileMsMax, ({ file, killed }) => {
-      const why = `still running after ${fileMsMax / 1000} s; killed ${killed.join(', ')}`;
-      if (stdio === 'inherit') console.error(`✖ TIMEOUT: ${file}: ${why}`);
-      overdue.push({ kind: 'failed', file: resolve(ROOT, file), why });
-    });
+    using _watchdog =
+      limit &&
+      watchFiles(child.pid, processes, limit, ({ file, killed }) => {
+        const why = `still running after ${limit.ms / 1000} s; killed ${killed.join(', ')}`;
+        if (stdio === 'inherit') console.error(`✖ TIMEOUT: ${file}: ${why}`);
+        overdue.push({ kind: 'failed', file: resolve(ROOT, file), why });
+      });
     const [status] = await once(child, 'exit');
     const lines = readFileSync(list, 'utf8').split('\n').filter(Boolean);
     const found = [...overdue, ...lines.map((line) => JSON.parse(line) as Finding)];

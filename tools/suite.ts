@@ -37,13 +37,15 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     await timings.stage('the bundled etcd', async () => needBundledEtcd());
   }
   const runs: (TestRun & { readonly what: string })[] = [];
+  let othersEnded = false;
   const runFiles = async (what: string, files: readonly string[], atOnce: number): Promise<void> => {
     if (files.length === 0) return;
     console.error(`== ${what}`);
     const mayRetry = (file: string): boolean => rulesOf(file).realTime === true;
-    // A full campaign takes far longer, and so does a file that gets only the CPU time that others leave.
-    const fileMsMax = IS_SHORT && !files.some(runsBehind) ? FILE_MS_MAX : Number.POSITIVE_INFINITY;
-    const options = { atOnce, mayRetry, fileMsMax, stdio: 'inherit' } as const;
+    const isBehind = files.some(runsBehind);
+    // A file that runs behind the others may get no CPU time until they have ended. A full campaign has no limit.
+    const limit = IS_SHORT ? { ms: FILE_MS_MAX, hasBegun: () => !isBehind || othersEnded } : undefined;
+    const options = { atOnce, mayRetry, limit, stdio: 'inherit' } as const;
     // The other parts still run after a failure, so that one long run shows every failure.
     runs.push({ what, ...(await timings.stage(what, () => runTests(files, options))) });
   };
@@ -55,6 +57,7 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     const files = due.filter((file) => partOf(file) === name);
     await runFiles(`tests that run alone: ${name}`, files, alone);
   }
+  othersEnded = true;
   await behind;
 
   const short = [

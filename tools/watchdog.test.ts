@@ -12,15 +12,15 @@ import { runTests } from './run-tests.ts';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-hangs-'));
 after(() => rmSync(folder, { recursive: true }));
 
-const LIMITED = { atOnce: 1, fileMsMax: 10_000, stdio: 'ignore' } as const;
+const LIMITED = { atOnce: 1, limit: { ms: 10_000, hasBegun: () => true }, stdio: 'ignore' } as const;
 
 /** Each follows the start of `server`, which has the file's output open. */
 const HANGS = {
   'waits forever': 'return new Promise(() => {});',
   'blocks its thread': 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);',
   'passes but does not exit': '',
-  'exits but leaves a server running':
-    'server.unref(); return new Promise((done) => setTimeout(done, 3000));',
+  'exits but leaves a server running': 'server.unref(); return new Promise((done) => setTimeout(done, 500));',
+  'hangs beside an orphan': `spawn('sh', ['-c', 'sleep 300 &'], { stdio: 'inherit' }); return new Promise(() => {});`,
 };
 
 /** Hangs on its first try only. Its path is relative to the root, as those of the parts are. */
@@ -42,7 +42,7 @@ function hanging(name: string, hang: string): { readonly file: string; serverPid
   return { file: relative(ROOT, path), serverPid: () => Number(readFileSync(pidFile, 'utf8')) };
 }
 
-suite('the time limit of a file', { concurrency: true }, () => {
+suite('the time limit of a file', { concurrency: true, timeout: 180_000 }, () => {
   for (const [name, hang] of Object.entries(HANGS)) {
     test(`a file that ${name} fails, and its server is killed`, async () => {
       const { file, serverPid } = hanging(name, hang);
@@ -56,6 +56,13 @@ suite('the time limit of a file', { concurrency: true }, () => {
       await until('the server has ended', async () => procFile(serverPid(), 'cmdline') === '');
     });
   }
+
+  test('time before the limit has begun does not count', async () => {
+    const slow = join(folder, 'slow.test.ts');
+    writeFileSync(slow, 'setTimeout(() => {}, 1500);');
+    const limit = { ms: 1, hasBegun: () => false };
+    assert.equal((await runTests([slow], { ...LIMITED, limit, mayRetry: () => false })).passed, true);
+  });
 
   test('a file that hangs once is retried, and the next file has its own time limit', async () => {
     const { file } = hanging('first', HANGS['waits forever']);
