@@ -47,6 +47,8 @@ export function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
   );
 }
 
+export const NO_PROTOCOL = 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL';
+
 /** For operators, who read it in the status. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['ECONNREFUSED', 'connection refused'],
@@ -60,10 +62,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['EAI_AGAIN', 'the name cannot be resolved at the moment'],
   ['ABORT_ERR', 'cancelled'],
   ['ETIMEDOUT', 'timed out'],
-  [
-    'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL',
-    'the node does not serve this protocol now: it may be sealed, or not the active node',
-  ],
+  [NO_PROTOCOL, 'the node does not serve this protocol now: it may be sealed, or not the active node'],
 ]);
 
 /** What happened in words that name no file and no secret. */

@@ -9,6 +9,7 @@ import { ALPN_DR } from '@holdfast/core/replication/dr/protocol/frames';
 import {
   type AlternateIdentity,
   type Connection,
+  NotServing,
   type TlsMaterial,
   UnknownAuthority,
 } from '@holdfast/core/replication/link/network';
@@ -142,7 +143,7 @@ test('another ALPN protocol and TLS 1.2 are refused', async () => {
   const { port, listener, accepted } = await listening(() => server);
   const network = tlsNetwork(clusterPort([], log));
   const options = { material: client, alpn: 'raft_storage_v1', timeoutMs: SLOW_MS };
-  await assert.rejects(network.connect(`127.0.0.1:${port}`, options, signal));
+  await assert.rejects(network.connect(`127.0.0.1:${port}`, options, signal), NotServing);
   const old = connectTls({ host: '127.0.0.1', port, maxVersion: 'TLSv1.2', rejectUnauthorized: false });
   await new Promise<void>((resolve) => old.on('error', () => resolve()));
   assert.equal(accepted.length, 0);

@@ -8,13 +8,14 @@ import { REQUEST_FRAME_BYTES_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
   type Connection,
+  NotServing,
   PERFORMANCE_ALPN,
   type ReplicationNetwork,
   type TlsMaterial,
   UnknownAuthority,
 } from '@holdfast/core/replication/link/network';
 import { dialTls } from '../outside/dial.ts';
-import { authorityHint, clusterTls, reasonOf } from './credentials.ts';
+import { authorityHint, clusterTls, NO_PROTOCOL, reasonOf } from './credentials.ts';
 import { FrameSocket } from './frame-socket.ts';
 import type { ClusterPort, Service } from './port.ts';
 
@@ -76,8 +77,10 @@ export async function dial(
   };
   const socket = await dialTls(splitAddress(address), tls, { signal, msMax: options.timeoutMs }).catch(
     (error: NodeJS.ErrnoException) => {
+      const message = `dial ${address}: ${reasonOf(error)}`;
+      if (error.code === NO_PROTOCOL) throw new NotServing(message, error);
       const Failure = OTHER_AUTHORITY.test(error.code ?? '') ? UnknownAuthority : Fault;
-      throw new Failure(`dial ${address}: ${reasonOf(error)}`, error);
+      throw new Failure(message, error);
     },
   );
   const certificate = socket.getPeerX509Certificate()?.raw;

@@ -16,7 +16,7 @@ import { storeCertificate, storeKeyPair } from './enroll/credentials.ts';
 import { expectFrame, FrameChannel } from './frames/channel.ts';
 import { FrameCodec } from './frames/codec.ts';
 import * as fields from './frames/fields.ts';
-import type { Connection } from './network.ts';
+import { type Connection, NotServing } from './network.ts';
 import type { PrimaryLink } from './primary-link.ts';
 
 /** A protocol other than DR's: one frame of its own, and the sync frames. */
@@ -95,6 +95,18 @@ test('a protocol with its own frame table dials a primary and syncs from it', as
 test('a refusal is reported in preference to a later address that is down', async () => {
   const { env, link, network, signal } = await primaryAndLink();
   await assert.rejects(dial(env, network, link, protocol('hi'), signal), RefusedByPrimary);
+});
+
+test('a node that is down is reported in preference to a standby node, in either order', async () => {
+  const { env, link, network, signal } = await primaryAndLink();
+  const connect: typeof network.connect = (address, ...rest) =>
+    address === 'standby:8201' ? Promise.reject(new NotServing(address)) : network.connect(address, ...rest);
+  const addresses = ['down:8201', 'standby:8201'];
+  for (const order of [addresses, addresses.toReversed()])
+    await assert.rejects(
+      dial(env, { ...network, connect }, link, protocol('hello'), signal, order),
+      /down:8201/,
+    );
 });
 
 test('nothing is sent to a peer that does not match the pin', async () => {

@@ -8,7 +8,7 @@ import { createScope } from '../../base/scope.ts';
 import { ENROLL_TEXT } from './enroll/texts.ts';
 import { FrameChannel } from './frames/channel.ts';
 import type { AnyFrame, FrameCodec } from './frames/codec.ts';
-import { type Connection, type ReplicationNetwork, UnknownAuthority } from './network.ts';
+import { type Connection, NotServing, type ReplicationNetwork, UnknownAuthority } from './network.ts';
 import { addressesOf, materialOf, type PrimaryLink, retiredLinks } from './primary-link.ts';
 
 /** How long an address has before the next one is dialled as well, ms. */
@@ -55,10 +55,7 @@ export function peerPin(env: Env, connection: Connection): string {
   return toHex(env.crypto.spkiFingerprint(connection.peerCertificate));
 }
 
-/**
- * Connects to the first address at which the handshake succeeds. Otherwise throws the first RefusedByPrimary, or the
- * last failure when no node refused.
- */
+/** Connects to the first address at which the handshake succeeds. Otherwise throws the most informative failure. */
 export async function dial<F extends AnyFrame, Welcome>(
   env: Env,
   network: ReplicationNetwork,
@@ -67,7 +64,7 @@ export async function dial<F extends AnyFrame, Welcome>(
   signal: Signal,
   addresses: readonly string[] = addressesOf(link),
 ): Promise<Welcomed<F, Welcome>> {
-  let failure: unknown = new Fault(NO_ADDRESS);
+  const failures: unknown[] = [];
   for (const address of addresses) {
     if (signal.aborted) throw signal.reason;
     try {
@@ -75,14 +72,11 @@ export async function dial<F extends AnyFrame, Welcome>(
       const connection = await network.connect(address, options, signal);
       return await handshakeOver(env, link, protocol, connection, address, signal);
     } catch (error) {
-      // A refusal is more informative than a later node that is merely down.
-      if (failure instanceof RefusedByPrimary) continue;
-      if (error instanceof UnknownAuthority && link.retired !== undefined)
-        failure = new OlderPrimary(address, error);
-      else if (error instanceof RefusedByPrimary || !(failure instanceof OlderPrimary)) failure = error;
+      const isOlder = error instanceof UnknownAuthority && link.retired !== undefined;
+      failures.push(isOlder ? new OlderPrimary(address, error) : error);
     }
   }
-  throw failure;
+  throw mostInformative(failures);
 }
 
 /**
@@ -119,10 +113,16 @@ export async function dialStaggered<F extends AnyFrame, Welcome>(
   for (const { channel } of others) channel.close();
   if (first !== undefined) return first;
   if (signal.aborted) throw signal.reason;
-  throw (
+  throw mostInformative(failures);
+}
+
+/** A refusal explains more than a node that is down, and that more than a node that is merely not active. */
+function mostInformative(failures: readonly unknown[]): unknown {
+  return (
     failures.find((error) => error instanceof RefusedByPrimary) ??
     failures.find((error) => error instanceof OlderPrimary) ??
-    failures.at(-1) ??
+    failures.findLast((error) => !(error instanceof NotServing)) ??
+    failures[0] ??
     new Fault(NO_ADDRESS)
   );
 }

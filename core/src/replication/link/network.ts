@@ -22,6 +22,9 @@ export type TlsMaterial = {
 /** The peer was reached, and has no certificate from the CA that the caller trusts. */
 export class UnknownAuthority extends Fault {}
 
+/** The peer was reached, and does not serve the protocol now. Every healthy standby node answers so. */
+export class NotServing extends Fault {}
+
 /** What a listener presents to a caller that `trusts` one CA. */
 export function materialFor(material: TlsMaterial, trusts: (authority: Bytes) => boolean): TlsMaterial {
   return [material, ...(material.retired ?? [])].find(({ authority }) => trusts(authority)) ?? material;
