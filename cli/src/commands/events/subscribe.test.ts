@@ -46,6 +46,13 @@ test('events are printed line by line until the server ends the subscription', a
   );
 });
 
+test('-output-policy also names the rule without which no event arrives', async () => {
+  await using edge = await openEdge({ handle: new Publisher().handle });
+  const { out } = await subscribe({ VAULT_ADDR: at(edge) }, '-output-policy', 'kv*');
+  assert.match(out, /^path "sys\/events\/subscribe\/kv\*" \{\n.*\["read"\]\n\}\n(?:#.*\n)+$/);
+  assert.match(out, /subscribe_event_types/);
+});
+
 test('it follows a redirect, and -timeout ends it with code 0', async () => {
   await using active = await openEdge({ handle: new Publisher().handle });
   await using standby = await openEdge({
