@@ -49,7 +49,7 @@ function withTypesOf(before: Json, pasted: PastedKeys): PastedKeys {
     if (jsonBody(before[key]) === value) return [key, before[key]];
     remarks.push({
       key,
-      text: `${key}: the value is now text. To keep its JSON type, edit it in the JSON view.`,
+      text: `${key}: the value is now text. To keep its type, choose JSON in its row.`,
     });
     return [key, value];
   });
