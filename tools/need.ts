@@ -246,11 +246,14 @@ function install(programs: readonly string[], packageOf: (program: string) => st
     spawnSync('apt-get', [...args, `--option=DPkg::Lock::Timeout=${OTHERS_S}`], {
       env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
       timeout: (OTHERS_S + 120) * 1000,
-    }).status === 0;
+      encoding: 'utf8',
+    });
   const packages = [...new Set(programs.map(packageOf))];
   const get = () => apt('install', '-y', '--no-install-recommends', ...packages);
+  let done = get();
   // A fresh machine does not know its packages before it was told to look.
-  if (!get() && updateApt()) get();
+  if (done.status !== 0 && updateApt()) done = get();
+  if (done.status !== 0) console.error(`apt-get failed: ${done.error?.message ?? done.stderr.trim()}`);
 }
 
 /** Runs a program of the machine. Throws Needs with what it said when it fails. */
