@@ -11,8 +11,8 @@ import { Timings } from './timings.ts';
 /** Files at once in the parts that run together. One more than two cores, because many tests wait for timers and servers. */
 const TOGETHER = 3;
 
-/** In CI. The slowest file takes about half of it on a machine where it first installs its programs. */
-const FILE_MS_MAX = 10 * 60_000;
+/** In CI. Three times the slowest file, which leaves room for a slower machine and for installations. */
+const FILE_MS_MAX = 15 * 60_000;
 
 /** Ends this process with 2 when a word names no test, with 1 when a test fails. */
 export async function runSuite(kind: 'test' | 'proof', words: readonly string[]): Promise<void> {
