@@ -49,7 +49,7 @@ export const ROTATIONS: readonly Rotation[] = [
   {
     files: testsIn(
       'tests/acceptance/nodes',
-      'disasters events failover guide raft-copy replication stored-raft workflows alerts',
+      'disasters alerts failover guide raft-copy replication stored-raft workflows',
     ),
     days: 4,
   },
