@@ -63,14 +63,14 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
   t.after(() => etcd.stop());
   const engine = openEtcdEngine(etcd.client, { type: 'raft' });
   const fence = await engine.acquire();
-  const stores = async (name: string) => {
-    // As the leader lease does in a server: etcd counts freed pages only at later writes.
-    await isStored(engine.commit([{ key: 'heartbeat', value: utf8('') }], fence, 'urgent'));
+  // As the leader lease does in a server: etcd counts freed pages only at later writes. Only the alarm may refuse it.
+  const heartbeat = () => engine.commit([{ key: 'heartbeat', value: utf8('') }], fence, 'urgent');
+  const stores = (name: string) => {
     const writes = rowsOf(name).map((key) => ({ key, value: randomBytes(ROW_BYTES) }));
     return isStored(engine.commit(writes, fence));
   };
   await until('etcd refuses a write', async () => !(await stores('history')));
-  await until('etcd raises its alarm', async () => (await etcd.client.alarms()).length > 0);
+  assert.notDeepEqual(await etcd.client.alarms(), []);
   const env = testEnv();
   const maintenance = startMaintenance(etcd.client, {
     engine,
@@ -79,11 +79,12 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
     isActive: () => true,
   });
   t.after(() => maintenance.close());
-  await until('writes resume after the alarm', () => stores('k'));
+  await until('writes resume after the alarm', async () => (await isStored(heartbeat())) && stores('k'));
 
   // An earlier refusal comes from the engine's estimate, and ends with the next measurement.
   const fillers: string[] = [];
   await until('writes stop near the size limit', async () => {
+    await heartbeat();
     const name = `filler/${fillers.length}`;
     if (!(await stores(name))) return fillers.length * ROWS * ROW_BYTES > QUOTA_BYTES / 2;
     fillers.push(name);
@@ -98,7 +99,7 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
     fillers.flatMap(rowsOf).map((key) => ({ key, value: undefined })),
     fence,
   );
-  await until('writes resume after the deletions', () => stores('k'));
+  await until('writes resume after the deletions', () => heartbeat().then(() => stores('k')));
   assert.ok(env.log.lines.some(({ message }) => message === "cleared etcd's NOSPACE alarm"));
 });
 
