@@ -86,8 +86,8 @@ export function permissionDenied(): Refusal {
 }
 
 /** A live token whose policies do not allow the request, in the list form of Vault's error type. */
-export function deniedByPolicy(): Refusal {
-  return new Refusal(403, errorList(['permission denied']));
+export function deniedByPolicy(cause?: string): Refusal {
+  return new Refusal(403, errorList([cause ? `permission denied: ${cause}` : 'permission denied']));
 }
 
 /** A token that is unknown, revoked, expired, used up or bound to other addresses; agents log in again when they read "invalid token". */

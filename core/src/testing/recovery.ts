@@ -58,10 +58,13 @@ export class RecoveryWorld extends Regions {
     await this.env.clock.advance(2500);
   }
 
-  /** A token of `namespace` with these capabilities by path, and all of sys/recovery. */
+  /** A token of `namespace` with these capabilities by path, and all of sys/recovery. A constraint follows a semicolon. */
   async token(site: Site, rules: Readonly<Record<string, string>>, namespace = ''): Promise<string> {
     const policy = Object.entries({ 'sys/recovery/*': 'read update', ...rules })
-      .map(([path, granted]) => `path "${path}" { capabilities = ${JSON.stringify(granted.split(' '))} }`)
+      .map(([path, granted]) => {
+        const [capabilities = '', constraint = ''] = granted.split(';');
+        return `path "${path}" { capabilities = ${JSON.stringify(capabilities.split(' '))}\n${constraint} }`;
+      })
       .join('\n');
     const name = `p${site.vault.core.barrier.ledger.head().index}`;
     await site.write(`${namespace}sys/policies/acl/${name}`, { policy });

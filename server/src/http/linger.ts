@@ -6,9 +6,11 @@ const LINGER_MS = 500;
 
 /** After an early answer the rest of the body is thrown away for a moment, then the connection is cut. */
 export function lingerWhenCut(request: IncomingMessage, response: ServerResponse): void {
+  // A handler that stops reading destroys the request, which then has no socket.
+  const { socket } = request;
   response.on('finish', () => {
     if (request.complete) return;
     request.resume();
-    setTimeout(() => request.socket.destroy(), LINGER_MS).unref();
+    setTimeout(() => socket.destroy(), LINGER_MS).unref();
   });
 }

@@ -18,6 +18,8 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
       const rule = acl.rulePath(full(path));
       return rule === undefined ? undefined : patternBelow(rule, names);
     },
+    permissions: (asked) => acl.permissions(question(asked)),
+    rulePaths: () => acl.rulePaths().flatMap((pattern) => patternBelow(pattern, names) ?? []),
     capabilities: (path) => acl.capabilities(question(typeof path === 'string' ? { path } : path)),
     reaches: (mount) => acl.reaches(full(mount)),
     allowsEvent: (path, type) => acl.allowsEvent(full(path), type),

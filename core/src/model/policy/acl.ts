@@ -3,6 +3,7 @@
 import type { OperationName } from '@holdfast/api';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Parameter } from './parameters.ts';
+import type { Permissions } from './permissions.ts';
 
 export type Capability =
   | 'create'
@@ -61,6 +62,10 @@ export interface Acl {
   denies(path: AccessPath): boolean;
   /** The path of the rule that decides, as its policy has it; undefined when no rule matches. */
   rulePath(path: string): string | undefined;
+  /** That rule, or the denial of an equivalent path. */
+  permissions(path: AccessPath): Permissions | undefined;
+  /** The paths of all rules, with their wildcards. */
+  rulePaths(): readonly string[];
   /** As sys/capabilities shows them, sorted; `["deny"]` when none, `["root"]` for root. */
   capabilities(path: string | AccessPath): readonly Capability[];
   /** Whether anything at or below `prefix` (a mount's path with its slash) is granted: what UI mount lists show. */

@@ -39,6 +39,8 @@ export const ROOT_ACL: Acl = {
   grantingPolicies: () => [{ name: 'root' }],
   denies: () => false,
   rulePath: () => '*',
+  permissions: () => ({ ...DENY, capabilities: new Set(['root']) }),
+  rulePaths: () => ['*'],
   capabilities: () => ['root'],
   reaches: () => true,
   allowsEvent: () => true,
@@ -191,6 +193,14 @@ class CompiledAcl implements Acl {
 
   rulePath(path: string): string | undefined {
     return this.#find({ path }, false)?.pattern.text;
+  }
+
+  permissions(asked: AccessPath): Permissions | undefined {
+    return this.deciding(asked)?.value;
+  }
+
+  rulePaths(): readonly string[] {
+    return this.#parts.flatMap(({ index }) => index.entries.map(({ pattern }) => pattern.text));
   }
 
   grantingPolicies(asked: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[] {

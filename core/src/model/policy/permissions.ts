@@ -65,6 +65,11 @@ function mergeParameters(
   return merged;
 }
 
+export function limitsParameters(constraints: ParameterConstraints): boolean {
+  const { allowedParameters, deniedParameters, requiredParameters } = constraints;
+  return allowedParameters !== undefined || deniedParameters !== undefined || requiredParameters.length > 0;
+}
+
 /** Whether the request is within these permissions. */
 export function permits(permissions: Permissions, question: AccessQuestion): boolean {
   const { operation, wrapTtlMs } = question;
@@ -72,8 +77,7 @@ export function permits(permissions: Permissions, question: AccessQuestion): boo
   const { minWrappingTtlMs: min, maxWrappingTtlMs: max } = permissions;
   if (max > 0 && (wrapTtlMs === undefined || wrapTtlMs > max)) return false;
   if (min > 0 && (wrapTtlMs === undefined || wrapTtlMs < min)) return false;
-  const { allowedParameters, deniedParameters, requiredParameters } = permissions;
-  if (!allowedParameters && !deniedParameters && requiredParameters.length === 0) return true;
+  if (!limitsParameters(permissions)) return true;
   const given = question.parameters?.() ?? plainParameters(question.body);
   // Vault checks no parameters of these. Here a constraint holds for those that it names.
   return operation === 'delete' || operation === 'list' || operation === 'recover'

@@ -15,7 +15,7 @@ import type { TokenEntry } from '../../model/tokens/token.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import { accessPath } from '../kernel/authorization/access-question.ts';
 import type { SystemContext } from '../kernel/core.ts';
-import { createRouter, type Router } from '../kernel/routing/path-router.ts';
+import { createRouter, type Match, type Router } from '../kernel/routing/path-router.ts';
 
 type Call = Pick<SystemContext, 'tx' | 'core'> & {
   readonly fields: {
@@ -77,15 +77,21 @@ export async function asHandled({ tx, core }: Pick<Call, 'tx' | 'core'>, path: s
     const asked = await asHandled({ tx: inNamespace(tx, below), core }, rest);
     return askedFromAbove(asked, path.slice(0, path.length - rest.length));
   }
-  const known = core.memory.of(ROUTER);
-  known.router ??= createRouter(core.routes);
-  const { router } = known;
-  const bare = path.replace(/\/+$/, '');
-  const found = bare.startsWith('sys/') ? undefined : await findMount(tx, bare);
-  const match = found
-    ? router.find(backendOf(found.mount), found.rest)
-    : bare.startsWith('sys/') && router.find('sys', bare.slice(4));
+  const match = await routeAt({ tx, core }, path);
   return match
     ? accessPath(match.route.endpoint, match.parameters, { operation: 'list', path, body: {} })
     : { path };
+}
+
+/** The endpoint at a path of the namespace of `tx`. */
+export async function routeAt(
+  { tx, core }: Pick<Call, 'tx' | 'core'>,
+  path: string,
+): Promise<Match | undefined> {
+  const known = core.memory.of(ROUTER);
+  known.router ??= createRouter(core.routes);
+  const bare = path.replace(/\/+$/, '');
+  if (bare.startsWith('sys/')) return known.router.find('sys', bare.slice(4));
+  const found = await findMount(tx, bare);
+  return found && known.router.find(backendOf(found.mount), found.rest);
 }

@@ -296,7 +296,11 @@ export function effectiveTtls(
 const WITHOUT_THREADS: ReadonlySet<string> = new Set(['kv', 'cubbyhole', 'token', 'approle', 'system']);
 
 /** The handler's view of the pass. */
-export function contextOf(pass: Pass): SystemContext<Endpoint> {
+export function contextOf(
+  pass: Pick<Pass, 'core' | 'request' | 'tx' | 'view' | 'validated' | 'caller' | 'identityChanged'> & {
+    readonly target: Pick<Target, 'mount'>;
+  },
+): SystemContext<Endpoint> {
   const { core, target, request } = pass;
   const tx = pass.tx ?? NO_TX;
   const { mounts } = core;

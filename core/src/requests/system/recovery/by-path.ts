@@ -2,7 +2,7 @@
 
 import { plainSecrets } from '../../../backends/engines/kv/recovery.ts';
 import { assert } from '../../../base/assert.ts';
-import { badRequest, deniedByPolicy } from '../../../base/refusal.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import type { Later } from '../../../model/logical/recovery.ts';
@@ -16,11 +16,12 @@ import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { SystemContext } from '../../kernel/core.ts';
 import { counterpart, tenantOf } from '../../kernel/snapshots/counterparts.ts';
-import { asHandled } from '../capabilities-on.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { type ItemOrder, isFolderName, itemOrder, notInSnapshot, planItem, recoveringOf } from './item.ts';
+import { checkItemRights } from './item-rights.ts';
 import { askerOf } from './jobs.ts';
 import { LaterWrites } from './later-writes.ts';
+import { Permits } from './permits.ts';
 import { checkedPath, inSameMount } from './selection.ts';
 
 type Found = { readonly id: string; readonly order: ItemOrder; readonly later: Later };
@@ -51,14 +52,7 @@ async function ask(call: SystemContext) {
   });
   if (isFolderName(order.from) || isFolderName(order.to))
     throw badRequest('a folder is recovered with sys/recovery/recover');
-  if (
-    order.rule.isKey &&
-    order.from !== order.to &&
-    !caller.acl.root &&
-    !caller.acl.capabilities(await asHandled(call, source)).includes('sudo')
-  )
-    throw deniedByPolicy();
-  return { core, id: use.id, order };
+  return { core, id: use.id, order, caller, request };
 }
 
 /** The right to read the metadata of a secret must not copy its data. */
@@ -85,11 +79,15 @@ function handle({ core, tx }: SystemContext, { id, order, later }: Found): Promi
 export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
   // The kernel passes a SystemContext to this handler.
   ask: (context) => ask(context as SystemContext),
-  reach: ({ core, id, order }, { signal }) =>
+  reach: ({ core, id, order, caller, request }, { signal }) =>
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
       const { past, now } = order.mounts;
-      const history = new LaterWrites(comparisonOf(core, snapshot, signal), [past]);
-      return { id, order, later: await history.of(order.rule.needsLater && past, now) };
+      const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };
+      const later = await new LaterWrites(run, [past]).of(order.rule.needsLater && past, now);
+      await checkItemRights(run, new Permits(core, caller), order, async (tx) =>
+        planItem(await recoveringOf(run, tx, order.mounts, later), order),
+      );
+      return { id, order, later };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),
 });

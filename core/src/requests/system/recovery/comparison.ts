@@ -26,6 +26,8 @@ export type Comparison = {
   readonly pace: Pace;
 };
 
+const ROLLBACK = new Error('rolled back');
+
 export function comparisonOf(
   core: Core,
   snapshot: LoadedSnapshot,
@@ -37,6 +39,20 @@ export function comparisonOf(
     if (signal.aborted || snapshot.signal.aborted) throw interrupted();
   };
   return { core, snapshot, past: readsOf(snapshot.store), live: readsOf(core.store), pace };
+}
+
+/** Runs `work` in a transaction that stores nothing, so that its result and its refusals show. */
+export async function rolledBack<T>({ store }: Core, work: (tx: Tx) => Promise<T>): Promise<T> {
+  let done: { readonly result: T } | undefined;
+  try {
+    return await store.transact(async (tx) => {
+      done = { result: await work(tx) };
+      throw ROLLBACK;
+    });
+  } catch (error) {
+    if (error !== ROLLBACK || done === undefined) throw error;
+    return done.result;
+  }
 }
 
 function interrupted(): Refusal {

@@ -21,7 +21,8 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { asHandled } from '../capabilities-on.ts';
-import { type Comparison, viewFor } from './comparison.ts';
+import { type Comparison, rolledBack, viewFor } from './comparison.ts';
+import { checkItemRights } from './item-rights.ts';
 import { WAL_IS_INCOMPLETE } from './later-writes.ts';
 import type { Permit } from './permits.ts';
 import type { Run, Task } from './task.ts';
@@ -34,9 +35,6 @@ export type ItemOrder = {
   readonly from: string;
   readonly to: string;
 };
-
-/** Ends the transaction of a dry run, so that a rule's refusals show and nothing is stored. */
-const REHEARSED = new Error('dry run');
 
 const ACL_POLICY: Recoverable = {
   kind: 'policy',
@@ -153,32 +151,26 @@ export function itemTask(order: ItemOrder): Task {
     kind: rule.kind,
     path: mountRequestPath(mounts.now) + rule.folder + from,
     to: mountRequestPath(mounts.now) + rule.folder + to,
-    permits:
-      from === to
-        ? [permit(to, 'recover')]
-        : [rule.isKey ? permit(from, 'read', 'sudo') : permit(from, 'read'), permit(to, 'recover')],
+    permits: from === to ? [permit(to, 'recover')] : [permit(from, 'read'), permit(to, 'recover')],
     target: mounts.now,
     follows,
-    async perform(run) {
-      const { store, env } = run.core;
+    async perform(run, permits) {
+      const { core } = run;
       if (run.isDry) seen = '';
       const later = await run.history.of(follows, mounts.now);
-      try {
-        return await store.transact(async (tx) => {
-          const { here, isSame, apply } = await planItem(await recoveringOf(run, tx, mounts, later), order);
-          const digest = here === undefined ? '' : toBase64(env.crypto.sha256(here));
-          if (run.isDry) seen = digest;
-          if (isSame) return 'same';
-          if (seen !== undefined && seen !== digest) return 'conflict';
-          await apply();
-          if (run.isDry) throw REHEARSED;
-          tx.afterCommit(() => run.share.countOwn());
-          return here === undefined ? 'create' : 'update';
-        });
-      } catch (error) {
-        if (error !== REHEARSED) throw error;
-        return seen === '' ? 'create' : 'update';
-      }
+      const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, mounts, later), order);
+      await checkItemRights(run, permits, order, planIn);
+      const work = async (tx: Tx) => {
+        const { here, isSame, apply } = await planIn(tx);
+        const digest = here === undefined ? '' : toBase64(core.env.crypto.sha256(here));
+        if (run.isDry) seen = digest;
+        if (isSame) return 'same';
+        if (seen !== undefined && seen !== digest) return 'conflict';
+        await apply();
+        tx.afterCommit(() => run.share.countOwn());
+        return here === undefined ? 'create' : 'update';
+      };
+      return run.isDry ? rolledBack(core, work) : core.store.transact(work);
     },
   };
 }

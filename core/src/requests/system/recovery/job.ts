@@ -159,6 +159,7 @@ export class RecoveryJob {
       ...comparison,
       isDry: this.order.dry_run,
       caller: this.caller,
+      request: this.#origin.request,
       share: new CommitShare(core),
       history: new LaterWrites(comparison, new Set(tasks.flatMap(({ follows }) => follows ?? []))),
       note: (path, text) => {
@@ -228,10 +229,10 @@ async function attempt(run: Run, permits: Permits, task: Task, isEssential: bool
       if (isEssential) throw deniedByPolicy();
       return { result: 'refused', reason: 'permission denied' };
     }
-    const result = await task.perform(run);
+    const result = await task.perform(run, permits);
     return { result, reason: result === 'conflict' ? WRITTEN_SINCE : '' };
   } catch (error) {
     if (isEssential || !(error instanceof Refusal) || error.status >= 500) throw error;
-    return { result: 'refused', reason: error.message };
+    return { result: 'refused', reason: error.message.replace(/^1 error occurred:\s*\* /, '').trim() };
   }
 }

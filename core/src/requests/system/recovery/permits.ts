@@ -1,26 +1,34 @@
 /** What today's policies let the caller see and recover. Each namespace is asked by itself, as for a request to it. */
 
-import { type Namespace, namespaceId } from '../../../base/namespace.ts';
+import { type Namespace, namespaceId, namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, invalidToken } from '../../../base/refusal.ts';
 import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
-import { liveChain } from '../../../model/namespaces/registry.ts';
+import { descend, liveChain } from '../../../model/namespaces/registry.ts';
 import type { AccessPath, Acl } from '../../../model/policy/acl.ts';
+import { aclBelow } from '../../../model/policy/acl-below.ts';
+import {
+  namesPermitted,
+  type ParameterConstraints,
+  valuesPermitted,
+} from '../../../model/policy/parameters.ts';
+import { limitsParameters, type Permissions } from '../../../model/policy/permissions.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
+import { accessQuestion } from '../../kernel/authorization/access-question.ts';
 import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
-import { asHandled } from '../capabilities-on.ts';
+import type { Match } from '../../kernel/routing/path-router.ts';
+import { asHandled, routeAt } from '../capabilities-on.ts';
 
 /** `path` is inside `namespace`. */
-export type Permit = {
-  readonly namespace: Namespace | undefined;
-  readonly path: string;
-  readonly needs: readonly ('read' | 'recover' | 'sudo')[];
-};
+export type PolicyPath = { readonly namespace: Namespace | undefined; readonly path: string };
+
+export type Permit = PolicyPath & { readonly needs: readonly ('read' | 'recover' | 'sudo')[] };
 
 const OF_WHOLE: Permit['needs'] = ['recover', 'sudo'];
 
@@ -41,11 +49,24 @@ export async function refuseLocked(tx: ReadTx, namespace: Namespace | undefined)
     throw badRequest('nothing is copied from or into a locked namespace: unlock it first');
 }
 
+/** Whether a write with this body keeps the parameter constraints. */
+export function takesBody(
+  constraints: ParameterConstraints,
+  match: Match,
+  path: string,
+  body: Json,
+): boolean {
+  const request = { operation: 'update', path, body, query: {}, wrapTtlMs: undefined } as const;
+  const given = accessQuestion(match.route.endpoint, match.parameters, request).parameters?.() ?? [];
+  return namesPermitted(constraints, given) && valuesPermitted(constraints, given);
+}
+
 /** It keeps the policies that it has read, so long work takes a new one for each step. */
 export class Permits {
   readonly #core: Core;
   readonly #caller: Caller;
-  readonly #acls = new Map<string, Promise<Acl | undefined>>();
+  readonly #acls = new Map<string, Promise<Acl>>();
+  readonly #served = new Map<string, Promise<boolean>>();
 
   constructor(core: Core, caller: Caller) {
     this.#core = core;
@@ -75,34 +96,61 @@ export class Permits {
   }
 
   /** Whether the caller may learn that the path exists or existed. */
-  show(permit: Permit): Promise<boolean> {
+  show(permit: PolicyPath): Promise<boolean> {
     return this.#ask(permit, (acl, path) =>
       acl.capabilities(path).some((one) => one === 'read' || one === 'recover'),
     );
   }
 
-  async #ask(
-    { namespace, path }: Permit,
-    question: (acl: Acl, path: AccessPath) => boolean,
-  ): Promise<boolean> {
-    const core = this.#core;
-    const known = this.#acls.get(namespaceId(namespace)) ?? this.#aclIn(namespace);
-    this.#acls.set(namespaceId(namespace), known);
-    const acl = await known;
-    if (acl === undefined || acl.root) return acl !== undefined;
-    return question(
-      acl,
-      await core.store.read((tx) => asHandled({ tx: inNamespace(withoutWrites(tx), namespace), core }, path)),
-    );
+  /** The rule for a path, whose namespace need not exist yet. */
+  async on(at: PolicyPath): Promise<Permissions | undefined> {
+    return (await this.below(namespacePath(at.namespace))).permissions(await this.#handled(at));
   }
 
-  /** Undefined for a namespace that is locked or gone. */
-  #aclIn(namespace: Namespace | undefined): Promise<Acl | undefined> {
+  /** Whether a rule denies the path, or has parameter constraints that none of these writes keeps. */
+  async forbids(at: PolicyPath, bodies: readonly Json[]): Promise<boolean> {
+    const rule = await this.on(at);
+    if (rule === undefined || !limitsParameters(rule)) return rule?.capabilities.has('deny') === true;
+    const core = this.#core;
+    const match = await core.store.read((tx) =>
+      routeAt({ tx: inNamespace(withoutWrites(tx), at.namespace), core }, at.path),
+    );
+    return !bodies.some((body) => match && takesBody(rule, match, at.path, body));
+  }
+
+  /** The rules for the paths in a folder, which counts from the root namespace and need not exist. */
+  below(folder: string): Promise<Acl> {
     const { store, memory, env } = this.#core;
-    return store.read(async (tx) => {
-      const chain = await liveChain(tx, namespace);
-      if (chain === undefined || chain.some(({ lock }) => lock !== undefined)) return undefined;
-      return (await callerOf(inNamespace(tx, namespace), memory, this.#caller.token, '', paceOf(env))).acl;
-    });
+    const known =
+      this.#acls.get(folder) ??
+      store.read(async (tx) => {
+        const { chain, rest } = await descend(tx, undefined, folder);
+        const home = inNamespace(tx, chain.at(-1));
+        return aclBelow((await callerOf(home, memory, this.#caller.token, '', paceOf(env))).acl, rest);
+      });
+    this.#acls.set(folder, known);
+    return known;
+  }
+
+  async #ask(at: PolicyPath, question: (acl: Acl, path: AccessPath) => boolean): Promise<boolean> {
+    if (!(await this.#isServed(at.namespace))) return false;
+    const acl = await this.below(namespacePath(at.namespace));
+    return acl.root || question(acl, await this.#handled(at));
+  }
+
+  #handled({ namespace, path }: PolicyPath): Promise<AccessPath> {
+    const core = this.#core;
+    return core.store.read((tx) => asHandled({ tx: inNamespace(withoutWrites(tx), namespace), core }, path));
+  }
+
+  /** False for a namespace that is locked or gone. */
+  #isServed(namespace: Namespace | undefined): Promise<boolean> {
+    const known =
+      this.#served.get(namespaceId(namespace)) ??
+      this.#core.store.read(
+        async (tx) => (await liveChain(tx, namespace))?.every(({ lock }) => lock === undefined) === true,
+      );
+    this.#served.set(namespaceId(namespace), known);
+    return known;
   }
 }

@@ -3,6 +3,7 @@
 import type { RecoveryItem } from '@holdfast/api/recovery';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import type { Caller } from '../../../model/logical/context.ts';
+import type { Request } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { CommitShare } from './commit-share.ts';
 import type { Comparison } from './comparison.ts';
@@ -12,6 +13,8 @@ import { type Permit, Permits } from './permits.ts';
 export type Run = Comparison & {
   readonly isDry: boolean;
   readonly caller: Caller;
+  /** The one that started it. */
+  readonly request: Request;
   readonly share: CommitShare;
   readonly history: LaterWrites;
   /** `path` counts from the root namespace. */
@@ -32,10 +35,12 @@ export type Task = {
   /** The mount of the snapshot whose later writes it needs. */
   readonly follows: MountEntry | undefined;
   /** A Refusal means that nothing of it serves. */
-  readonly perform: (run: Run) => Promise<Exclude<RecoveryItem['result'], 'refused'>>;
+  readonly perform: (run: Run, permits: Permits) => Promise<Exclude<RecoveryItem['result'], 'refused'>>;
 };
 
-/** For the end of a long task. Refusal 403 when the caller has lost the right to it. */
-export async function confirmPermits({ core, caller }: Run, permits: Task['permits']): Promise<void> {
-  if (!(await (await Permits.renewed(core, caller)).allow(permits))) throw deniedByPolicy();
+/** For the start and the end of a long task. Refusal 403 when the caller has lost the right to it. */
+export async function confirmPermits({ core, caller }: Run, permits: Task['permits']): Promise<Permits> {
+  const renewed = await Permits.renewed(core, caller);
+  if (!(await renewed.allow(permits))) throw deniedByPolicy();
+  return renewed;
 }

@@ -3,15 +3,17 @@
  * Unless it is a copy it keeps the stem of that UUID, and its accessor, by which aliases, MFA enforcements and policies name it.
  */
 
+import { isObject } from '@holdfast/api/values';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { type Namespace, namespaceId, namespacePath, sameNamespace } from '../../../base/namespace.ts';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import { needsStorage } from '../../../model/leases/owned.ts';
 import { asInSnapshot, type Later, type Recovery } from '../../../model/logical/recovery.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { backendAt, SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { checkFree } from '../../../model/mounts/lifecycle.ts';
@@ -40,7 +42,9 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import { mountDeps } from '../../kernel/mounts/deps.ts';
 import { type Pair, relativeOf } from '../../kernel/snapshots/counterparts.ts';
+import { configLists, lockoutInfo } from '../mount-info.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
+import { READING, refuseEscape, USING } from './copy-rights.ts';
 import { recoveringOf, recoveryOf } from './item.ts';
 import { MOVED_AWAY } from './later-writes.ts';
 import { mountPermit, refuseLocked } from './permits.ts';
@@ -95,6 +99,7 @@ export function mountTask(
       busy.add(stem);
       try {
         const prepared = await prepare(run, past, target);
+        await checkRights(run, prepared, permits);
         await recoverMount(run, prepared, await run.history.of(follows, target), permits);
         return 'create';
       } finally {
@@ -151,6 +156,40 @@ async function mustAllowCopy(
     throw badRequest(
       'the mount still exists, and a copy would rotate the same credentials: recover its items instead',
     );
+}
+
+async function checkRights(run: Run, { mounts, original }: Prepared, needed: Task['permits']): Promise<void> {
+  const { past, now } = mounts;
+  const permits = await confirmPermits(run, needed);
+  if (await permits.forbids(mountPermit(now.namespace, now), enablingBodies(now)))
+    throw deniedByPolicy('a policy of this token forbids enabling such a mount');
+  const operations = now.type === 'kv' ? READING : USING;
+  await refuseEscape(run, permits, mountRequestPath(original ?? past), mountRequestPath(now), operations);
+}
+
+/** The shortest requests that would enable a mount with these settings. */
+function enablingBodies(mount: MountEntry): readonly Json[] {
+  const given = (fields: Json) =>
+    Object.fromEntries(
+      Object.entries(fields).filter(([, value]) => (isObject(value) ? Object.keys(value).length > 0 : value)),
+    );
+  const { type, description, local, options, config } = mount;
+  const common = {
+    description,
+    local,
+    seal_wrap: mount.sealWrap,
+    config: given({
+      ...configLists(config),
+      ...lockoutInfo(config),
+      default_lease_ttl: config.defaultLeaseTtlMs / 1000,
+      max_lease_ttl: config.maxLeaseTtlMs / 1000,
+      token_type: config.tokenType !== 'default-service' && config.tokenType,
+    }),
+  };
+  return [
+    given({ ...common, type, options }),
+    ...(type === 'kv' ? [given({ ...common, type: backendOf(mount) })] : []),
+  ];
 }
 
 /** Before the first write, and again in the commit that mounts it. */
@@ -265,7 +304,7 @@ async function recoverMount(
       }
     }
     await copy([...added], false);
-    await confirmPermits(run, permits);
+    await checkRights(run, prepared, permits);
   };
   if (run.isDry) return fill();
   await stage(run, [mounts.now], {

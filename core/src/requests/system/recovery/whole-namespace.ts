@@ -15,7 +15,7 @@ import {
   namespaceId,
   namespacePath,
 } from '../../../base/namespace.ts';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { indexForeignMembers, type Members } from '../../../model/identity/foreign-members.ts';
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
 import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
@@ -41,6 +41,7 @@ import { mountDeps } from '../../kernel/mounts/deps.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
+import { refuseEscape, USING } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
@@ -149,6 +150,14 @@ async function recoverNamespace(
   const { core } = run;
   const { now } = pair;
   const past = inNamespace(run.past, pair.past);
+  const checkRights = async () => {
+    const present = await confirmPermits(run, permits);
+    const body = Object.keys(now.customMetadata).length > 0 ? { custom_metadata: now.customMetadata } : {};
+    if (await present.forbids(namespacePermit(parent, nameOf(now)), [body]))
+      throw deniedByPolicy('a policy of this token forbids creating such a namespace');
+    await refuseEscape(run, present, pair.past.path, now.path, USING);
+  };
+  await checkRights();
   await check(run, run.live, pair, parent);
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
@@ -169,7 +178,7 @@ async function recoverNamespace(
       }
     }
     await carryUsedPasscodes(run, pair, write);
-    await confirmPermits(run, permits);
+    await checkRights();
   };
   const builtins = BUILTIN_TYPES.map((type) => builtinMount(now, type));
   const mount = async (tx: Tx) => {

@@ -1,0 +1,71 @@
+/** Policies name paths, so a copy is outside the rules on its original. It is refused if the caller could do more with it. */
+
+import { inTurns } from '../../../base/pace.ts';
+import { deniedByPolicy, type Refusal } from '../../../base/refusal.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { quoted } from '../../../model/mounts/mount-path.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
+import type { Capability } from '../../../model/policy/acl.ts';
+import { escapes, findEscape, UNNAMED } from '../../../model/policy/escape.ts';
+import type { Comparison } from './comparison.ts';
+import type { ItemOrder } from './item.ts';
+import type { Permits } from './permits.ts';
+
+/** A write to a copy of static secrets tells nothing about the original. Elsewhere a write signs, decrypts or issues. */
+export const READING: readonly Capability[] = ['read', 'list'];
+export const USING: readonly Capability[] = [...READING, 'create', 'update', 'patch', 'delete'];
+
+/** For a mount or a namespace. Both paths count from the root namespace. */
+export async function refuseEscape(
+  { pace }: Comparison,
+  permits: Permits,
+  from: string,
+  to: string,
+  operations: readonly Capability[],
+): Promise<void> {
+  if (from === to) return;
+  const path = await inTurns(
+    findEscape(await permits.below(from), await permits.below(to), operations),
+    pace,
+  );
+  if (path !== undefined) throw escaping(from + path, to + path);
+}
+
+/** A key is used at other paths than its own, such as `decrypt/NAME` and `export/TYPE/NAME`. */
+export async function refuseKeyEscape(
+  { core, pace }: Comparison,
+  permits: Permits,
+  { mounts, rule, from, to }: ItemOrder,
+): Promise<void> {
+  const base = mountRequestPath(mounts.now);
+  const acl = await permits.below(base);
+  const named = acl.rulePaths().map((path) => path.replace(/\*$/, UNNAMED).split('/'));
+  const own = core.routes
+    .map(({ endpoint }) => endpoint)
+    .filter((one) => one.backend === backendOf(mounts.now));
+  const parameter = own.find(({ path }) => path.startsWith(`${rule.folder}{`))?.path.match(/\{[^}]+\}/)?.[0];
+  for (const { path, operations } of own) {
+    if (parameter === undefined || !path.includes(parameter) || path === rule.folder + parameter) continue;
+    const used = USING.filter((one) => one !== 'delete' && one in operations);
+    let pairs: (readonly [string, string])[] = [['', '']];
+    for (const [at, segment] of path.split('/').entries()) {
+      const values = segment.startsWith('{')
+        ? new Set([UNNAMED, ...named.flatMap((one) => one[at] ?? [])])
+        : [segment];
+      const steps = segment === parameter ? [[from, to]] : [...values].map((value) => [value, value]);
+      pairs = pairs.flatMap(([a, b]) => steps.map(([x, y]) => [`${a}/${x}`, `${b}/${y}`] as const));
+    }
+    for (const [original, copy] of pairs) {
+      if (escapes(acl.permissions({ path: original }), acl.permissions({ path: copy }), used))
+        throw escaping(base + original.slice(1), base + copy.slice(1));
+      await pace();
+    }
+  }
+}
+
+function escaping(original: string, copy: string): Refusal {
+  const shown = (path: string) => quoted(path.replaceAll(UNNAMED, '*'));
+  return deniedByPolicy(
+    `a copy must not escape the policies of this token, which treat ${shown(copy)} differently from ${shown(original)}`,
+  );
+}

@@ -1,0 +1,176 @@
+/**
+ * The recovery of an item stores nothing that the caller's own write could not. Parameter constraints judge requests, and a
+ * recovery sends none. So the write that would have the same result is tried in a transaction that is rolled back.
+ */
+
+import { sameJson } from '../../../base/json.ts';
+import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
+import type { Caller } from '../../../model/logical/context.ts';
+import type { RecoveryPlan } from '../../../model/logical/recovery.ts';
+import type { Json, Request } from '../../../model/logical/request.ts';
+import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
+import { limitsParameters, type Permissions } from '../../../model/policy/permissions.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../../kernel/core.ts';
+import { contextOf } from '../../kernel/matrix/pass.ts';
+import type { Match } from '../../kernel/routing/path-router.ts';
+import { validateFields } from '../../kernel/validation/fields.ts';
+import { routeAt } from '../capabilities-on.ts';
+import { type Comparison, rolledBack } from './comparison.ts';
+import { refuseKeyEscape } from './copy-rights.ts';
+import type { ItemOrder } from './item.ts';
+import { type Permits, takesBody } from './permits.ts';
+
+type Requester = Comparison & { readonly caller: Caller; readonly request: Request };
+
+/** The endpoint of an item, as its caller would reach it. */
+type ItemEndpoint = {
+  readonly core: Core;
+  readonly caller: Caller;
+  readonly request: Request;
+  readonly mount: MountEntry;
+  readonly match: Match;
+};
+
+/** What a read shows of an item without any write deciding it. */
+const GENERATED = /^(?:metadata|modify_index|role_id|\w+_time)$/;
+
+/** Refusal 403 beyond the capabilities `recover` and `read`, which the caller has checked. */
+export async function checkItemRights(
+  requester: Requester,
+  permits: Permits,
+  order: ItemOrder,
+  planIn: (tx: Tx) => Promise<RecoveryPlan>,
+): Promise<void> {
+  const { core, caller, live } = requester;
+  if (caller.acl.root) return;
+  const { rule, from, to } = order;
+  const mount = order.mounts.now;
+  const { namespace } = mount;
+  const pathOf = (name: string) => pathInNamespace(mount) + rule.folder + name;
+  const target = await permits.on({ namespace, path: pathOf(to) });
+  const match = await routeAt({ core, tx: inNamespace(live, namespace) }, pathOf(to));
+  if (target === undefined || match === undefined) throw deniedByPolicy();
+  const { operations, fields } = match.route.endpoint;
+  if (operations.update?.access === 'sudo' && !target.capabilities.has('sudo')) throw deniedByPolicy();
+  const request = { ...requester.request, namespace, path: pathOf(to), query: {}, headers: {} };
+  const endpoint = { core, caller, request, mount, match };
+
+  if (from !== to) {
+    const source = await permits.on({ namespace, path: pathOf(from) });
+    if (source === undefined || (rule.isKey && !source.capabilities.has('sudo'))) throw deniedByPolicy();
+    if (rule.isKey) await refuseKeyEscape(requester, permits, order);
+    else if (rule.kind !== 'secret') await mustWrite(endpoint, target);
+    else if ('version' in fields && limitsVersions(source) && !limitsVersions(target))
+      throw deniedByPolicy('the copy has older versions, which this token may not read in the original');
+  }
+  if (limitsParameters(target) && !(await isWritable(endpoint, target, order, planIn)))
+    throw deniedByPolicy('the parameter constraints on this path allow no write with the same result');
+}
+
+/** The copy of a role or a policy grants what its original grants, to whoever has the new name. */
+async function mustWrite(endpoint: ItemEndpoint, { capabilities }: Permissions): Promise<void> {
+  const { exists } = endpoint.match.route;
+  const isNew =
+    exists &&
+    !(await rolledBack(endpoint.core, async (tx) => exists(await contextFor(endpoint, tx, 'read', {}))));
+  const needed = isNew ? 'create' : 'update';
+  if (!capabilities.has(needed)) throw deniedByPolicy(`a copy also needs "${needed}" on its new path`);
+}
+
+function limitsVersions({ allowedParameters: allowed, deniedParameters: denied }: Permissions): boolean {
+  if (denied?.has('version') || denied?.has('*')) return true;
+  return (
+    allowed !== undefined && allowed.size > 0 && (allowed.get('version') ?? allowed.get('*'))?.length !== 0
+  );
+}
+
+/** False also when that cannot be shown, as for a write that calls an external system. */
+async function isWritable(
+  endpoint: ItemEndpoint,
+  constraints: Permissions,
+  { rule, from, to }: ItemOrder,
+  planIn: (tx: Tx) => Promise<RecoveryPlan>,
+): Promise<boolean> {
+  const { core, match, request } = endpoint;
+  const { fields, freeForm } = match.route.endpoint;
+  const [present, wanted] = await rolledBack(core, async (tx) => {
+    const before = await send(endpoint, tx, 'read');
+    const { isSame, apply } = await planIn(tx);
+    if (!isSame) await apply();
+    return [before, await send(endpoint, tx, 'read')];
+  });
+  if (wanted === undefined) return false;
+  const takes = (body: Json, by = constraints) => takesBody(by, match, request.path, body);
+  if (freeForm) return takes(wanted);
+  const shown = Object.entries(wanted).filter(
+    ([name, value]) =>
+      Object.hasOwn(fields, name) &&
+      fields[name]?.in !== 'path' &&
+      !(isEmpty(value) && isEmpty(present?.[name])),
+  );
+  // No write gives the same key again, so its settings alone are judged.
+  if (rule.isKey) return from === to && takes(Object.fromEntries(shown));
+  const each = { ...constraints, requiredParameters: [] };
+  const body = Object.fromEntries(shown.filter(([name, value]) => takes({ [name]: value }, each)));
+  if (!takes(body)) return false;
+  const written = await rolledBack(
+    core,
+    async (tx) => (await send(endpoint, tx, 'update', body)) && send(endpoint, tx, 'read'),
+  );
+  return (
+    written !== undefined &&
+    Object.keys({ ...wanted, ...written }).every(
+      (name) =>
+        (GENERATED.test(name) && !Object.hasOwn(fields, name)) ||
+        (isEmpty(wanted[name]) && isEmpty(written[name])) ||
+        sameJson(wanted[name], written[name]),
+    )
+  );
+}
+
+function isEmpty(value: unknown): boolean {
+  return (
+    value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0)
+  );
+}
+
+/** The data of the response; undefined for a refusal, and for a handler that acts outside of its transaction. */
+async function send(
+  endpoint: ItemEndpoint,
+  tx: Tx,
+  operation: 'read' | 'update',
+  body: Json = {},
+): Promise<Json | undefined> {
+  const { handlers, endpoint: declared } = endpoint.match.route;
+  const handler = handlers[operation];
+  if (handler === undefined || handler.ahead || declared.operations[operation]?.outsideTransaction)
+    return undefined;
+  try {
+    const { data } = await handler(await contextFor(endpoint, tx, operation, body));
+    return operation === 'update' ? {} : data && JSON.parse(JSON.stringify(data));
+  } catch (error) {
+    if (error instanceof Refusal && error.status < 500) return undefined;
+    throw error;
+  }
+}
+
+async function contextFor(
+  { core, caller, request, mount, match }: ItemEndpoint,
+  whole: Tx,
+  operation: 'read' | 'update',
+  body: Json,
+) {
+  const tx = inNamespace(whole, mount.namespace);
+  return contextOf({
+    core,
+    caller,
+    target: { mount },
+    request: { ...request, operation, body },
+    validated: validateFields(match.route.endpoint, operation, match.parameters, body, {}),
+    tx,
+    view: await core.mounts.of(mount).view(tx),
+    identityChanged: undefined,
+  });
+}
