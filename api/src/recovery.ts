@@ -39,6 +39,18 @@ export type RecoveryItem = {
   readonly reason: string;
 };
 
+/** Something that was deleted or restricted after the snapshot, and grants access again once it is recovered. */
+export type Regained = { readonly path: string; readonly kind: string; readonly reason: string };
+
+/** A difference from the snapshot that the recovery does not undo. */
+export type LeftOut = {
+  readonly path: string;
+  readonly kind: string;
+  /** `newer`: it was created since. `kept`: a later change stays on purpose. With `unrecoverable` the recovery is incomplete. */
+  readonly cause: 'newer' | 'kept' | 'unrecoverable';
+  readonly reason: string;
+};
+
 export type Recovery = {
   /** That of a dry run is the `plan_id` of the recovery. */
   readonly id: string;
@@ -46,6 +58,8 @@ export type Recovery = {
   readonly path: string;
   readonly to: string;
   readonly dry_run: boolean;
+  /** This field, `regains` and `left_out` with their counts are absent before 0.4.0. */
+  readonly missing_only?: boolean;
   readonly state: 'running' | 'done' | 'failed';
   readonly error: string;
   /** Items, and storage entries of whole mounts. `total` is 0 until a dry run has counted them. */
@@ -53,6 +67,12 @@ export type Recovery = {
   readonly counts: { readonly [result in RecoveryItem['result']]: number };
   /** The first 500 of each result. */
   readonly items: readonly RecoveryItem[];
+  /** The first 10,000. */
+  readonly regains?: readonly Regained[];
+  readonly regains_count?: number;
+  /** The first 500 of each cause. */
+  readonly left_out?: readonly LeftOut[];
+  readonly left_out_counts?: { readonly [cause in LeftOut['cause']]: number };
   /** What does not come back, and what the operator has to do. */
   readonly notes: readonly string[];
 };
