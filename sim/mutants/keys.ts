@@ -14,9 +14,9 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transit-declares-no-versions',
-    file: 'backends/engines/transit/backend.ts',
-    find: '/^version',
-    replace: '/^no-version',
+    file: 'backends/engines/transit/storage-keys.ts',
+    find: "keys: 'version/',",
+    replace: "keys: 'no-version/',",
     breaks: 'a transit key version is used before a secondary has it',
     profile: 'synchronous-keys',
   },

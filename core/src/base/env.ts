@@ -72,4 +72,6 @@ export type Env = {
   readonly entryBytesMax?: number;
   /** Only in the isolated copy of a drill or restore test: what is older, in ms since 1970, exists in the original too. */
   readonly copiedAt?: number;
+  /** Only in tests: sees each entry that is written through the barrier. */
+  readonly checkWrite?: (key: string, value: Bytes) => void;
 };

@@ -1,4 +1,5 @@
 /** Mount instances in a whole vault, seen through an engine that counts in memory and runs a job. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declare } from '@holdfast/api';
@@ -14,6 +15,7 @@ import {
   type PoolSlot,
   pooledCache,
 } from '../model/logical/instance.ts';
+import { keyTable } from '../model/logical/key-table.ts';
 import { findMount } from '../model/mounts/table.ts';
 import { loadAcl } from '../model/policy/load.ts';
 import { stage } from '../testing/stage.ts';
@@ -40,6 +42,7 @@ async function counterVault(step: (job: JobContext) => Promise<void> = async () 
     name: 'counter',
     kind: 'secret',
     version: 'v1.0.0+builtin',
+    keys: keyTable([]),
     routes: [
       route(next, { read: async ({ instance }) => ({ data: { count: ++instance.memory(COUNTER).count } }) }),
     ],

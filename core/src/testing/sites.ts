@@ -22,6 +22,7 @@ import type { HookEdge } from '../replication/operations/hooks/edge.ts';
 import { World } from '../replication/testing/world.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
 import { DURABILITY_HEADER } from '../requests/kernel/durability/await-secondaries.ts';
+import { declaredKeysOnly } from '../requests/system/testing/declared-keys.ts';
 import type { StorageEngine } from '../storage/engine/engine.ts';
 import type { MemoryDisk } from '../storage/engine/memory.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
@@ -57,6 +58,7 @@ export class Sites extends World {
   outside: Outside = this.accounts;
   openAuditDevice: OpenDevice = () => Promise.reject(new Fault('there is no audit device'));
   /** For the sites that start from now on. */
+  checkWrite = declaredKeysOnly();
   prober: Prober | undefined;
   raft: RaftCluster | undefined;
   backupEdge: BackupEdge | undefined;
@@ -116,7 +118,7 @@ export class Sites extends World {
     const { env } = this;
     return createVault({
       seals: seal && (() => seal.settings),
-      env,
+      env: { ...env, checkWrite: this.checkWrite },
       ledger: await openLedger(engine, await engine.acquire(), env),
       config,
       workers: workers?.pool,

@@ -18,10 +18,10 @@ export type Plan = {
 
 export const AT_ONCE: Plan = { time: 0 };
 
-const PLANS = 'plan/';
+export const PLANS = 'plan/';
 /** No task has this name, which lacks a slash. */
 export const LAST_CLAIM: string = `${PLANS}last-claim`;
-const DUE = 'due/';
+export const DUE = 'due/';
 const TIME_DIGITS = 15;
 
 /** A local path. The mount's agenda is the primary's, so a performance secondary plans its searches here. */

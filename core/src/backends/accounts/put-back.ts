@@ -16,7 +16,7 @@ import {
 import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan, type Task } from './agenda.ts';
 import { getPassword, type Password, putPassword } from './password.ts';
-import { ensureSeed } from './seed.ts';
+import { ensureSeed, SEED } from './seed.ts';
 
 /** A connection or a static role: a document, and the password of its user. */
 type Holder = {
@@ -28,8 +28,6 @@ type Holder = {
   /** Prepares for the lost document, or deletes what there is. True when it names another user than the one here. */
   readonly replace: (at: Mending, name: string, lost: Bytes | undefined) => Promise<boolean>;
 };
-
-const SEED = 'seed';
 
 /** Lost users and passwords derive from the lost seed. One that this cluster has made since is in use. */
 export async function adoptSeed({ view, env, related }: Mending): Promise<void> {

@@ -23,36 +23,23 @@ import { ensureSeed } from './seed.ts';
 const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
 
-const carryPassword: Carry = (at, key, value) =>
+export const carryPassword: Carry = (at, key, value) =>
   at.later.isKnown && !at.later.elsewhere.has(key)
     ? asLastStored(at, key, value)
     : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
 
 /** Passwords derive from the seed. With the same one, a namespace and its copy would compute each other's. */
-const carrySeed: Carry = (at, key, value) =>
+export const carrySeed: Carry = (at, key, value) =>
   namespacePath(at.mount.namespace) === namespacePath(at.past.mount.namespace)
     ? asInSnapshot(at, key, value)
     : ensureSeed(at.view, at.env.entropy);
 
 /** For a document that belongs with a password. One that was created later stays away. */
-const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
+export const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
 
-export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'omitted' | 'followed' | 'caveat' | 'accounts'>> = {
-  omitted: /^(?:(?:plan|due|secondary|findings)\/|planned-epoch$)/,
-  followed: [
-    [/^password\//, carryPassword],
-    [/^seed$/, carrySeed],
-    [/^(?:config|static-role)\//, asLastConfigured],
-    [/^(?:(?:series|left-user)\/|root\/key$)/, asLastStored],
-  ],
+export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'caveat' | 'accounts'>> = {
   caveat: ({ later }) => (later.isKnown ? undefined : OLD_CREDENTIALS),
   accounts: async () => [],
-};
-
-/** The dynamic users of an engine ended with their leases. */
-export const ENGINE_RECOVERY: typeof ACCOUNT_RECOVERY = {
-  ...ACCOUNT_RECOVERY,
-  omitted: new RegExp(`${ACCOUNT_RECOVERY.omitted.source}|^(?:user/|kept)`),
 };
 
 /** Documents at `<stored><name>` with a password at `password/<task>/<name>`. Their put-back rule keeps the newer password. */

@@ -10,17 +10,17 @@ import type { Entropy } from '../../base/env.ts';
 import type { World } from '../../model/logical/reach.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
-const KEY = 'seed';
+export const SEED = 'seed';
 
 /** For so long after a failover the engine reckons with a former primary that still acts. */
 export const AFTERMATH_MS = 7 * 24 * 3_600_000;
 
 export async function ensureSeed(view: Tx, entropy: Entropy): Promise<void> {
-  if ((await view.get(KEY)) === undefined) view.put(KEY, entropy.bytes(32));
+  if ((await view.get(SEED)) === undefined) view.put(SEED, entropy.bytes(32));
 }
 
 export function findSeed(view: ReadTx): Promise<Bytes | undefined> {
-  return view.get(KEY);
+  return view.get(SEED);
 }
 
 export async function getSeed(view: ReadTx): Promise<Bytes> {

@@ -47,7 +47,7 @@ const CLAIM_MS = 35_000;
 const RETRY_FIRST_MS = 2000;
 const RETRY_MS_MAX = 60_000;
 const PLANS_PER_RECORD_MAX = 100;
-const EPOCH_KEY = 'planned-epoch';
+export const EPOCH_KEY = 'planned-epoch';
 
 type Run = { readonly task: Task; claim: Plan };
 

@@ -6,8 +6,8 @@ import type { MountEntry } from '../mounts/mount.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Context, Route } from './context.ts';
 import type { JobContext } from './instance.ts';
-import type { KeyMaterial } from './key-material.ts';
-import type { FindRevived, LostRule } from './lost-writes.ts';
+import type { KeyTable } from './key-table.ts';
+import type { FindRevived } from './lost-writes.ts';
 import type { EventSource } from './mount-events.ts';
 import type { Reach, World } from './reach.ts';
 import type { Recovery } from './recovery.ts';
@@ -62,11 +62,8 @@ export type Backend = Plugin & {
   readonly callsPerRequest?: true;
   readonly routes: readonly Route[];
   readonly jobs?: readonly BackendJob[];
-  /**
-   * The keys of a shared mount that each cluster of a performance replication set has for itself. A trailing slash makes a
-   * folder. Views hide where they are stored (mounts/layout.ts).
-   */
-  readonly localPaths?: readonly string[];
+  /** Every key that it stores. */
+  readonly keys: KeyTable;
   /**
    * One bounded step of a move of other entries, which this backend needs before its cluster can have performance secondaries.
    * The first cursor is ''.
@@ -127,11 +124,7 @@ export type Backend = Plugin & {
   readonly placeOf?: (mount: MountEntry, key: string) => StoredPlace | undefined;
   /** Engines that send event notifications. */
   readonly events?: EventSource;
-  /** Engines that store keys: a DR primary waits for its secondaries before it uses them. */
-  readonly keyMaterial?: KeyMaterial;
-  /** After a crash failover: a rule for each of its storage keys; the first that fits counts. */
-  readonly putBack?: readonly LostRule[];
-  /** Credentials that a lost write ended, beside the restrictions of those rules. */
+  /** Credentials that a lost write ended, beside the restrictions of its put-back rules. */
   readonly revived?: FindRevived;
   /** From a snapshot. Absent: nothing of it is recovered. */
   readonly recovery?: Recovery;

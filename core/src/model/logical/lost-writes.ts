@@ -198,14 +198,8 @@ export function settingRow(stored: string, path: string, restrictions?: Restrict
   };
 }
 
-export function staysLost(kind: string, keys: RegExp, path: string, reason: string): StaysLost {
-  return { kind, pathOf: (key) => (keys.test(key) ? path : undefined), reason };
-}
-
-/** Indexes and counters. Putting back the write that they follow from makes them anew. */
-export function bookkeeping(keys: RegExp, path: string): StaysLost {
-  return staysLost(BOOKKEEPING, keys, path, '');
-}
+/** For settings of which every change may restrict, a first write and a deletion too. */
+export const always: Restrictions = async () => [{}];
 
 /** For what grants: every change of an existing one may narrow it, and a new one takes nothing away. */
 export const ifPresent: Restrictions = async ({ view }, rows) => {
@@ -214,7 +208,7 @@ export const ifPresent: Restrictions = async ({ view }, rows) => {
 };
 
 /** The same for one JSON document, without a change that only grants more: "revived -revoke" must not grant. */
-const unlessWidened: Restrictions = async ({ tx, view }, rows) => {
+export const unlessWidened: Restrictions = async ({ tx, view }, rows) => {
   const [key, lost] = onlyRow(rows);
   const here = await getJson<unknown>(view, key);
   return here === undefined || (lost && (await roleOnlyWidens(tx, here, parseJsonEntry(lost)))) ? [] : [{}];

@@ -83,12 +83,6 @@ export type Recovery = {
   readonly canonical?: (mount: MountEntry, path: string) => string;
   /** Prefixes of the keys that show every change below a canonical path. Absent: all keys. */
   readonly compared?: (mount: MountEntry, path: string) => readonly string[];
-  /** Keys that a recovered mount lacks. */
-  readonly omitted?: RegExp;
-  /** Other keys whose later writes count; the first that fits decides. The rest comes back as the snapshot has it. */
-  readonly followed?: readonly (readonly [keys: RegExp, carry: Carry])[];
-  /** Those of them that revoke or spend a credential. Their stranded writes count too. */
-  readonly revocations?: RegExp;
   /** What the operator has to know before the whole mount is recovered. */
   readonly caveat?: (at: RecoveringMount) => Promise<string | undefined> | string | undefined;
   /** In the commit that mounts it. */
@@ -113,6 +107,9 @@ export const asLastStored: Carry = (at, key, value) =>
 /** For what a deletion ends for good. */
 export const asLeft: Carry = (at, key, value) =>
   asInSnapshot(at, key, (at.later.writes.get(key)?.at(-1) ?? { value }).value);
+
+/** Stores nothing, but has the later writes collected for the `Carry` of another family. */
+export const readByOthers: Carry = () => undefined;
 
 /** For what is unsafe without the later writes. */
 export function ifKnown(carry: Carry): Carry {

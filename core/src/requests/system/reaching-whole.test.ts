@@ -26,7 +26,7 @@ async function world() {
     update: reaching({
       async ask({ fields, view }) {
         if (fields.path === 'wrong') throw badRequest('a wrong question');
-        return { before: await getJson<number>(view, 'sum') };
+        return { before: await getJson<number>(view, 'v1/sum') };
       },
       async reach() {
         state.effects += 1;
@@ -35,8 +35,8 @@ async function world() {
       },
       async handle({ view }, { worth }) {
         state.runs += 1;
-        const sum = ((await getJson<number>(view, 'sum')) ?? 0) + worth;
-        putJson(view, 'sum', sum);
+        const sum = ((await getJson<number>(view, 'v1/sum')) ?? 0) + worth;
+        putJson(view, 'v1/sum', sum);
         return { data: { sum } };
       },
     }),
@@ -73,8 +73,8 @@ test('a handler that can answer at once reaches only when it has to, and leaves 
       },
       handle: async (_, path) => ({ data: { path } }),
       async atOnce({ fields, view }) {
-        const tries = (await getJson<number>(view, 'tries')) ?? 0;
-        putJson(view, 'tries', tries + 1);
+        const tries = (await getJson<number>(view, 'v1/tries')) ?? 0;
+        putJson(view, 'v1/tries', tries + 1);
         return fields.path === 'long' ? undefined : { data: { tries } };
       },
     }),

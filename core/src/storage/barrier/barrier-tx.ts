@@ -98,6 +98,7 @@ export class BarrierTx implements Tx {
   put(key: string, value: Bytes, form?: ParsedForm): void {
     this.#assertWritable(key);
     checkEntrySize(key, value, this.#parts.env.entryBytesMax);
+    this.#parts.env.checkWrite?.(key, value);
     this.writes.set(key, value);
     if (form !== undefined) this.forms = (this.forms ?? new Map()).set(value, form);
     // Its place among the keys, for list and scan; the ciphertext follows at commit.

@@ -1,6 +1,6 @@
 /** What a ledger needs of its host. */
 import type { Crypto } from '../../base/crypto.ts';
-import type { Clock, Entropy, Log, Metrics, Timers } from '../../base/env.ts';
+import type { Clock, Entropy, Env, Log, Metrics, Timers } from '../../base/env.ts';
 
 export type LedgerEnv = {
   readonly clock: Clock;
@@ -11,4 +11,5 @@ export type LedgerEnv = {
   /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
   readonly timers?: Partial<Timers>;
   readonly entryBytesMax?: number;
+  readonly checkWrite?: Env['checkWrite'];
 };

@@ -1,4 +1,5 @@
 /** Converts a source in memory, and serves the result. */
+
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { ConversionReport } from '@holdfast/api/conversion-report';
@@ -13,6 +14,7 @@ import { createRootToken } from '../../model/tokens/create.ts';
 import { HANDLERS } from '../../node/handlers.ts';
 import { createVault } from '../../node/vault.ts';
 import { tokenDeps } from '../../requests/kernel/matrix/steps.ts';
+import { checkStoredKeys } from '../../requests/system/testing/declared-keys.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
 import { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
@@ -60,6 +62,7 @@ export async function converted(
   const blockers = linesOf(report.blockers);
   const served = blockers.length === 0 ? await serve(env, await filled(env, conversion), outside) : undefined;
   t.after(() => served?.vault.close());
+  if (served && converters === undefined) await checkStoredKeys(served.vault.core.store);
   const site = () => served ?? assert.fail(blockers.join('\n'));
   return {
     env,

@@ -3,20 +3,20 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { orphanedSecretIds, secretIdExpiry } from './expiry.ts';
-import { approlePutBack } from './put-back.ts';
 import { approleRecovery } from './recovery.ts';
 import { approleRenewal } from './renewal.ts';
 import { approleRoutes } from './routes.ts';
+import { approleKeys } from './storage-keys.ts';
 
 export const approleBackend: Backend = {
   name: 'approle',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  keys: approleKeys,
   routes: approleRoutes,
   roleOfToken: ({ metadata }) => metadata['role_name'],
   renewedTimes: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),
   jobs: [secretIdExpiry, orphanedSecretIds],
   recovery: approleRecovery,
-  putBack: approlePutBack,
 };

@@ -7,13 +7,12 @@ import type { Slot } from '../../../base/memory.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import {
-  bookkeeping,
   copyRows,
   grantingRows,
   type LostRows,
-  type LostRule,
   type Mending,
   onlyRow,
+  type PutBack,
   type PutBackPlan,
   usesLeft,
 } from '../../../model/logical/lost-writes.ts';
@@ -36,30 +35,28 @@ export const SECRET_ID: RegExp = /^secret-id\/([^/]+)\/id\/(.+)$/;
 /** The names of roles by uuid, for the lost rows of one mount as one request has read them. */
 const ROLE_NAMES: Slot<{ names?: Promise<ReadonlyMap<string, string>> }> = { create: () => ({}) };
 
-export const approlePutBack: readonly LostRule[] = [
-  {
-    ...grantingRows('role', ROLES, 'role/'),
-    plan: async (at, rows) => ({
-      ...(await copyRows(at, rows)),
-      async apply() {
-        const [key, lost] = onlyRow(rows);
-        await replaceRole(at, await getJson<Role>(at.view, key), lost && parseJsonEntry<Role>(lost));
-      },
-    }),
-  },
-  {
-    kind: 'secret-id',
-    needs: [ROLES],
-    withMount: true,
-    pathOf: (key) => (SECRET_ID.test(key) ? key : undefined),
-    locate: async (at, rows) => `role/${(await roleNameOf(at, rows)) ?? '-'}/secret-id`,
-    plan: planSecretId,
-    otherwise: 'The role of these secret IDs was deleted.',
-    restrictions: async (at, rows) =>
-      (await at.view.get(onlyRow(rows)[0])) === undefined ? [] : [{ isCertain: true }],
-  },
-  bookkeeping(/^(?:salt$|role-id\/|secret-id\/|secret-id-expires\/|removed-role\/)/, 'role'),
-];
+export const rolePutBack: PutBack = {
+  ...grantingRows('role', ROLES, 'role/'),
+  plan: async (at, rows) => ({
+    ...(await copyRows(at, rows)),
+    async apply() {
+      const [key, lost] = onlyRow(rows);
+      await replaceRole(at, await getJson<Role>(at.view, key), lost && parseJsonEntry<Role>(lost));
+    },
+  }),
+};
+
+export const secretIdPutBack: PutBack = {
+  kind: 'secret-id',
+  needs: [ROLES],
+  withMount: true,
+  pathOf: (key) => (SECRET_ID.test(key) ? key : undefined),
+  locate: async (at, rows) => `role/${(await roleNameOf(at, rows)) ?? '-'}/secret-id`,
+  plan: planSecretId,
+  otherwise: 'The role of these secret IDs was deleted.',
+  restrictions: async (at, rows) =>
+    (await at.view.get(onlyRow(rows)[0])) === undefined ? [] : [{ isCertain: true }],
+};
 
 async function replaceRole(at: Mending, here: Role | undefined, lost: Role | undefined): Promise<void> {
   // Those that are left would work again.

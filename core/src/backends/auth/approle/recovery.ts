@@ -1,20 +1,14 @@
 /** Roles and mounts from a snapshot. A secret ID returns only with its mount, and only if it was valid until the disable. */
 
 import { uuid } from '../../../base/ids.ts';
-import {
-  type Carry,
-  documents,
-  ifKnown,
-  lastStored,
-  type Recovery,
-} from '../../../model/logical/recovery.ts';
+import { type Carry, documents, lastStored, type Recovery } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { approlePutBack, SECRET_ID } from './put-back.ts';
+import { rolePutBack, SECRET_ID } from './put-back.ts';
 import { newIdentity, ROLES, type Role } from './role.ts';
 import { addSecretId, REMOVED_ROLES, type SecretId } from './secret-id.ts';
 
 const ROLE = documents<Role>('role', ROLES, 'role/', {
-  rules: approlePutBack,
+  rules: [rolePutBack],
   changed({ env, here, isCopy }) {
     // Under its old UUID, the secret IDs that some cluster has not cleared yet would work again.
     if (here === undefined) return { ...newIdentity(env), ...(isCopy && { roleId: uuid(env.entropy) }) };
@@ -22,7 +16,7 @@ const ROLE = documents<Role>('role', ROLES, 'role/', {
   },
 });
 
-const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, value) => {
+export const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, value) => {
   const [, role = '', hash = ''] = SECRET_ID.exec(key) ?? [];
   const removal = REMOVED_ROLES + role;
   const last = value && lastStored(later, key, value);
@@ -39,12 +33,6 @@ const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, val
 
 export const approleRecovery: Recovery = {
   items: () => [ROLE],
-  omitted: /^(?:secret-id\/[^/]+\/accessor|secret-id-expires)\//,
-  followed: [
-    [SECRET_ID, ifKnown(carrySecretId)],
-    [/^removed-role\//, () => undefined],
-  ],
-  revocations: new RegExp(`${SECRET_ID.source}|^${REMOVED_ROLES}`),
   caveat: ({ later, isCopy }) =>
     later.isKnown && !isCopy ? undefined : 'Its secret IDs are left out: generate new ones.',
 };

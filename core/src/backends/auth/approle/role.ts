@@ -43,8 +43,8 @@ export type Role = RoleOptions & {
 };
 
 export const ROLES = 'role/';
-const ROLE_IDS = 'role-id/';
-const SALT = 'salt';
+export const ROLE_IDS = 'role-id/';
+export const SALT = 'salt';
 const KEY_BYTES = 32;
 
 /** The role `given` (in any case), or undefined. */

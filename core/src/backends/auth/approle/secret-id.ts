@@ -41,8 +41,8 @@ export type SecretId = {
 /** One secret id of a role: what it is, and under which hash it stands. */
 export type FoundSecretId = { readonly hash: string; readonly secretId: SecretId };
 
-const SECRET_IDS = 'secret-id/';
-const EXPIRES = 'secret-id-expires/';
+export const SECRET_IDS = 'secret-id/';
+export const EXPIRES = 'secret-id-expires/';
 export const REMOVED_ROLES = 'removed-role/';
 
 /** The storage that the secret ids of `role` are in. */

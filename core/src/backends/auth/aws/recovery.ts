@@ -3,8 +3,7 @@
 import { uuid } from '../../../base/ids.ts';
 import {
   asInSnapshot,
-  asLastStored,
-  asLeft,
+  type Carry,
   documents,
   hasAllWrites,
   type Recovery,
@@ -22,18 +21,12 @@ const ROLE = documents<Role>('role', ROLES, ROLES, {
   },
 });
 
+export const carryRole: Carry = (at, key, value) =>
+  hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined;
+
 export const awsAuthRecovery: Recovery = {
   ...ACCOUNT_RECOVERY,
   items: () => [ROLE],
-  followed: [
-    [/^(?:roletag-denylist\/|root\/key$|config\/client$)/, asLastStored],
-    [/^identity-accesslist\//, asLeft],
-    [
-      /^role\//,
-      (at, key, value) => (hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined),
-    ],
-  ],
-  revocations: DENIALS,
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined

@@ -3,20 +3,20 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { newerListsJob } from './newer-lists.ts';
-import { certPutBack } from './put-back.ts';
 import { certRecovery } from './recovery.ts';
 import { certRenewal, certRenewalCheck } from './renewal.ts';
 import { certRoutes } from './routes.ts';
+import { certKeys } from './storage-keys.ts';
 
 export const certBackend: Backend = {
   name: 'cert',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  keys: certKeys,
   routes: certRoutes,
   roleOfToken: ({ metadata }) => metadata['cert_name'],
   renewedTimes: certRenewal,
   renewalCheck: certRenewalCheck,
   jobs: [newerListsJob],
   recovery: certRecovery,
-  putBack: certPutBack,
 };

@@ -36,7 +36,7 @@ export type Origin = {
 };
 
 export const LISTS = 'crl/';
-const SERIALS = 'serials/';
+export const SERIALS = 'serials/';
 
 function serialsKey(group: string, name: string): string {
   return `${SERIALS}${group}/${name}`;

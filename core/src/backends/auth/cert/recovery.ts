@@ -15,24 +15,18 @@ import { ROLES } from './role.ts';
 const DENIALS = /^(?:crl|serials)\//;
 
 /** A group that its list no longer names could never be deleted. */
-const carryGroup: Carry = async (at, key, value) => {
+export const carryGroup: Carry = async (at, key, value) => {
   const [, group = '', ...name] = key.split('/');
   const list = LISTS + name.join('/');
   const origin = lastStored(at.later, list, await at.past.view.get(list));
   if (origin && parseJsonEntry<Origin>(origin).groups.includes(group)) await asLastStored(at, key, value);
 };
 
+export const carryRole: Carry = (at, key, value) =>
+  hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined;
+
 export const certRecovery: Recovery = {
   items: () => [documents('role', ROLES, 'certs/')],
-  followed: [
-    [/^crl\//, asLastStored],
-    [/^serials\//, carryGroup],
-    [
-      /^cert\//,
-      (at, key, value) => (hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined),
-    ],
-  ],
-  revocations: DENIALS,
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined

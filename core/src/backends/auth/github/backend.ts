@@ -4,14 +4,15 @@ import type { Backend } from '../../../model/logical/backend.ts';
 import { documents } from '../../../model/logical/recovery.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { TEAMS, USERS } from './mappings.ts';
-import { githubPutBack } from './put-back.ts';
 import { githubRenewal, githubRenewalCheck } from './renewal.ts';
 import { githubRoutes } from './routes.ts';
+import { githubKeys } from './storage-keys.ts';
 
 export const githubBackend: Backend = {
   name: 'github',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  keys: githubKeys,
   callsPerRequest: true,
   routes: githubRoutes,
   renewalCheck: githubRenewalCheck,
@@ -19,5 +20,4 @@ export const githubBackend: Backend = {
   recovery: {
     items: () => [documents('team mapping', TEAMS, TEAMS), documents('user mapping', USERS, USERS)],
   },
-  putBack: githubPutBack,
 };

@@ -1,14 +1,13 @@
 /** Logins of service accounts of Kubernetes. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { grantingRows, ifPresent, settingRow } from '../../../model/logical/lost-writes.ts';
 import { documents } from '../../../model/logical/recovery.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { groupsOfNamespace } from './account.ts';
-import { CONFIG } from './config.ts';
 import { getRole, ROLES } from './role.ts';
 import { kubernetesRoutes } from './routes.ts';
+import { kubernetesKeys } from './storage-keys.ts';
 
 const timesByRole = renewalByRole(getRole);
 
@@ -16,6 +15,7 @@ export const kubernetesBackend: Backend = {
   name: 'kubernetes',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  keys: kubernetesKeys,
   callsPerRequest: true,
   routes: kubernetesRoutes,
   roleOfToken: ({ metadata }) => metadata['role'],
@@ -26,5 +26,4 @@ export const kubernetesBackend: Backend = {
     return { ...(await timesByRole(view, token, call)), groupAliases };
   },
   recovery: { items: () => [documents('role', ROLES, 'role/')] },
-  putBack: [grantingRows('role', ROLES, 'role/'), settingRow(CONFIG, 'config', ifPresent)],
 };

@@ -1,30 +1,27 @@
 /** Logins with the name and password of an account in an LDAP directory. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { grantingRows } from '../../../model/logical/lost-writes.ts';
 import { documents } from '../../../model/logical/recovery.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { folded, NAME_LENGTH_MAX } from '../../directory/names.ts';
-import { connectionKeyMaterial, connectionPutBack } from '../../directory/put-back.ts';
 import { rootDuty } from '../../directory/rotation.ts';
 import { configRoutes } from './config.ts';
 import { loginRoute } from './login.ts';
 import { GROUPS, mappingRoutes, USERS } from './mappings.ts';
 import { ldapRenewal, ldapRenewalCheck } from './renewal.ts';
+import { ldapAuthKeys } from './storage-keys.ts';
 
 export const ldapAuthBackend: Backend = {
   name: 'ldap',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  keys: ldapAuthKeys,
   tracksRestores: true,
-  keyMaterial: connectionKeyMaterial,
   callsPerRequest: true,
   routes: [...configRoutes, ...mappingRoutes, loginRoute],
   jobs: [upkeepJob({ engine: 'ldap', duties: { root: rootDuty }, intervalMs: 5000 })],
-  localPaths: [SECONDARY_AGENDA],
   renewalCheck: ldapRenewalCheck,
   renewedTimes: ldapRenewal,
   // All spellings of a name count against one limit.
@@ -34,9 +31,4 @@ export const ldapAuthBackend: Backend = {
     ...ACCOUNT_RECOVERY,
     items: () => [documents('user', USERS, 'users/'), documents('ldap-group', GROUPS, 'groups/')],
   },
-  putBack: [
-    grantingRows('user', USERS, 'users/'),
-    grantingRows('ldap-group', GROUPS, 'groups/'),
-    ...connectionPutBack('config/rotate-root'),
-  ],
 };

@@ -2,18 +2,18 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { userpassPutBack } from './put-back.ts';
 import { userpassRecovery } from './recovery.ts';
 import { userpassRenewal } from './renewal.ts';
 import { userpassRoutes } from './routes.ts';
+import { userpassKeys } from './storage-keys.ts';
 
 export const userpassBackend: Backend = {
   name: 'userpass',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
+  keys: userpassKeys,
   routes: userpassRoutes,
   renewedTimes: userpassRenewal,
   userOf: ({ username }) => (typeof username === 'string' ? username.toLowerCase() : undefined),
   recovery: userpassRecovery,
-  putBack: [userpassPutBack],
 };

@@ -1,6 +1,7 @@
 /** Users from a snapshot. A password that was replaced since may have leaked, so the last one stays. */
 
 import {
+  type Carry,
   documents,
   type Later,
   lastStored,
@@ -24,19 +25,15 @@ const USER: Recoverable = {
 
 const OLD_PASSWORDS = 'A deleted user has the password of the snapshot, even if it was changed later.';
 
+export const carryUser: Carry = ({ view, later }, key, value) =>
+  value &&
+  putUser(view, key.slice(USERS.length), {
+    ...parseJsonEntry<User>(value),
+    ...passwordOf(lastUser(later, key)),
+  });
+
 export const userpassRecovery: Recovery = {
   items: () => [USER],
-  followed: [
-    [
-      /^user\//,
-      ({ view, later }, key, value) =>
-        value &&
-        putUser(view, key.slice(USERS.length), {
-          ...parseJsonEntry<User>(value),
-          ...passwordOf(lastUser(later, key)),
-        }),
-    ],
-  ],
   caveat: ({ later }) => (later.isKnown ? undefined : OLD_PASSWORDS),
 };
 

@@ -1,24 +1,22 @@
 /** Credentials for AWS: IAM users that end with their leases, tokens of STS, and access keys that rotate. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { keysAt } from '../../../model/logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { exclusively } from '../../accounts/locks.ts';
 import { type Duty, upkeepJob } from '../../accounts/upkeep.ts';
-import { KEPT, refreshKept } from './account.ts';
+import { refreshKept } from './account.ts';
 import { configRoute } from './config.ts';
 import { credsRoutes } from './creds.ts';
 import { userLeases } from './iam-user.ts';
 import { leaseConfigRoute } from './lease-config.ts';
 import { SEARCH, searchLostUsers } from './lost-users.ts';
-import { awsPutBack } from './put-back.ts';
 import { awsRecovery } from './recovery.ts';
 import { roleRoutes } from './roles.ts';
 import { attendRoot, rotateRootRoute } from './root-rotation.ts';
 import { RETIRED, STATIC_ROLES } from './static-role.ts';
 import { staticRoutes } from './static-roles.ts';
 import { attendStatic, deleteRetired } from './static-rotation.ts';
+import { awsKeys } from './storage-keys.ts';
 
 const DUTIES: Readonly<Record<string, Duty>> = {
   root: { prefix: 'root/', run: attendRoot },
@@ -38,18 +36,10 @@ export const awsBackend: Backend = {
   name: 'aws',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
-  keyMaterial: keysAt(
-    [
-      [/^root\/key$/, 'config/root'],
-      [/^seed$/, 'roles'],
-    ],
-    ['config/root'],
-  ),
+  keys: awsKeys,
   callsPerRequest: true,
   routes: [configRoute, leaseConfigRoute, rotateRootRoute, ...roleRoutes, ...credsRoutes, ...staticRoutes],
   jobs: [upkeepJob({ engine: 'aws', duties: DUTIES, before: refreshKept })],
-  localPaths: ['findings/', KEPT, SECONDARY_AGENDA, 'series/', 'user/'],
   secrets: userLeases,
   recovery: awsRecovery,
-  putBack: awsPutBack,
 };

@@ -1,23 +1,20 @@
 /** Lost settings, roles and keys. A key that comes back may have been deleted in AWS since, so the job checks it. */
 
 import {
-  bookkeeping,
   copyRows,
   grantingRows,
   ifPresent,
   type LostRows,
-  type LostRule,
   type Mending,
   onlyRow,
+  type PutBack,
   type PutBackPlan,
-  settingRow,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { rootKeyRows } from '../../accounts/aws-root-key.ts';
-import { ensureSeed } from '../../accounts/seed.ts';
+import { ensureSeed, SEED } from '../../accounts/seed.ts';
 import { SETTINGS } from './account.ts';
-import { LEASE_TIMES } from './lease-config.ts';
 import { SEARCH } from './lost-users.ts';
 import { ROLES } from './role.ts';
 import {
@@ -31,26 +28,26 @@ import {
   type StaticRole,
 } from './static-role.ts';
 
-const SEED = 'seed';
+export const rootPutBack: PutBack = rootKeyRows(SETTINGS, ifPresent);
 
-export const awsPutBack: readonly LostRule[] = [
-  rootKeyRows(SETTINGS, ifPresent),
-  settingRow(LEASE_TIMES, 'config/lease', async () => [{}]),
-  { ...grantingRows('role', ROLES, 'roles/'), withMount: true, needs: [SEED, SEARCH], plan: planRole },
-  {
-    kind: 'static-role',
-    withMount: true,
-    pathOf: (key) => (staticName(key) === undefined ? undefined : `static-roles/${staticName(key)}`),
-    plan: planStatic,
-    otherwise: 'These are access keys of static roles that this cluster has deleted.',
-    async restrictions({ view }, rows) {
-      const key = STATIC_ROLES + staticName(onlyRow(rows)[0]);
-      return rows.has(key) && (await view.get(key)) !== undefined ? [{}] : [];
-    },
+export const rolePutBack: PutBack = {
+  ...grantingRows('role', ROLES, 'roles/'),
+  withMount: true,
+  needs: [SEED, SEARCH],
+  plan: planRole,
+};
+
+export const staticRolePutBack: PutBack = {
+  kind: 'static-role',
+  withMount: true,
+  pathOf: (key) => (staticName(key) === undefined ? undefined : `static-roles/${staticName(key)}`),
+  plan: planStatic,
+  otherwise: 'These are access keys of static roles that this cluster has deleted.',
+  async restrictions({ view }, rows) {
+    const key = STATIC_ROLES + staticName(onlyRow(rows)[0]);
+    return rows.has(key) && (await view.get(key)) !== undefined ? [{}] : [];
   },
-  bookkeeping(/^(?:(?:series|user)\/|kept-account$)/, 'creds'),
-  bookkeeping(/^(?:(?:plan|due|retired|findings|search|secondary)\/|seed$|planned-epoch$)/, 'roles'),
-];
+};
 
 /** The first role for IAM users brings the seed of their names. One that this cluster has made since is in use. */
 async function planRole(at: Mending, rows: LostRows): Promise<PutBackPlan> {

@@ -1,21 +1,19 @@
 /** Roles, static roles and mounts from a snapshot. A deleted static role has lost its access key, and the job creates one. */
 
-import { asLeft, documents, type Recovery } from '../../../model/logical/recovery.ts';
-import { accountHolders, ENGINE_RECOVERY } from '../../accounts/recovery.ts';
-import { awsPutBack } from './put-back.ts';
+import { documents, type Recovery } from '../../../model/logical/recovery.ts';
+import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
+import { rolePutBack, staticRolePutBack } from './put-back.ts';
 import { ROLES } from './role.ts';
 import { getStaticRole, STATIC_ROLES } from './static-role.ts';
 
 export const awsRecovery: Recovery = {
-  ...ENGINE_RECOVERY,
+  ...ACCOUNT_RECOVERY,
   items: () => [
-    documents('role', ROLES, 'roles/', { rules: awsPutBack }),
-    accountHolders(
-      { kind: 'static-role', folder: 'static-roles/', stored: STATIC_ROLES, task: 'static' },
-      awsPutBack,
-    ),
+    documents('role', ROLES, 'roles/', { rules: [rolePutBack] }),
+    accountHolders({ kind: 'static-role', folder: 'static-roles/', stored: STATIC_ROLES, task: 'static' }, [
+      staticRolePutBack,
+    ]),
   ],
-  followed: [...ENGINE_RECOVERY.followed, [/^(?:static-key|retired)\//, asLeft]],
   async accounts(view) {
     const roles = await Promise.all((await view.list(STATIC_ROLES)).map((name) => getStaticRole(view, name)));
     return roles.flatMap((role) => role?.userId ?? []);

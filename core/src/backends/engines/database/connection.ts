@@ -38,7 +38,7 @@ export type Connection = {
 
 export const CONNECTIONS = 'config/';
 /** Deleted connections that still have users to drop. */
-const RETIRED = 'retired/';
+export const RETIRED = 'retired/';
 
 export function getConnection(view: ReadTx, name: string): Promise<Connection | undefined> {
   return getFrozenJson(view, CONNECTIONS + name);

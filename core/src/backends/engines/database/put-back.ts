@@ -3,12 +3,11 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import {
-  bookkeeping,
   copyRows,
   grantingRows,
-  type LostRule,
   type Mending,
   onlyRow,
+  type PutBack,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
@@ -24,39 +23,37 @@ import {
 import { getRole, getStaticRole, ROLES, refuseNamesake, STATIC_ROLES, type StaticRole } from './role.ts';
 import { refuseSharedUser } from './shared-users.ts';
 
-export const databasePutBack: readonly LostRule[] = [
-  {
-    ...grantingRows('role', ROLES, 'roles/'),
-    withMount: true,
-    async plan(at, rows) {
-      const copy = await copyRows(at, rows);
-      const [key, lost] = onlyRow(rows);
-      const apply = async () => {
-        if (lost !== undefined) refuseNamesake(await getStaticRole(at.view, key.slice(ROLES.length)));
-        await copy.apply();
-      };
-      return { ...copy, apply };
-    },
+export const rolePutBack: PutBack = {
+  ...grantingRows('role', ROLES, 'roles/'),
+  withMount: true,
+  async plan(at, rows) {
+    const copy = await copyRows(at, rows);
+    const [key, lost] = onlyRow(rows);
+    const apply = async () => {
+      if (lost !== undefined) refuseNamesake(await getStaticRole(at.view, key.slice(ROLES.length)));
+      await copy.apply();
+    };
+    return { ...copy, apply };
   },
-  withPassword({
-    kind: 'connection',
-    task: 'root',
-    stored: CONNECTIONS,
-    path: (name) => `config/${name}`,
-    rotationPath: (name) => `rotate-root/${name}`,
-    replace: replaceConnection,
-  }),
-  withPassword({
-    kind: 'static-role',
-    task: 'static',
-    stored: STATIC_ROLES,
-    path: (name) => `static-roles/${name}`,
-    rotationPath: (name) => `rotate-role/${name}`,
-    replace: replaceStaticRole,
-  }),
-  bookkeeping(/^(?:series|user|left-user|kept)\//, 'creds'),
-  bookkeeping(/^(?:(?:plan|due|retired|findings|secondary)\/|seed$|planned-epoch$)/, 'config'),
-];
+};
+
+export const connectionPutBack: PutBack = withPassword({
+  kind: 'connection',
+  task: 'root',
+  stored: CONNECTIONS,
+  path: (name) => `config/${name}`,
+  rotationPath: (name) => `rotate-root/${name}`,
+  replace: replaceConnection,
+});
+
+export const staticRolePutBack: PutBack = withPassword({
+  kind: 'static-role',
+  task: 'static',
+  stored: STATIC_ROLES,
+  path: (name) => `static-roles/${name}`,
+  rotationPath: (name) => `rotate-role/${name}`,
+  replace: replaceStaticRole,
+});
 
 async function replaceConnection(at: Mending, name: string, stored: Bytes | undefined): Promise<boolean> {
   const { view } = at;

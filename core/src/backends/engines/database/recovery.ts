@@ -2,23 +2,23 @@
 
 import { badRequest } from '../../../base/refusal.ts';
 import { documents, type Recoverable, type Recovery } from '../../../model/logical/recovery.ts';
-import { accountHolders, ENGINE_RECOVERY } from '../../accounts/recovery.ts';
+import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
 import { CONNECTIONS, getConnection } from './connection.ts';
-import { databasePutBack } from './put-back.ts';
+import { connectionPutBack, rolePutBack, staticRolePutBack } from './put-back.ts';
 import { getStaticRole, ROLES, STATIC_ROLES } from './role.ts';
 import { refuseUserOfOtherMount, serversOf } from './shared-users.ts';
 
 const STATIC_ROLE = accountHolders(
   { kind: 'static-role', folder: 'static-roles/', stored: STATIC_ROLES, task: 'static' },
-  databasePutBack,
+  [staticRolePutBack],
 );
 const CONNECTION = accountHolders(
   { kind: 'connection', folder: 'config/', stored: CONNECTIONS, task: 'root' },
-  databasePutBack,
+  [connectionPutBack],
 );
 
 const ITEMS: readonly Recoverable[] = [
-  documents('role', ROLES, 'roles/', { rules: databasePutBack }),
+  documents('role', ROLES, 'roles/', { rules: [rolePutBack] }),
   {
     ...STATIC_ROLE,
     async plan(at, from, to) {
@@ -45,7 +45,7 @@ const ITEMS: readonly Recoverable[] = [
 ];
 
 export const databaseRecovery: Recovery = {
-  ...ENGINE_RECOVERY,
+  ...ACCOUNT_RECOVERY,
   items: () => ITEMS,
   async accounts(view) {
     const accounts: string[] = [];

@@ -2,22 +2,20 @@
 
 import { forgetLeftMembers } from '../../../model/identity/gone-members.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
-import { keysAt } from '../../../model/logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { localAliasCleanup, moveLocalAliases } from './local-aliases.ts';
 import { mfaCleanup } from './mfa/cleanup.ts';
 import { codeCleanup } from './oidc/provider/codes.ts';
-import { providerPutBack } from './oidc/provider/put-back.ts';
-import { oidcPutBack } from './oidc/put-back.ts';
 import { oidcRoleRecovery } from './oidc/recovery.ts';
 import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
+import { identityKeys } from './storage-keys.ts';
 
 export const identityBackend: Backend = {
   name: 'identity',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
-  keyMaterial: keysAt([[/^oidc\/key\/(.+)$/s, 'oidc/key/$1']], ['oidc/key/{name}']),
+  keys: identityKeys,
   once: true,
   routes: identityRoutes,
   jobs: [
@@ -38,5 +36,4 @@ export const identityBackend: Backend = {
   ],
   migrate: moveLocalAliases,
   recovery: { items: () => [oidcRoleRecovery] },
-  putBack: [...oidcPutBack, ...providerPutBack],
 };

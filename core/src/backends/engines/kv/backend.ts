@@ -1,24 +1,23 @@
 /** Key-value secrets, in both versions. */
 
 import type { Backend, StoredPlace } from '../../../model/logical/backend.ts';
-import { settingRow, unlessDeleted } from '../../../model/logical/lost-writes.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
 import { kvV2Routes } from '../kv-v2/routes.ts';
 import { kvEvents } from './events.ts';
-import { kvPutBack } from './put-back.ts';
 import { kvRecovery } from './recovery.ts';
+import { kvKeys } from './storage-keys.ts';
 
 export const kvBackend: Backend = {
   name: 'kv',
   kind: 'secret',
   version: 'v0.20.0+builtin',
+  keys: kvKeys,
   routes: [...kvV1Routes, ...kvV2Routes],
   placeOf,
   events: kvEvents,
   recovery: kvRecovery,
-  putBack: [kvPutBack, settingRow('config', 'config', unlessDeleted)],
 };
 
 /** The layout of both versions: what was written before a mount had versions stays below `v1/`. */

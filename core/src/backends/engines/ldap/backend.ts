@@ -3,24 +3,22 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { SECONDARY_AGENDA } from '../../accounts/agenda.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
-import { connectionKeyMaterial } from '../../directory/put-back.ts';
 import { rootDuty } from '../../directory/rotation.ts';
 import { configRoutes } from './config.ts';
 import { credsRoute } from './dynamic/creds.ts';
-import { KEPT, refreshKept } from './dynamic/kept.ts';
+import { refreshKept } from './dynamic/kept.ts';
 import { searchDuty } from './dynamic/lost-users.ts';
 import { roleRoute } from './dynamic/roles.ts';
 import { deleteUser, roleToRenew, type User } from './dynamic/user.ts';
 import { lendingDuty } from './library/accounts.ts';
 import { type Borrowed, endLoan, lendingRoutes, timesOfLoan } from './library/loans.ts';
 import { setRoute } from './library/sets.ts';
-import { ldapPutBack } from './put-back.ts';
 import { ldapRecovery } from './recovery.ts';
 import { staticCredRoutes } from './static/creds.ts';
 import { staticDuty } from './static/role.ts';
 import { staticRoleRoute } from './static/roles.ts';
+import { ldapKeys } from './storage-keys.ts';
 
 /** The `internal` of each lease of this engine is one of the two. */
 function held(internal: Json): User | Borrowed {
@@ -31,8 +29,8 @@ export const ldapBackend: Backend = {
   name: 'ldap',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
+  keys: ldapKeys,
   tracksRestores: true,
-  keyMaterial: connectionKeyMaterial,
   callsPerRequest: true,
   routes: [
     ...configRoutes,
@@ -50,7 +48,6 @@ export const ldapBackend: Backend = {
       before: refreshKept,
     }),
   ],
-  localPaths: ['findings/', KEPT, 'left-user/', SECONDARY_AGENDA, 'series/', 'user/'],
   secrets: {
     revoke(internal, world) {
       const secret = held(internal);
@@ -66,7 +63,6 @@ export const ldapBackend: Backend = {
     },
   },
   recovery: ldapRecovery,
-  putBack: ldapPutBack,
 };
 
 /** The former name of the engine. Its mounts have the endpoints of ldap. */

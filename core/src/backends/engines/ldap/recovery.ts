@@ -1,29 +1,27 @@
 /** Roles, static roles and mounts from a snapshot. */
 import { type Carry, documents, type Recovery } from '../../../model/logical/recovery.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
-import { accountHolders, ENGINE_RECOVERY } from '../../accounts/recovery.ts';
+import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
 import { getConnection } from '../../directory/connection.ts';
 import { ROLES } from './dynamic/role.ts';
 import type { Account } from './library/accounts.ts';
 import { MANAGED } from './managed.ts';
-import { ldapPutBack } from './put-back.ts';
+import { staticRolePutBack } from './put-back.ts';
 import { STATIC_ROLES } from './static/role.ts';
 
 /** No check-out returns, and a borrower may know the password of the snapshot. */
-const carryAccount: Carry = ({ view }, key, value) =>
+export const carryAccount: Carry = ({ view }, key, value) =>
   value &&
   putJson(view, key, { name: parseJsonEntry<Account>(value).name, kind: 'rotating' } satisfies Account);
 
 export const ldapRecovery: Recovery = {
-  ...ENGINE_RECOVERY,
+  ...ACCOUNT_RECOVERY,
   items: () => [
     documents('role', ROLES, 'role/'),
-    accountHolders(
-      { kind: 'static-role', folder: STATIC_ROLES, stored: STATIC_ROLES, task: 'static' },
-      ldapPutBack,
-    ),
+    accountHolders({ kind: 'static-role', folder: STATIC_ROLES, stored: STATIC_ROLES, task: 'static' }, [
+      staticRolePutBack,
+    ]),
   ],
-  followed: [...ENGINE_RECOVERY.followed, [/^library-account\//, carryAccount]],
   async accounts(view) {
     const url = (await getConnection(view))?.settings.url;
     return (await view.list(MANAGED)).map((id) => `${id}@${url}`);

@@ -1,7 +1,6 @@
 /** A certificate authority. docs/formats/pki.md lists what a mount stores. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
-import { keysAt } from '../../../model/logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { acmeConfigRoutes } from './acme/config.ts';
 import { externalAccountRoutes } from './acme/external-accounts.ts';
@@ -14,15 +13,14 @@ import { importRoutes } from './import.ts';
 import { issueRoutes } from './issue.ts';
 import { issuerRoutes } from './issuers.ts';
 import { keyRoutes } from './keys.ts';
-import { PKI_LOCAL_PATHS } from './local-paths.ts';
 import { ocspRoutes } from './ocsp.ts';
-import { pkiPutBack } from './put-back.ts';
 import { pkiRecovery } from './recovery.ts';
 import { pkiRevived } from './revived.ts';
 import { revokeLeased, revokeRoutes } from './revoke.ts';
 import { roleRoutes } from './roles.ts';
 import { signAuthorityRoutes } from './sign-authority.ts';
 import { signListRoutes } from './sign-list.ts';
+import { pkiKeys } from './storage-keys.ts';
 import { tidyRoutes } from './tidy.ts';
 import { tidyJob } from './tidy-job.ts';
 import { receiveReports } from './unified.ts';
@@ -33,7 +31,7 @@ export const pkiBackend: Backend = {
   name: 'pki',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
-  keyMaterial: keysAt([[/^key\/(.+)$/s, 'key/$1']], ['key/{key_ref}']),
+  keys: pkiKeys,
   routes: [
     generateRoutes,
     importRoutes,
@@ -56,10 +54,8 @@ export const pkiBackend: Backend = {
   ].flat(),
   jobs: [tidyJob, unifiedJob],
   receive: receiveReports,
-  localPaths: PKI_LOCAL_PATHS,
   tracksRestores: true,
   revived: pkiRevived,
   secrets: { revoke: revokeLeased },
   recovery: pkiRecovery,
-  putBack: pkiPutBack,
 };

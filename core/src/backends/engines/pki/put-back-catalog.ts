@@ -103,19 +103,7 @@ const DEFAULTS: Collection<Default> = {
   }),
 };
 
-export const CATALOG_RULES: readonly LostRule[] = [
-  KEYS,
-  ISSUERS,
-  DEFAULTS,
-  // These rows come back with their item, and their keys are their paths.
-  ...['issuer', 'key'].map(
-    (kind): LostRule => ({
-      kind,
-      reason: '',
-      pathOf: (key) => (key.startsWith(`${kind}/`) ? key : undefined),
-    }),
-  ),
-];
+export const CATALOG_RULES: readonly LostRule[] = [KEYS, ISSUERS, DEFAULTS];
 
 export async function storeKey(at: Mending, lost: ListedKey, here: ListedKey | undefined): Promise<void> {
   const catalog = await getCatalog(at.view);

@@ -95,19 +95,19 @@ const KEY: Recoverable = {
   },
 };
 
-const carryCatalog: Carry = async (at, key) => {
+export const carryCatalog: Carry = async (at, key) => {
   const catalog = await withNewer(at);
   const issuers = catalog.issuers.map((issuer) => guarded(at.later, issuer, mayLackRevocations(at)));
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
-const carryListed: Carry = async (at, key, value) => {
+export const carryListed: Carry = async (at, key, value) => {
   const [kind, id] = key.split('/');
   if ((kind === 'key' ? findKey : findIssuer)(await withNewer(at), id)) await asLastStored(at, key, value);
 };
 
 /** One from elsewhere counts if an issuer of this mount signed the certificate. */
-const carryRevocation: Carry = async (at, key, value) => {
+export const carryRevocation: Carry = async (at, key, value) => {
   const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
   if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
   const row = key.startsWith(REVOKED_PREFIX) ? `listed/${parseJsonEntry<Revocation>(theirs).list}/` : key;
@@ -118,19 +118,11 @@ const carryRevocation: Carry = async (at, key, value) => {
   return asLastStored(at, key, isOurs ? theirs : undefined);
 };
 
+/** A copy gets no ACME account and no external account key, because a deactivation would reach only one of the two mounts. */
+export const carryAcme: Carry = ifKnown((at, key, value) => (at.isCopy ? undefined : asLeft(at, key, value)));
+
 export const pkiRecovery: Recovery = {
   items: () => [documents('role', ROLE_PREFIX, 'roles/'), ISSUER, KEY],
-  // The head of a CRL stays for its number, without its parts.
-  omitted: /^(?:crl\/[^/]+\/[^/]+\/|tidy\/run$|acme\/order\/)/,
-  followed: [
-    [/^catalog$/, carryCatalog],
-    [/^(?:issuer|key)\//, carryListed],
-    [/^(?:revoked|listed)\//, carryRevocation],
-    [/^(?:unified|outbox|crl)\//, asLastStored],
-    [/^(?:certs|metadata)\//, ifKnown(asLastStored)],
-    [/^acme\//, ifKnown((at, key, value) => (at.isCopy ? undefined : asLeft(at, key, value)))],
-  ],
-  revocations: /^(?:catalog$|revoked\/|listed\/)/,
   caveat(at) {
     if (!at.later.isKnown) return UNKNOWN;
     if (mayLackRevocations(at)) return OF_SECONDARIES;

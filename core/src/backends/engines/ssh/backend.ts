@@ -3,21 +3,20 @@
 import { sshTidyDynamicKeys } from '@holdfast/api/endpoints/ssh';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
-import { keysAt } from '../../../model/logical/key-material.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { authorityRoutes } from './authority.ts';
 import { issuerRoutes } from './issuers.ts';
-import { credsRoute, lookupRoute, PASSWORDS, revivedPassword, revokePassword, verifyRoute } from './otp.ts';
-import { sshPutBack } from './put-back.ts';
+import { credsRoute, lookupRoute, revivedPassword, revokePassword, verifyRoute } from './otp.ts';
 import { sshRecovery } from './recovery.ts';
 import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
 import { issueRoute, signRoute } from './sign.ts';
+import { sshKeys } from './storage-keys.ts';
 
 export const sshBackend: Backend = {
   name: 'ssh',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
-  keyMaterial: keysAt([[/^issuers$/, 'config/ca']], ['config/ca', 'config/issuers', 'issuer/{issuer_ref}']),
+  keys: sshKeys,
   routes: [
     rolesRoute,
     roleRoute,
@@ -31,9 +30,7 @@ export const sshBackend: Backend = {
     ...issuerRoutes,
     route(sshTidyDynamicKeys, { delete: async () => ({ data: { message: 'Removed 0 of 0 host keys.' } }) }),
   ],
-  localPaths: [PASSWORDS],
   secrets: { revoke: revokePassword },
   recovery: sshRecovery,
-  putBack: sshPutBack,
   revived: revivedPassword,
 };

@@ -1,15 +1,8 @@
-/** Lost roles and issuers. */
+/** Lost issuers and one-time passwords. */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import {
-  type Collection,
-  DESTROYS_KEY,
-  grantingRows,
-  ifPresent,
-  type LostRule,
-  settingRow,
-} from '../../../model/logical/lost-writes.ts';
+import { type Collection, DESTROYS_KEY, type StaysLost } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import {
   findByKey,
@@ -22,7 +15,6 @@ import {
   withIssuer,
 } from './issuer.ts';
 import { PASSWORDS, type Password } from './otp.ts';
-import { ROLES, ZERO_ADDRESS } from './role.ts';
 
 const ENTRY = { path: 'issuers', collectionOf: (key: string) => (key === KEY ? key : undefined) };
 
@@ -50,7 +42,7 @@ export const ISSUERS: Collection<Issuer> = {
   restricts: ({ lost }) => lost === undefined,
 };
 
-const DEFAULT_ISSUER: Collection<string> = {
+export const DEFAULT_ISSUER: Collection<string> = {
   ...ENTRY,
   kind: 'config',
   items(stored) {
@@ -70,19 +62,13 @@ const DEFAULT_ISSUER: Collection<string> = {
   }),
 };
 
-export const sshPutBack: readonly LostRule[] = [
-  grantingRows('role', ROLES, 'roles/'),
-  settingRow(ZERO_ADDRESS, 'config/zeroaddress', ifPresent),
-  ISSUERS,
-  DEFAULT_ISSUER,
-  {
-    kind: 'one-time-password',
-    reason:
-      'One-time passwords cannot be put back: their holders must request new ones. "holdfast operator dr revived" lists those that were used and are valid again.',
-    pathOf(key, _mount, value) {
-      if (!key.startsWith(PASSWORDS)) return undefined;
-      const stored = value();
-      return stored === undefined ? 'verify' : `creds/${parseJsonEntry<Password>(stored).role}`;
-    },
+export const lostPasswords: StaysLost = {
+  kind: 'one-time-password',
+  reason:
+    'One-time passwords cannot be put back: their holders must request new ones. "holdfast operator dr revived" lists those that were used and are valid again.',
+  pathOf(key, _mount, value) {
+    if (!key.startsWith(PASSWORDS)) return undefined;
+    const stored = value();
+    return stored === undefined ? 'verify' : `creds/${parseJsonEntry<Password>(stored).role}`;
   },
-];
+};

@@ -45,7 +45,7 @@ const ISSUER: Recoverable = {
 };
 
 /** A CA that the mount got later and kept returns too: hosts may trust it. Names and the default of the snapshot win. */
-const carryIssuers: Carry = async ({ view, past, later }, key) => {
+export const carryIssuers: Carry = async ({ view, past, later }, key) => {
   const then = await getIssuers(past.view);
   const stored = lastStored(later, key, undefined);
   const last = stored ? parseJsonEntry<Issuers>(stored) : then;
@@ -64,8 +64,6 @@ const carryIssuers: Carry = async ({ view, past, later }, key) => {
 export const sshRecovery: Recovery = {
   items: () => [documents('role', ROLES, 'roles/'), ISSUER],
   canonical: (_mount, path) => (path === 'config/ca' ? ISSUER.folder + DEFAULT_REF : path),
-  omitted: /^otp\//,
-  followed: [[/^issuers$/, carryIssuers]],
   caveat: ({ later }) =>
     later.isKnown ? undefined : 'It lacks the issuers that were created after the snapshot.',
 };

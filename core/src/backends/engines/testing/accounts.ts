@@ -2,6 +2,7 @@
  * An engine that makes accounts on a server outside, and that server: small, and with every duty of the real ones. The
  * server may refuse, hang, or do its work without an answer.
  */
+
 import { declare } from '@holdfast/api';
 import { text, utf8 } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -10,6 +11,7 @@ import { Fault, Refusal } from '../../../base/refusal.ts';
 import { nobodyOutside } from '../../../base/testing/outside.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
+import { keyTable } from '../../../model/logical/key-table.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Json } from '../../../model/logical/request.ts';
 
@@ -38,6 +40,7 @@ export const accountsBackend: Backend = {
   name: 'accounts',
   kind: 'secret',
   version: 'v1.0.0+builtin',
+  keys: keyTable([]),
   routes: [
     route(creds, {
       read: reaching({

@@ -1,45 +1,42 @@
 /** Lost keys, and codes that the former primary had accepted. */
 
 import {
-  bookkeeping,
   copyRows,
   grantingRows,
-  type LostRule,
   namedRows,
   onlyRow,
+  type PutBack,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { getKey, KEYS } from './key.ts';
 import { getSpent, putSpent, SPENT } from './spent.ts';
 
-export const totpPutBack: readonly LostRule[] = [
-  {
-    ...grantingRows('key', KEYS, 'keys/'),
-    needs: [SPENT],
-    async plan(at, rows) {
-      const spent = SPENT + onlyRow(rows)[0].slice(KEYS.length);
-      const { apply } = await copyRows(at, new Map([...rows, [spent, at.related.get(spent)]]));
-      return { ...(await copyRows(at, rows)), apply };
-    },
+export const keyPutBack: PutBack = {
+  ...grantingRows('key', KEYS, 'keys/'),
+  needs: [SPENT],
+  async plan(at, rows) {
+    const spent = SPENT + onlyRow(rows)[0].slice(KEYS.length);
+    const { apply } = await copyRows(at, new Map([...rows, [spent, at.related.get(spent)]]));
+    return { ...(await copyRows(at, rows)), apply };
   },
-  {
-    ...namedRows('code', SPENT, 'code/'),
-    async plan({ view, env }, rows) {
-      const [row, stored] = onlyRow(rows);
-      const name = row.slice(SPENT.length);
-      const key = await getKey(view, name);
-      const here = key ? await getSpent({ view, env }, name, key) : [];
-      const oldestValid = key && Math.floor(env.clock.now() / 1000 / key.periodSeconds) - key.skew;
-      const valid = (stored ? parseJsonEntry<readonly number[]>(stored) : []).filter(
-        (period) => oldestValid !== undefined && period >= oldestValid && !here.includes(period),
-      );
-      return {
-        action: 'write',
-        state: valid.length === 0 ? 'same' : 'ready',
-        apply: () => key && putSpent({ view, env }, name, key, [...here, ...valid]),
-      };
-    },
-    restrictions: async () => [{}],
+};
+
+export const spentPutBack: PutBack = {
+  ...namedRows('code', SPENT, 'code/'),
+  async plan({ view, env }, rows) {
+    const [row, stored] = onlyRow(rows);
+    const name = row.slice(SPENT.length);
+    const key = await getKey(view, name);
+    const here = key ? await getSpent({ view, env }, name, key) : [];
+    const oldestValid = key && Math.floor(env.clock.now() / 1000 / key.periodSeconds) - key.skew;
+    const valid = (stored ? parseJsonEntry<readonly number[]>(stored) : []).filter(
+      (period) => oldestValid !== undefined && period >= oldestValid && !here.includes(period),
+    );
+    return {
+      action: 'write',
+      state: valid.length === 0 ? 'same' : 'ready',
+      apply: () => key && putSpent({ view, env }, name, key, [...here, ...valid]),
+    };
   },
-  bookkeeping(/^spent-for\//, 'code'),
-];
+  restrictions: async () => [{}],
+};

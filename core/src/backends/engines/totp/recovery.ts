@@ -33,15 +33,13 @@ const KEY: Recoverable = {
   },
 };
 
-const carrySpent: Carry = async (at, key) => {
+export const carrySpent: Carry = async (at, key) => {
   const spent = await spentAt(at, key);
   if (spent.length > 0) putJson(at.view, key, spent);
 };
 
 export const totpRecovery: Recovery = {
   items: () => [KEY],
-  followed: [[/^spent\//, carrySpent]],
-  revocations: /^spent\//,
 };
 
 async function spentAt({ later, past }: Recovering, row: string): Promise<readonly number[]> {

@@ -78,7 +78,7 @@ export type Versions = ReadonlyMap<number, KeyVersion>;
 /** Most versions of one key: deleting it is one record (RECORD_OPS_MAX). Daily rotation takes ten years to get here. */
 export const VERSIONS_MAX = 4000;
 
-const KEYS = 'policy/';
+export const KEYS = 'policy/';
 
 /** `name`, when a key can have it. Refusal 404 as for any path that leads nowhere. */
 export function keyName(name: string): string {

@@ -15,12 +15,20 @@ import type {
 } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { getKey, type Key, type KeyVersion, putKey, putVersion, type Versions, versionsFrom } from './key.ts';
+import {
+  getKey,
+  KEYS,
+  type Key,
+  type KeyVersion,
+  putKey,
+  putVersion,
+  type Versions,
+  versionsFrom,
+} from './key.ts';
 import { addition, isSameMaterial, materialOf, missingMaterial } from './put-back.ts';
 
 type State = { readonly key: Key; readonly versions: Versions };
 
-const POLICIES = 'policy/';
 const ONLY_LATEST =
   'A deleted key may lack newer versions, and decrypts only with its latest one until you lower min_decryption_version.';
 const TRIMMED = 'Key versions that were trimmed stay trimmed.';
@@ -41,8 +49,8 @@ const KEY: Recoverable = {
 };
 
 /** A key that was created after the snapshot returns too: clients may have encrypted with it. */
-const carryKey: Carry = async (at, row) => {
-  const name = row.slice(POLICIES.length);
+export const carryKey: Carry = async (at, row) => {
+  const name = row.slice(KEYS.length);
   const { last, continued } = await statesOf(at, name, undefined);
   if (last !== undefined) await (await planOf(at.view, name, last)).apply();
   if (continued !== undefined && continued.key.latestVersion >= (last?.key.minAvailableVersion ?? 0))
@@ -51,10 +59,6 @@ const carryKey: Carry = async (at, row) => {
 
 export const transitRecovery: Recovery = {
   items: () => [KEY],
-  followed: [
-    [/^policy\//, carryKey],
-    [/^version\//, () => undefined],
-  ],
   caveat: ({ later }) => (later.isKnown ? undefined : ONLY_LATEST),
 };
 
@@ -77,7 +81,7 @@ async function statesOf(at: Recovering, name: string, live: State | undefined) {
   const pace = paceOf(at.env);
   let continued = first;
   let last: State | undefined;
-  const policies = at.later.writes.get(POLICIES + name) ?? [];
+  const policies = at.later.writes.get(KEYS + name) ?? [];
   for (const [position, { value }] of policies.entries()) {
     const key = value && parseJsonEntry<Key>(value);
     const before = policies[position + 1]?.index ?? Number.POSITIVE_INFINITY;

@@ -192,10 +192,10 @@ test('the term of the keyring passes those that a failover has lost', async () =
 });
 
 test('every path that is declared to describe a key has a read', () => {
-  for (const { name, keyMaterial } of BACKENDS) {
+  for (const { name, keys } of BACKENDS) {
     // A second name of a type has no routes of its own.
-    const routes = BACKENDS.filter((one) => one.keyMaterial === keyMaterial).flatMap((one) => one.routes);
-    for (const path of keyMaterial?.describedAt ?? []) {
+    const routes = BACKENDS.filter((one) => one.keys === keys).flatMap((one) => one.routes);
+    for (const path of keys.keyMaterial.flatMap(({ material }) => material?.describedAt ?? [])) {
       assert.ok(
         routes.some(({ endpoint }) => endpoint.path === path && endpoint.operations.read),
         `${name}: ${path}`,

@@ -1,6 +1,8 @@
 /** Which stored entries are key material: their loss cannot be repaired by writing them again. Engines declare their own. */
 
+import { ROOT as IDENTITY } from '../../../model/identity/keys.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
+import { keyMaterialPath } from '../../../model/logical/key-table.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { durabilityOf } from '../../../model/mounts/durability.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -38,7 +40,7 @@ const IN_A_MOUNT = /^(shared|local)\/(?:(logical|auth)\/([^/]+)|identity)\/(.+)$
 export function mayBeKeyMaterial(backends: readonly Backend[], key: string): boolean {
   const rest = IN_A_MOUNT.exec(key)?.[4];
   if (rest === undefined) return OF_THE_BARRIER.has(key);
-  return backends.some(({ keyMaterial }) => keyMaterial?.pathOf(rest) !== undefined);
+  return backends.some((backend) => pathIn(backend, rest) !== undefined);
 }
 
 export async function keyMaterialAt(
@@ -52,9 +54,15 @@ export async function keyMaterialAt(
   const mount = await (uuid === undefined
     ? mountAt(tx, 'mounts', 'identity/')
     : mountByUuid(tx, { table: folder === 'auth' ? 'auth' : 'mounts', local: keyClass === 'local' }, uuid));
-  const below = mount && backendAt(backends, mount)?.keyMaterial?.pathOf(rest);
+  const backend = mount && backendAt(backends, mount);
+  const below = backend && pathIn(backend, rest);
   if (mount === undefined || below === undefined) return undefined;
   const path = mountRequestPath(mount);
   const secondaries = durabilityOf(mount, await isSetReadOnly(tx));
   return { key, name: path + below, demand: { path, secondaries } };
+}
+
+/** Identity is the only built-in backend with key material, and its table has whole keys. */
+function pathIn({ keys, once }: Backend, rest: string): string | undefined {
+  return keyMaterialPath(keys, once ? IDENTITY + rest : rest);
 }

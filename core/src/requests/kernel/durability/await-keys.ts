@@ -63,7 +63,11 @@ function onlyDescribes({ request, target, core }: Pass): boolean {
   if (request.operation !== 'read') return request.operation === 'list';
   if (target.declaration.access === 'unauthenticated') return true;
   const backend = backendAt(core.backends, target.mount);
-  return backend?.keyMaterial?.describedAt.includes(target.route.endpoint.path) === true;
+  return (
+    backend?.keys.keyMaterial.some(({ material }) =>
+      material?.describedAt?.includes(target.route.endpoint.path),
+    ) === true
+  );
 }
 
 /** The answer is composed already. One without content gets a body, as for every other warning. */

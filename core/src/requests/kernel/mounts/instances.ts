@@ -62,7 +62,7 @@ export class Instance implements MountInstance {
   readonly prefix: string;
   namespace: Namespace | undefined;
   store: Store;
-  readonly #localPaths: Backend['localPaths'];
+  readonly #localPaths: Backend['keys']['localPaths'];
   #state: State;
 
   constructor(
@@ -72,7 +72,7 @@ export class Instance implements MountInstance {
   ) {
     this.table = id.table;
     this.local = id.local;
-    this.#localPaths = backendAt(backends, id)?.localPaths;
+    this.#localPaths = backendAt(backends, id)?.keys.localPaths;
     this.uuid = id.uuid;
     this.prefix = mountPrefix(id);
     this.namespace = id.namespace;

@@ -53,13 +53,13 @@ async function deliver(core: Core, id: MountId, message: Json): Promise<void> {
   const { env, store, backends } = core;
   const { guard } = core.replication;
   const mount = await store.read((tx) => mountByUuid(tx, id, id.uuid));
-  const { receive, localPaths } = (mount && backendAt(backends, mount)) ?? {};
+  const { receive, keys } = (mount && backendAt(backends, mount)) ?? {};
   if (mount === undefined || receive === undefined) throw noMount();
   const demands = [demandOfMount(core, mount)];
   await guard.admit(demands);
   await store.transact(async (tx) => {
     if ((await mountByUuid(tx, id, id.uuid)) === undefined) throw noMount();
-    await receive({ env, view: await mountView(tx, id, localPaths) }, message);
+    await receive({ env, view: await mountView(tx, id, keys?.localPaths) }, message);
   });
   await guard.confirm(demands);
 }

@@ -80,7 +80,7 @@ async function moveMounts(tx: Tx, backends: readonly Backend[], from: Migration)
 }
 
 async function pathsToMove(tx: Tx, backends: readonly Backend[], id: MountId): Promise<readonly string[]> {
-  const pathsOf = (type: string) => backendAt(backends, { ...id, type })?.localPaths ?? [];
+  const pathsOf = (type: string) => backendAt(backends, { ...id, type })?.keys.localPaths ?? [];
   const mount = await mountByUuid(tx, id, id.uuid);
   if (mount !== undefined) return pathsOf(mount.type);
   const path = await pathOfRemoved(tx, id);

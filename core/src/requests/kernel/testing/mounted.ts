@@ -7,6 +7,7 @@ import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { assert } from '../../../base/assert.ts';
 import { utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
 import { JSON_FREE_FORM_LIMITS, parseJsonBody } from '../../../base/json.ts';
 import { Memory } from '../../../base/memory.ts';
 import { Refusal } from '../../../base/refusal.ts';
@@ -46,8 +47,8 @@ export type Asked = {
 export type Mounted = Awaited<ReturnType<typeof mountedWorld>>;
 
 /** Begins with the default mounts, `kv/` (version 1) and `secret/` (version 2). */
-export async function mountedWorld(systemRoutes: readonly Route[] = []) {
-  const store = mapStore();
+export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWrite?: Env['checkWrite']) {
+  const store = mapStore(checkWrite);
   const env = testEnv();
   const routes = [...systemRoutes, ...BACKENDS.flatMap((backend) => backend.routes)];
   const router = createRouter(routes);

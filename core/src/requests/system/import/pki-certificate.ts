@@ -3,8 +3,8 @@
 import { sysImportPkiCertificate } from '@holdfast/api/endpoints/sys-import';
 import { outdateLists } from '../../../backends/engines/pki/crl-store.ts';
 import { certificateIn, serialHex } from '../../../backends/engines/pki/encoding.ts';
-import { PKI_LOCAL_PATHS } from '../../../backends/engines/pki/local-paths.ts';
 import { recordRevocation, revocationOf } from '../../../backends/engines/pki/revocation.ts';
+import { pkiKeys } from '../../../backends/engines/pki/storage-keys.ts';
 import { getRevocation, putCertificate } from '../../../backends/engines/pki/stored.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
@@ -12,7 +12,7 @@ import { placeAt, timeOf } from './given.ts';
 
 export const pkiCertificateRoute = systemRoute(sysImportPkiCertificate, {
   async update({ tx, env, fields }) {
-    const { view } = await placeAt(tx, fields.mount, 'pki', PKI_LOCAL_PATHS);
+    const { view } = await placeAt(tx, fields.mount, 'pki', pkiKeys.localPaths);
     const certificate = certificateIn(fields.certificate);
     const serial = serialHex(certificate.serial);
     const time = timeOf(fields.revocation_time);

@@ -5,7 +5,7 @@ import { findIssuer, getCatalog } from '../../../backends/engines/pki/catalog.ts
 import { addIssuer } from '../../../backends/engines/pki/catalog-changes.ts';
 import { continueLists } from '../../../backends/engines/pki/crl-store.ts';
 import { certificateIn } from '../../../backends/engines/pki/encoding.ts';
-import { PKI_LOCAL_PATHS } from '../../../backends/engines/pki/local-paths.ts';
+import { pkiKeys } from '../../../backends/engines/pki/storage-keys.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
@@ -16,7 +16,7 @@ import { idOf, placeAt } from './given.ts';
 export const pkiIssuerRoute = withSubject(
   systemRoute(sysImportPkiIssuer, {
     async update({ tx, env, fields }) {
-      const { view } = await placeAt(tx, fields.mount, 'pki', PKI_LOCAL_PATHS);
+      const { view } = await placeAt(tx, fields.mount, 'pki', pkiKeys.localPaths);
       const id = idOf(fields.id);
       const certificate = certificateIn(fields.certificate);
       if (!certificate.isAuthority) throw badRequest('the certificate is not a CA certificate');

@@ -6,7 +6,8 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Later, LaterWrite, Recovery } from '../../../model/logical/recovery.ts';
+import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
+import type { Later, LaterWrite } from '../../../model/logical/recovery.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
 import { type MountEntry, uuidStem } from '../../../model/mounts/mount.ts';
@@ -21,7 +22,7 @@ import { UsedPasscodes } from './used-passcodes.ts';
 type Write = LaterWrite & { readonly uuid: string; readonly isStaged: boolean };
 
 type Followed = {
-  readonly recovery: Recovery | undefined;
+  readonly keys: KeyTable | undefined;
   readonly writes: Map<string, Write[]>;
   readonly stranded: Map<string, LaterWrite[]>;
   /** The UUIDs in `writes`. */
@@ -72,7 +73,7 @@ export class LaterWrites {
     this.#reader = { position: snapshot, take: (record) => this.#take(record) };
     for (const mount of mounts) {
       this.#followed.set(uuidStem(mount.uuid), {
-        recovery: backendAt(core.backends, mount)?.recovery,
+        keys: backendAt(core.backends, mount)?.keys,
         writes: new Map(),
         stranded: new Map(),
         homes: new Map([[mount.uuid, mount.namespace]]),
@@ -87,7 +88,8 @@ export class LaterWrites {
     if (mount === undefined) return nothing();
     const followed = this.#followed.get(uuidStem(mount.uuid));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
-    const hasAllStranded = followed.recovery?.revocations === undefined || (await this.#readStranded());
+    const hasAllStranded =
+      !followed.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
     const isKnown = await this.#readWal();
     if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
     const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : nothing();
@@ -125,7 +127,7 @@ export class LaterWrites {
   #takerOfRevocation(key: string): Taker | undefined {
     const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
     const followed = this.#followed.get(uuidStem(uuid));
-    if (!followed?.recovery?.revocations?.test(below)) return undefined;
+    if (followed === undefined || !familyOf(followed.keys, below)?.revokes) return undefined;
     return (value, index) => {
       this.#mustHaveRoom();
       const known = followed.stranded.get(below) ?? [];
@@ -150,8 +152,8 @@ export class LaterWrites {
       const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
       const followed = this.#followed.get(uuidStem(uuid));
       if (followed === undefined || (value === undefined && this.#purged.has(uuid))) continue;
-      const { recovery, writes, homes } = followed;
-      if (recovery?.omitted?.test(below) || !recovery?.followed?.some(([keys]) => keys.test(below))) continue;
+      const { keys, writes, homes } = followed;
+      if (!familyOf(keys, below)?.isFollowed) continue;
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
       const last = known.at(-1);

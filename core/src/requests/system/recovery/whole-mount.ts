@@ -12,9 +12,10 @@ import { type Namespace, namespaceId, namespacePath, sameNamespace } from '../..
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import { needsStorage } from '../../../model/leases/owned.ts';
-import { asInSnapshot, type Later, type Recovery } from '../../../model/logical/recovery.ts';
+import { familyToRecover } from '../../../model/logical/key-table.ts';
+import type { Later, Recovery } from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { backendAt, SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { checkFree } from '../../../model/mounts/lifecycle.ts';
 import {
@@ -43,6 +44,7 @@ import type { Core } from '../../kernel/core.ts';
 import { mountDeps } from '../../kernel/mounts/deps.ts';
 import { type Pair, relativeOf } from '../../kernel/snapshots/counterparts.ts';
 import { configLists, lockoutInfo } from '../mount-info.ts';
+import { keyTableOf } from '../storage-keys.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
 import { READING, refuseEscape, USING } from './copy-rights.ts';
 import { recoveringOf, recoveryOf } from './item.ts';
@@ -82,7 +84,7 @@ export function mountTask(
   const namespace = home && { id: home.id, path: home.path };
   const target = { ...past, namespace, path, accessor: accessorIn(core.env, home, past) };
   const permits = within ?? [mountPermit(home, past), mountPermit(home, target)];
-  const follows = recoveryOf(core, past)?.followed && past;
+  const follows = needsLater(core, past) ? past : undefined;
   return {
     kind: 'mount',
     path: mountRequestPath(past),
@@ -109,6 +111,10 @@ export function mountTask(
   };
 }
 
+function needsLater({ backends }: Core, mount: MountEntry): boolean {
+  return keyTableOf(backends, mount)?.families.some(({ isFollowed }) => isFollowed) === true;
+}
+
 async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<Prepared> {
   const { core, live } = run;
   const recovery = recoveryOf(core, past);
@@ -117,7 +123,7 @@ async function prepare(run: Run, past: MountEntry, target: MountEntry): Promise<
   if (!(await isWritable(live, past))) throw new SharedWrite();
   const original = await relativeOf(live, past);
   if (original !== undefined) await mustAllowCopy(run, past, original, recovery);
-  else if (recovery.followed && (await needsStorage(live, mountPrefix(past), mountRequestPath(past))))
+  else if (needsLater(core, past) && (await needsStorage(live, mountPrefix(past), mountRequestPath(past))))
     throw new Refusal(
       409,
       'the leases of the disabled mount are not revoked yet: try again, or remove them with sys/leases/revoke-force',
@@ -278,25 +284,21 @@ async function recoverMount(
     );
 
   const fill = async (write?: StagedWrite) => {
-    const copy = async (keys: readonly string[], isLocal: boolean) =>
-      write &&
-      copyKeys(
-        run,
-        write,
-        keys.filter((key) => !recovery.omitted?.test(key)),
-        async (tx) => {
-          const at = await placeIn(tx, isLocal);
-          return async (key) => {
-            const carry = recovery.followed?.find(([keys]) => keys.test(key))?.[1] ?? asInSnapshot;
-            await carry(at, key, await at.past.view.get(key));
-            await run.pace();
-          };
-        },
-      );
+    const table = keyTableOf(run.core.backends, mounts.past);
+    const copy = async (keys: readonly string[], isLocal: boolean) => {
+      const carried = keys.filter((key) => familyToRecover(table, key).carry !== undefined);
+      if (write === undefined) return;
+      await copyKeys(run, write, carried, async (tx) => {
+        const at = await placeIn(tx, isLocal);
+        return async (key) => {
+          await familyToRecover(table, key).carry?.(at, key, await at.past.view.get(key));
+          await run.pace();
+        };
+      });
+    };
     const added = new Set([...later.writes.keys(), ...later.elsewhere.keys()]);
     // With local paths one view has both prefixes.
-    const hasOneView =
-      mounts.past.local || backendAt(run.core.backends, mounts.past)?.localPaths !== undefined;
+    const hasOneView = mounts.past.local || table?.localPaths !== undefined;
     for (const isLocal of hasOneView ? [false] : [false, true]) {
       for await (const keys of pagesOf(run, await viewFor(run.core, run.past, mounts.past, isLocal))) {
         for (const key of keys) added.delete(key);

@@ -19,6 +19,7 @@ import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { indexForeignMembers, type Members } from '../../../model/identity/foreign-members.ts';
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
 import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
+import { familyToRecover } from '../../../model/logical/key-table.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
@@ -40,6 +41,7 @@ import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
 import { mountDeps } from '../../kernel/mounts/deps.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
+import { builtinTableOf } from '../storage-keys.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
 import { refuseEscape, USING } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
@@ -165,6 +167,7 @@ async function recoverNamespace(
   const fill = async (write?: StagedWrite) => {
     for (const area of AREAS) {
       for await (const keys of pagesOf(run, past, area)) {
+        for (const key of keys) familyToRecover(builtinTableOf(key), key);
         if (write === undefined) continue;
         const rekeyed = new Map<string, Bytes>();
         for (const key of keys.filter((one) => one.startsWith(OIDC_KEYS)))

@@ -41,6 +41,7 @@ import { Gate } from '../../kernel/routing/gate.ts';
 import { createRouter } from '../../kernel/routing/path-router.ts';
 import { testMounts } from '../../kernel/testing/mounts.ts';
 import { systemRoutes } from '../routes.ts';
+import { declaredKeysOnly } from './declared-keys.ts';
 
 export type Asked = {
   readonly id?: string;
@@ -97,7 +98,9 @@ export async function systemNode(
   { backends = BACKENDS, outside = nobodyOutside }: SystemNodeWorld = {},
 ) {
   const env = testEnv();
-  const { barrier } = await memoryBarrier(env);
+  const { barrier } = await memoryBarrier(
+    config.rawStorageEndpoint ? env : { ...env, checkWrite: declaredKeysOnly() },
+  );
   const gate = new Gate();
   const watchers = new Set<(line: string) => void>();
   const operationTokens: string[] = [];

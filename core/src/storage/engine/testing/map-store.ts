@@ -7,7 +7,7 @@ import { compareKeys } from '../key-order.ts';
 type Effect = (position: { epoch: { counter: number; id: string }; index: number; hash: string }) => void;
 
 /** Structurally a barrier `Store` (this floor may not import it); `dump` shows the keys. */
-export function mapStore() {
+export function mapStore(checkWrite?: (key: string, value: Bytes) => void) {
   const data = new Map<string, Bytes>();
   const mutex = new Mutex();
   let index = 0;
@@ -28,6 +28,7 @@ export function mapStore() {
       },
       put: (key: string, value: Bytes) => {
         assert(writable, 'write in a read transaction');
+        checkWrite?.(key, value);
         writes.set(key, value);
       },
       delete: (key: string) => {

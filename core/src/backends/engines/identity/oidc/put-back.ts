@@ -3,7 +3,6 @@
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
-  bookkeeping,
   copyRows,
   DESTROYS_KEY,
   grantingRows,
@@ -14,11 +13,9 @@ import {
   onlyRow,
   type PutBackPlan,
   type Restriction,
-  settingRow,
 } from '../../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
-import { CONFIG_KEY } from './config.ts';
 import {
   deleteNamedKey,
   getNamedKey,
@@ -33,11 +30,8 @@ import {
 import { getRole, type OidcRole, ROLES } from './role-entry.ts';
 
 export const oidcPutBack: readonly LostRule[] = [
-  settingRow(CONFIG_KEY, 'oidc/config'),
   { ...grantingRows('role', ROLES, 'oidc/role/'), plan: planRole },
   { ...namedRows('key', KEYS, 'oidc/key/'), plan: planKey, restrictions: keyRestrictions },
-  bookkeeping(/^shared\/identity\/oidc\/key-role\//, 'oidc/role'),
-  bookkeeping(/^shared\/identity\/oidc\/key-client\//, 'oidc/client'),
 ];
 
 /** Refusal 400 when a role or client that is put back could not sign with the key. */

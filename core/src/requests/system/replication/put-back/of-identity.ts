@@ -40,7 +40,6 @@ import { type LocalRow, localRow } from '../../../../model/identity/local-aliase
 import { allEnforcements } from '../../../../model/identity/mfa/enforcements.ts';
 import { inheritSecrets } from '../../../../model/identity/mfa/secrets.ts';
 import {
-  bookkeeping,
   copyRows,
   type LostRows,
   type LostRule,
@@ -91,9 +90,6 @@ export const MEMBER_RULES: readonly LostRule[] = [
     plan: planLocalAliases,
     restrictions: localAliasRestrictions,
   },
-  bookkeeping(/^local\/identity\/(?:alias|factor|oidc|reserved)\//, 'entity'),
-  bookkeeping(/^shared\/identity\/(?:entity-name|alias|factor|merged)\//, 'entity'),
-  bookkeeping(/^shared\/identity\/(?:group-\w+|entity-group|gone-group)\//, 'group'),
 ];
 
 /** Reads the set once more, for the lost entities among the members of `groups`. */

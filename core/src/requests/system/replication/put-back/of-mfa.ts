@@ -13,7 +13,6 @@ import {
 import { METHODS, type MfaMethod, usableMethod } from '../../../../model/identity/mfa/methods.ts';
 import { type MfaSecret, SECRETS } from '../../../../model/identity/mfa/secrets.ts';
 import {
-  bookkeeping,
   copyRows,
   type LostRows,
   type LostRule,
@@ -21,25 +20,12 @@ import {
   namedRows,
   onlyRow,
   type PutBack,
-  staysLost,
 } from '../../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 export function mfaRules(core: Core): readonly LostRule[] {
-  return [
-    METHOD,
-    enforcements(core),
-    SECRET,
-    USE,
-    bookkeeping(/^shared\/identity\/mfa\/enforced$/, 'mfa/login-enforcement'),
-    staysLost(
-      'login',
-      /^local\/identity\/mfa\/request\//,
-      '/sys/mfa/validate',
-      'A login was waiting for its second factor. Its user logs in again.',
-    ),
-  ];
+  return [METHOD, enforcements(core), SECRET, USE];
 }
 
 const METHOD: PutBack = {

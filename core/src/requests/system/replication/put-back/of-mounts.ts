@@ -8,12 +8,7 @@ import { sameJson } from '../../../../base/json.ts';
 import { namespacePath, parseBuiltinUuid, sameNamespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
-import {
-  bookkeeping,
-  type Collection,
-  type LostRule,
-  type PutBack,
-} from '../../../../model/logical/lost-writes.ts';
+import type { Collection, LostRule, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { backendAt } from '../../../../model/mounts/catalog.ts';
 import { isBeingDeleted, LOCAL_ORDERS } from '../../../../model/mounts/deletions.ts';
 import { moveMount, removeMount } from '../../../../model/mounts/lifecycle.ts';
@@ -129,16 +124,7 @@ export function mountRules(core: Core): readonly LostRule[] {
       },
     restricts: ({ lost, here }) => !sameJson(lost?.config, here?.config),
   };
-  return [
-    places,
-    tunes,
-    PATHS_FILTERS,
-    bookkeeping(
-      /^\w+\/core\/(?:mount-deletions|mount-migrations|recently-deleted|retained|synchronous|tombstones)\//,
-      'mounts',
-    ),
-    bookkeeping(/^local\/core\/(?:mount-departures\/|held-mounts$|wal-purge$|adopted-damage$)/, 'mounts'),
-  ];
+  return [places, tunes, PATHS_FILTERS];
 }
 
 const MOVE = 'remount';
@@ -214,7 +200,7 @@ export function newMountPutBack(
           await mustHaveNamespace(tx, mount);
           const pace = paceOf(env);
           await storeMount(tx, mount, { pace });
-          const { localPaths } = backendAt(backends, mount) ?? {};
+          const localPaths = backendAt(backends, mount)?.keys.localPaths;
           const view = localPaths && (await mountView(tx, mount, localPaths));
           for (const [key, value] of rows) {
             // The former primary may have had another layout.

@@ -3,7 +3,6 @@
 import type { Namespace } from '../../../../base/namespace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
-  bookkeeping,
   copyRows,
   type LostRows,
   type LostRule,
@@ -77,7 +76,7 @@ export function namespaceRules(core: Core): readonly LostRule[] {
       return [{ kind: 'namespace-lock', apply: () => storeNamespace(at.tx, { ...here, lock: lost.lock }) }];
     },
   };
-  return [namespaces, bookkeeping(/^shared\/core\/namespaces\//, 'namespaces')];
+  return [namespaces];
 }
 
 async function recreate(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void> {

@@ -19,7 +19,6 @@ import {
 } from '../../../../model/audit/table.ts';
 import { ANY_MODE_KEY } from '../../../../model/identity/policy-mode.ts';
 import {
-  bookkeeping,
   type Collection,
   copyRows,
   ifPresent,
@@ -28,7 +27,6 @@ import {
   onlyRow,
   type PutBack,
   settingRow,
-  staysLost,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
@@ -58,37 +56,7 @@ export function systemRules(core: Core): readonly LostRule[] {
     settingRow(ROTATION_CONFIG, 'rotate/config', unlessDeleted),
     backupSchedules(core),
     REKEY,
-    staysLost(
-      'root-key',
-      /^shared\/core\/root-keys$/,
-      'rotate/root',
-      'A root key is never put back. Repeat sys/rotate/root, unless this cluster has replaced its root key since the failover.',
-    ),
-    staysLost(
-      'keyring',
-      /^shared\/core\/(?:set-)?keyring$/,
-      'rotate',
-      'The promotion gave this cluster a new encryption key, and the stranded set keeps the lost keyring, so a lost rotation needs no repeat. For a lost rekey, see "holdfast operator dr follow".',
-    ),
-    staysLost(
-      'import',
-      /^shared\/import\//,
-      'import/journal',
-      'The journal of an import would claim items that this cluster may lack. Run "holdfast operator import" again.',
-    ),
-    bookkeeping(/^local\/core\/layout\//, 'replication/performance/primary/enable'),
     revokedSecondaries(core),
-    bookkeeping(/^shared\/core\/performance\/filter-revisions\//, 'replication/performance/status'),
-    bookkeeping(
-      /^(?:local\/replication\/performance\/|(?:local\/core\/(?:set-read-only|held-mounts)|shared\/core\/performance\/epochs)$)/,
-      'replication/performance/status',
-    ),
-    bookkeeping(/^(?:shared|local)\/core\/features\//, 'features'),
-    bookkeeping(/^local\/backup\//, 'replication/dr/backup/status'),
-    bookkeeping(/^local\/core\/mended\//, 'replication/dr/put-back'),
-    bookkeeping(/^(?:shared\/core\/epochs$|local\/core\/restores\/)/, 'replication/dr/status'),
-    bookkeeping(/^shared\/core\/version-history$/, 'version-history'),
-    bookkeeping(/^(?:shared|local)\/core\/password-salt$/, 'rotate/root'),
   ];
 }
 

@@ -5,7 +5,6 @@ import { LOCKS, type Lock } from '../../../../backends/auth/lockout/locks.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type LeaseRow, putSecretLease, type SecretLease } from '../../../../model/leases/lease.ts';
 import {
-  bookkeeping,
   copyRows,
   type LostRows,
   type LostRule,
@@ -14,7 +13,6 @@ import {
   onlyRow,
   type PutBack,
   type PutBackPlan,
-  staysLost,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
 import { engineNamed } from '../../../../model/mounts/catalog.ts';
@@ -42,19 +40,12 @@ export function tokenRules(core: Core): readonly LostRule[] {
         return `/${stored === undefined ? 'auth/token/revoke' : parseJsonEntry<TokenEntry>(stored).path}`;
       },
     },
-    bookkeeping(/^local\/cubbyhole\/[^/]+\/(?:response|wrapinfo)$/, 'wrapping/wrap'),
     {
       kind: 'token',
       reason: TOKENS,
       pathOf: (key) =>
         key.startsWith('local/cubbyhole/') ? `/cubbyhole/${key.split('/').slice(3).join('/')}` : undefined,
     },
-    staysLost(
-      'token',
-      /^local\/core\/wrapping\/jwtkey$/,
-      'wrapping/pubkey',
-      'The key that signs wrapping tokens in JWT form is generated again at first use. The tokens that it signed are lost too.',
-    ),
     {
       ...namedRows('config', IMPORTED_BATCH_KEY, 'import/batch-tokens'),
       async restrictions({ tx, env }, rows) {
@@ -63,16 +54,12 @@ export function tokenRules(core: Core): readonly LostRule[] {
         return until < ((await batchKeys(tx, env))?.window?.until ?? 0) ? [{}] : [];
       },
     },
-    // The lease of a token ends with "h" and the storage id of that token.
-    bookkeeping(/^local\/(?:token\/|lease\/id\/.*\/h[0-9a-f]{64}(?:\.\w{5,6})?$)/, '/auth/token/lookup'),
     {
       ...namedRows('lease', LEASE_PREFIX, 'leases/'),
       plan: (at, rows) => planLease(core, at, rows),
       otherwise:
         'These leases were revoked or ran out, or their mount is missing here. "holdfast operator dr revived" lists those that are still valid.',
     },
-    bookkeeping(/^local\/lease\/grace$/, 'replication/dr/grace'),
-    bookkeeping(/^local\/lease\//, 'leases'),
     lockRule(core),
   ];
 }

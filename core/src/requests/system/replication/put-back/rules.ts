@@ -1,9 +1,11 @@
-/** Finds the rule for a storage key. Every key has one: the last rule names it as sys/raw does. */
+/** Finds the put-back rule of a storage key in the key table of its mount. An undeclared key is named as sys/raw names it. */
 
 import { namespacePath } from '../../../../base/namespace.ts';
+import { familyOf, type KeyFamily, type KeyTable } from '../../../../model/logical/key-table.ts';
 import type { Collection, LostRule, PutBack, StaysLost } from '../../../../model/logical/lost-writes.ts';
 import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import type { Core } from '../../../kernel/core.ts';
+import { systemKeys } from '../../storage-keys.ts';
 import { keyOfOwner, type LostOp, type Owner } from '../stranded/lost-changes.ts';
 import { MEMBER_RULES } from './of-identity.ts';
 import { mfaRules } from './of-mfa.ts';
@@ -29,29 +31,34 @@ const OF_REMOVED_MOUNT = {
 };
 
 export class Rules {
-  readonly #system: readonly LostRule[];
-  readonly #identity: readonly LostRule[];
-  readonly #known = new Map<Owner['backend'], readonly LostRule[]>();
+  /** The rules that the key tables of the built-in mounts leave to the kernel. */
+  readonly #kernel: readonly LostRule[];
+  readonly #known = new Map<KeyTable | undefined, readonly LostRule[]>();
 
   constructor(core: Core) {
-    this.#identity = [...MEMBER_RULES, ...mfaRules(core)];
-    this.#system = [...namespaceRules(core), ...mountRules(core), ...systemRules(core)];
+    this.#kernel = [
+      ...MEMBER_RULES,
+      ...mfaRules(core),
+      ...namespaceRules(core),
+      ...mountRules(core),
+      ...systemRules(core),
+    ];
   }
 
-  of({ mount, backend }: Owner): readonly LostRule[] {
-    if (mount.type === 'system') return this.#system;
-    const rules = this.#known.get(backend) ?? [
-      ...(backend?.putBack ?? []),
-      ...(mount.type === 'identity' ? this.#identity : []),
+  of(owner: Owner): readonly LostRule[] {
+    const table = tableOf(owner);
+    const rules = this.#known.get(table) ?? [
+      ...new Set(table?.families.flatMap((family) => this.#ofFamily(family))),
     ];
-    this.#known.set(backend, rules);
+    this.#known.set(table, rules);
     return rules;
   }
 
   ruling({ owner, key, value }: Omit<LostOp, 'record'>): Ruling {
     if (owner === undefined) return { way: 'none', rule: OF_REMOVED_MOUNT, path: `sys/raw/${key}` };
     const { mount } = owner;
-    const all = this.of(owner);
+    const family = familyOf(tableOf(owner), key);
+    const all = family ? this.#ofFamily(family) : [];
     const holds = (rule: LostRule): rule is Collection =>
       'items' in rule && rule.collectionOf(key) !== undefined;
     for (const rule of all) {
@@ -75,10 +82,18 @@ export class Rules {
       (rule) => 'needs' in rule && rule.needs?.some((prefix) => key.startsWith(prefix)),
     );
   }
+
+  #ofFamily({ putBack }: KeyFamily): readonly LostRule[] {
+    return putBack === 'kernel' ? this.#kernel : putBack;
+  }
 }
 
 export function apiPath(mount: MountEntry, below: string): string {
   return below.startsWith('/')
     ? namespacePath(mount.namespace) + below.slice(1)
     : mountRequestPath(mount) + below;
+}
+
+function tableOf({ mount, backend }: Owner): KeyTable | undefined {
+  return mount.type === 'system' ? systemKeys : backend?.keys;
 }

@@ -131,7 +131,9 @@ export async function mendingOf(
 
 /** What the rules of an owner see. A backend with local paths has one view, whichever prefix the lost write had. */
 export async function viewOfOwner(tx: Tx, { mount, backend, prefix }: Owner): Promise<Tx> {
-  return backend?.localPaths === undefined ? viewOf(tx, prefix) : mountView(tx, mount, backend.localPaths);
+  return backend?.keys.localPaths === undefined
+    ? viewOf(tx, prefix)
+    : mountView(tx, mount, backend.keys.localPaths);
 }
 
 /**

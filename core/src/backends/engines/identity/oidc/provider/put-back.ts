@@ -1,7 +1,6 @@
 /** Lost providers, clients, scopes and assignments. A client comes back with its ID and secret. */
 
 import {
-  bookkeeping,
   copyRows,
   grantingRows,
   type LostRows,
@@ -14,10 +13,8 @@ import {
 } from '../../../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../../../storage/barrier/json-entry.ts';
 import { mustHavePairs } from '../put-back.ts';
-import { CODES } from './codes.ts';
 import {
   assignments,
-  CLIENT_IDS,
   type Client,
   clients,
   providers,
@@ -31,9 +28,6 @@ export const providerPutBack: readonly LostRule[] = [
   { ...listingRows('client', clients), plan: planClient },
   listingRows('assignment', assignments),
   grantingRows('scope', scopes.prefix, 'oidc/scope/'),
-  bookkeeping(new RegExp(`^${CLIENT_IDS}`), 'oidc/client'),
-  // No code outlives a promotion.
-  bookkeeping(new RegExp(`^${CODES}`), 'oidc/provider'),
 ];
 
 /**

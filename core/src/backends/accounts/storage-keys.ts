@@ -1,0 +1,46 @@
+/** The rows that all backends with accounts in another system have in their key tables. `path` is the API path of a lost write. */
+
+import type { KeyRow } from '../../model/logical/key-table.ts';
+import type { PutBack } from '../../model/logical/lost-writes.ts';
+import { asLastStored } from '../../model/logical/recovery.ts';
+import { DUE, PLANS, SECONDARY_AGENDA } from './agenda.ts';
+import { ROOT_KEY } from './aws-root-key.ts';
+import { asLastConfigured, carryPassword, carrySeed } from './recovery.ts';
+import { SEED } from './seed.ts';
+import { EPOCH_KEY } from './upkeep.ts';
+
+/** After a recovery the job plans every task anew. */
+export function agendaRows(path: string): readonly KeyRow[] {
+  return [
+    { keys: PLANS, class: 'ephemeral', path },
+    { keys: DUE, class: 'ephemeral', path },
+    { keys: EPOCH_KEY, class: 'ephemeral', path },
+    { keys: SECONDARY_AGENDA, class: 'ephemeral', path, isLocal: true },
+  ];
+}
+
+export function seedRow(path: string): KeyRow {
+  return { keys: SEED, class: 'key-material', keyPath: path, path, carry: carrySeed };
+}
+
+/** Dynamic users end with their leases, but their serial numbers are never used again. `kept` holds the credentials that revoke them. */
+export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
+  return [
+    { keys: 'series/', class: 'index', path: 'creds', isLocal: true, carry: asLastStored },
+    { keys: 'user/', class: 'ephemeral', path: 'creds', isLocal: true },
+    { keys: kept, class: 'ephemeral', path: 'creds', isLocal: true },
+    { keys: 'findings/', class: 'ephemeral', path, isLocal: true },
+  ];
+}
+
+export function staticRoleRows(roles: string, rule: PutBack): readonly KeyRow[] {
+  return [
+    { keys: roles, class: 'grant', putBack: [rule], carry: asLastConfigured },
+    { keys: 'password/static/', class: 'credential', putBack: [rule], carry: carryPassword },
+  ];
+}
+
+/** The access key with which a mount calls AWS. */
+export function rootKeyRow(path: string, rule: PutBack): KeyRow {
+  return { keys: ROOT_KEY, class: 'key-material', keyPath: path, describedAt: [path], putBack: [rule] };
+}

@@ -1,0 +1,25 @@
+/** The storage keys of an AppRole auth method. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { ifKnown, readByOthers } from '../../../model/logical/recovery.ts';
+import { rolePutBack, secretIdPutBack } from './put-back.ts';
+import { carrySecretId } from './recovery.ts';
+import { ROLE_IDS, ROLES, SALT } from './role.ts';
+import { EXPIRES, REMOVED_ROLES, SECRET_IDS } from './secret-id.ts';
+
+export const approleKeys: KeyTable = keyTable([
+  { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
+  { keys: ROLE_IDS, class: 'index', path: 'role' },
+  { keys: SALT, class: 'index', path: 'role' },
+  {
+    keys: SECRET_IDS,
+    names: /^[^/]+\/id\//,
+    class: 'credential',
+    putBack: [secretIdPutBack],
+    carry: ifKnown(carrySecretId),
+    revokes: true,
+  },
+  { keys: SECRET_IDS, names: /^[^/]+\/accessor\//, class: 'index', path: 'role', carry: 'omit' },
+  { keys: EXPIRES, class: 'index', path: 'role', carry: 'omit' },
+  { keys: REMOVED_ROLES, class: 'revocation', path: 'role', staysLost: '', carry: readByOthers },
+]);

@@ -1,0 +1,11 @@
+/** The storage keys of a JWT or OIDC auth method. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { ifPresent } from '../../../model/logical/lost-writes.ts';
+import { CONFIG } from './config.ts';
+import { ROLES } from './role.ts';
+
+export const jwtKeys: KeyTable = keyTable([
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent },
+  { keys: ROLES, class: 'grant', path: 'role/' },
+]);

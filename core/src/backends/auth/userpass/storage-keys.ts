@@ -1,0 +1,10 @@
+/** The storage keys of a userpass auth method. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { userpassPutBack } from './put-back.ts';
+import { carryUser } from './recovery.ts';
+import { USERS } from './user.ts';
+
+export const userpassKeys: KeyTable = keyTable([
+  { keys: USERS, class: 'credential', putBack: [userpassPutBack], carry: carryUser },
+]);

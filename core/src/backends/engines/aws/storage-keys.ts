@@ -1,0 +1,27 @@
+/** The storage keys of an AWS secrets engine. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { always } from '../../../model/logical/lost-writes.ts';
+import { asLeft } from '../../../model/logical/recovery.ts';
+import { asLastConfigured } from '../../accounts/recovery.ts';
+import { agendaRows, dynamicUserRows, rootKeyRow, seedRow } from '../../accounts/storage-keys.ts';
+import { KEPT, SETTINGS } from './account.ts';
+import { LEASE_TIMES } from './lease-config.ts';
+import { SEARCH } from './lost-users.ts';
+import { rolePutBack, rootPutBack, staticRolePutBack } from './put-back.ts';
+import { ROLES } from './role.ts';
+import { RETIRED, STATIC_KEYS, STATIC_ROLES } from './static-role.ts';
+
+export const awsKeys: KeyTable = keyTable([
+  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: asLastConfigured },
+  rootKeyRow(SETTINGS, rootPutBack),
+  { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: always },
+  { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
+  { keys: STATIC_ROLES, class: 'grant', putBack: [staticRolePutBack], carry: asLastConfigured },
+  { keys: STATIC_KEYS, class: 'credential', putBack: [staticRolePutBack], carry: asLeft },
+  { keys: RETIRED, class: 'index', path: 'roles', carry: asLeft },
+  { keys: SEARCH, class: 'index', path: 'roles' },
+  seedRow('roles'),
+  ...dynamicUserRows('roles', KEPT),
+  ...agendaRows('roles'),
+]);

@@ -1,0 +1,85 @@
+/** The storage keys of identity, with login MFA and OIDC. model/identity/keys.ts describes their values. */
+
+import {
+  ALIASES,
+  ENTITIES,
+  GONE_GROUPS,
+  GROUP_ALIASES,
+  GROUP_MEMBERS,
+  GROUP_PARENTS,
+  GROUP_SOURCES,
+  GROUPS,
+  LOCAL_ENTITIES,
+  LOCAL_ROOT,
+  localKey,
+  OPEN_GROUPS,
+  ROOT,
+} from '../../../model/identity/keys.ts';
+import { ENFORCEMENTS } from '../../../model/identity/mfa/enforcements.ts';
+import { METHODS } from '../../../model/identity/mfa/methods.ts';
+import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { USES } from './mfa/passcode.ts';
+import { PENDING } from './mfa/pending.ts';
+import { CONFIG_KEY } from './oidc/config.ts';
+import { KEYS } from './oidc/named-key.ts';
+import { CODES } from './oidc/provider/codes.ts';
+import { assignments, CLIENT_IDS, clients, providers, scopes } from './oidc/provider/entries.ts';
+import { providerPutBack } from './oidc/provider/put-back.ts';
+import { oidcPutBack } from './oidc/put-back.ts';
+import { ROLES } from './oidc/role-entry.ts';
+
+export const identityKeys: KeyTable = keyTable([
+  { keys: ENTITIES, class: 'grant', putBack: 'kernel' },
+  { keys: `${ROOT}entity-name/`, class: 'index', path: 'entity' },
+  { keys: ALIASES, class: 'index', path: 'entity' },
+  { keys: `${ROOT}factor/`, class: 'index', path: 'entity' },
+  { keys: `${ROOT}merged/`, class: 'index', path: 'entity' },
+  { keys: LOCAL_ENTITIES, class: 'grant', putBack: 'kernel' },
+  { keys: localKey(ALIASES), class: 'index', path: 'entity' },
+  { keys: `${LOCAL_ROOT}factor/`, class: 'index', path: 'entity' },
+  { keys: `${LOCAL_ROOT}reserved/`, class: 'ephemeral', path: 'entity' },
+
+  { keys: GROUPS, class: 'grant', putBack: 'kernel' },
+  { keys: GROUP_MEMBERS, class: 'grant', putBack: 'kernel' },
+  { keys: `${ROOT}group-name/`, class: 'index', path: 'group' },
+  { keys: GROUP_ALIASES, class: 'index', path: 'group' },
+  { keys: `${ROOT}group-factor/`, class: 'index', path: 'group' },
+  { keys: GROUP_PARENTS, class: 'index', path: 'group' },
+  { keys: `${ROOT}entity-group/`, class: 'index', path: 'group' },
+  { keys: OPEN_GROUPS, class: 'index', path: 'group' },
+  { keys: GROUP_SOURCES, class: 'index', path: 'group' },
+  { keys: GONE_GROUPS, class: 'index', path: 'group' },
+
+  { keys: METHODS, class: 'setting', putBack: 'kernel' },
+  { keys: ENFORCEMENTS, class: 'setting', putBack: 'kernel' },
+  { keys: `${ROOT}mfa/enforced`, class: 'index', path: 'mfa/login-enforcement' },
+  { keys: SECRETS, class: 'credential', putBack: 'kernel' },
+  { keys: USES, class: 'revocation', putBack: 'kernel' },
+  {
+    keys: PENDING,
+    class: 'ephemeral',
+    kind: 'login',
+    path: '/sys/mfa/validate',
+    staysLost: 'A login was waiting for its second factor. Its user logs in again.',
+  },
+
+  { keys: CONFIG_KEY, class: 'setting', path: 'oidc/config', restrictions: 'none' },
+  { keys: localKey(CONFIG_KEY), class: 'cluster', path: 'entity' },
+  {
+    keys: KEYS,
+    class: 'key-material',
+    keyPath: 'oidc/key/',
+    describedAt: ['oidc/key/{name}'],
+    putBack: oidcPutBack,
+  },
+  { keys: ROLES, class: 'grant', putBack: oidcPutBack },
+  { keys: `${ROOT}oidc/key-role/`, class: 'index', path: 'oidc/role' },
+  { keys: providers.prefix, class: 'grant', putBack: providerPutBack },
+  { keys: assignments.prefix, class: 'grant', putBack: providerPutBack },
+  { keys: scopes.prefix, class: 'grant', putBack: providerPutBack },
+  { keys: clients.prefix, class: 'credential', putBack: providerPutBack },
+  { keys: CLIENT_IDS, class: 'index', path: 'oidc/client' },
+  { keys: `${ROOT}oidc/key-client/`, class: 'index', path: 'oidc/client' },
+  { keys: CODES, class: 'ephemeral', path: 'oidc/provider' },
+]);

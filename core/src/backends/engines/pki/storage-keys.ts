@@ -1,0 +1,77 @@
+/** The storage keys of a PKI secrets engine. docs/formats/pki.md describes their values. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { asLastStored, ifKnown } from '../../../model/logical/recovery.ts';
+import { ACCOUNT_PREFIX, ORDER_PREFIX } from './acme/records.ts';
+import { CATALOG } from './catalog.ts';
+import { RECOVERED } from './crl-number.ts';
+import { accountPutBack, crlConfigPutBack, revocationPutBack } from './put-back.ts';
+import { CATALOG_RULES } from './put-back-catalog.ts';
+import { carryAcme, carryCatalog, carryListed, carryRevocation } from './recovery.ts';
+import { ROLE_PREFIX } from './role.ts';
+import { CERTIFICATE_PREFIX, METADATA_PREFIX, REVOKED_PREFIX } from './stored.ts';
+import { ENABLED_TIME } from './tidy-job.ts';
+import { OUTBOX_PREFIX, QUEUE_PREFIX, UNIFIED_PREFIX } from './unified.ts';
+
+const ORDERS_STAY_LOST =
+  'ACME orders cannot be put back: their challenges were completed against the former primary, and clients must order again. Their certificates are put back.';
+const REQUESTS_STAY_LOST =
+  'Requests for cross-cluster revocation cannot be put back. Revoke these certificates again, unless certs/unified-revoked lists them.';
+
+const ACME_ORDER = { kind: 'acme-order', path: 'acme/new-order', staysLost: ORDERS_STAY_LOST };
+const REQUEST = { kind: 'revocation-request', path: 'revoke', staysLost: REQUESTS_STAY_LOST };
+const CERTIFICATE = { kind: 'certificate', path: 'cert/', carry: ifKnown(asLastStored) };
+
+export const pkiKeys: KeyTable = keyTable([
+  // The certificate of an issuer and the pair of a key are put back with their item of the catalog.
+  { keys: CATALOG, class: 'credential', putBack: CATALOG_RULES, carry: carryCatalog, revokes: true },
+  { keys: 'issuer/', class: 'data', kind: 'issuer', path: 'issuer/', staysLost: '', carry: carryListed },
+  {
+    keys: 'key/',
+    class: 'key-material',
+    keyPath: 'key/',
+    describedAt: ['key/{key_ref}'],
+    kind: 'key',
+    path: 'key/',
+    carry: carryListed,
+  },
+  { keys: ROLE_PREFIX, class: 'grant', path: 'roles/', withMount: true },
+
+  { keys: 'config/acme', class: 'setting', path: 'config/acme' },
+  { keys: 'config/auto-tidy', class: 'setting', path: 'config/auto-tidy', restrictions: 'none' },
+  { keys: 'config/cluster', class: 'setting', isLocal: true, path: 'config/cluster', restrictions: 'none' },
+  { keys: 'config/crl', class: 'setting', putBack: [crlConfigPutBack] },
+  { keys: 'config/urls', class: 'setting', path: 'config/urls' },
+
+  { keys: CERTIFICATE_PREFIX, class: 'data', isLocal: true, ...CERTIFICATE },
+  { keys: METADATA_PREFIX, class: 'data', isLocal: true, ...CERTIFICATE },
+  {
+    keys: REVOKED_PREFIX,
+    class: 'revocation',
+    isLocal: true,
+    putBack: [revocationPutBack],
+    carry: carryRevocation,
+  },
+  { keys: 'listed/', class: 'revocation', isLocal: true, path: 'crl', staysLost: '', carry: carryRevocation },
+
+  // A recovered mount keeps the head of a CRL for its number, and builds the parts anew.
+  { keys: 'crl/', names: /^[^/]+\/[^/]+\//, class: 'ephemeral', isLocal: true, path: 'crl' },
+  { keys: 'crl/', class: 'index', isLocal: true, path: 'crl', carry: asLastStored },
+  { keys: 'crl-stamp', class: 'index', path: 'crl' },
+  { keys: RECOVERED, class: 'index', path: 'crl' },
+
+  // After a failover each cluster reports again the revocations that its replication set lacks.
+  { keys: QUEUE_PREFIX, class: 'revocation', ...REQUEST },
+  { keys: UNIFIED_PREFIX, class: 'index', path: 'unified-crl', carry: asLastStored },
+  { keys: OUTBOX_PREFIX, names: /^requested\//, class: 'revocation', isLocal: true, ...REQUEST },
+  { keys: OUTBOX_PREFIX, class: 'index', isLocal: true, path: 'unified-crl', carry: asLastStored },
+
+  { keys: 'tidy/run', class: 'ephemeral', isLocal: true, path: 'tidy' },
+  { keys: ENABLED_TIME, class: 'index', isLocal: true, path: 'tidy' },
+
+  { keys: ACCOUNT_PREFIX, class: 'credential', isLocal: true, putBack: [accountPutBack], carry: carryAcme },
+  { keys: 'acme/eab/', class: 'credential', isLocal: true, kind: 'acme-eab', path: 'eab/', carry: carryAcme },
+  { keys: 'acme/thumbprint/', class: 'index', isLocal: true, path: 'acme/new-account', carry: carryAcme },
+  { keys: 'acme/issued/', class: 'index', isLocal: true, ...ACME_ORDER, carry: carryAcme },
+  { keys: ORDER_PREFIX, class: 'ephemeral', isLocal: true, ...ACME_ORDER },
+]);

@@ -1,0 +1,19 @@
+/** The storage keys of a TOTP secrets engine. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { KEYS } from './key.ts';
+import { keyPutBack, spentPutBack } from './put-back.ts';
+import { carrySpent } from './recovery.ts';
+import { SPENT, SPENT_FOR } from './spent.ts';
+
+export const totpKeys: KeyTable = keyTable([
+  {
+    keys: KEYS,
+    class: 'key-material',
+    keyPath: 'keys/',
+    describedAt: ['keys/{name}'],
+    putBack: [keyPutBack],
+  },
+  { keys: SPENT, class: 'revocation', isLocal: true, putBack: [spentPutBack], carry: carrySpent },
+  { keys: SPENT_FOR, class: 'index', isLocal: true, path: 'code' },
+]);

@@ -1,0 +1,31 @@
+/** The storage keys of a transit secrets engine. */
+
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { readByOthers } from '../../../model/logical/recovery.ts';
+import { KEYS } from './key.ts';
+import { transitPutBack } from './put-back.ts';
+import { carryKey } from './recovery.ts';
+
+export const transitKeys: KeyTable = keyTable([
+  // Its minimum versions revoke the older ones.
+  { keys: KEYS, class: 'credential', putBack: [transitPutBack], carry: carryKey },
+  {
+    keys: 'version/',
+    class: 'key-material',
+    keyPath: (name) => `keys/${name.split('/')[0]}`,
+    describedAt: ['keys/{name}'],
+    putBack: [transitPutBack],
+    carry: readByOthers,
+  },
+  {
+    keys: 'wrapping-key',
+    class: 'key-material',
+    keyPath: 'wrapping_key',
+    kind: 'wrapping-key',
+    path: 'wrapping_key',
+    staysLost:
+      'The wrapping key for imports is generated at its first read, and this cluster may have generated its own. Read it again before the next import.',
+  },
+  { keys: 'config/keys', class: 'setting', path: 'config/keys' },
+  { keys: 'config/cache', class: 'setting', path: 'cache-config', restrictions: 'none' },
+]);

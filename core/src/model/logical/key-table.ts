@@ -1,0 +1,195 @@
+/**
+ * The storage keys of a backend, declared once, with one row for each family of keys. Locality, key material, put-back and
+ * recovery all derive from this table. A key without a row is never put back or recovered, and writing one fails the tests.
+ *
+ * Keys are relative to the mount. The built-in backends declare whole logical keys, such as `shared/identity/entity/`.
+ * `keyTableOf` in requests/system/storage-keys.ts gives the table of any mount, and `familyOf` the row of a key.
+ */
+
+import { badRequest } from '../../base/refusal.ts';
+import {
+  BOOKKEEPING,
+  copyRows,
+  ifPresent,
+  type LostRule,
+  type PutBack,
+  type Restrictions,
+  unlessDeleted,
+  unlessWidened,
+} from './lost-writes.ts';
+import { asInSnapshot, asLastStored, asLeft, type Carry, ifKnown } from './recovery.ts';
+
+export type KeyClass =
+  /** What clients store, such as a secret. It gives nobody access. */
+  | 'data'
+  /** Configuration. One that embeds a credential needs a `carry` that keeps the later credential. */
+  | 'setting'
+  /** Says who may do what: a role, a policy, a group. */
+  | 'grant'
+  /** Proves an identity, here or in another system. Replacing or deleting it revokes the former value. */
+  | 'credential'
+  /** Its loss cannot be repaired by writing it again, so a DR primary waits for its secondaries before it uses it. */
+  | 'key-material'
+  /** Records that a credential was revoked or spent. */
+  | 'revocation'
+  /** Follows from other entries: an index, a counter, a salt. */
+  | 'index'
+  /** Ends with a lease, a login or a job, and is never recovered. */
+  | 'ephemeral'
+  /** State of the cluster itself, such as the keyring or the mount table. Recovery neither compares nor copies it. */
+  | 'cluster';
+
+/** An API path below the mount. A trailing slash stands for the name, which is what follows the family's prefix in the key. */
+type Path = string | ((name: string) => string);
+
+/** The put-back rule follows from the class. */
+type DerivedRule = Pick<PutBack, 'withMount'> & {
+  readonly path: Path;
+  /** Finds the access that a lost write took away. `none` is for entries that govern no access. */
+  readonly restrictions?: Restrictions | 'none';
+  /** What operators call the thing at that path. */
+  readonly kind?: string;
+  /** Why a lost write is not put back, and what the operator does instead. Empty for entries that return with another write. */
+  readonly staysLost?: string;
+};
+
+/** A special merge. `kernel` is for built-in mounts, whose merges need the running node (put-back/rules.ts). */
+type SpecialRule = { readonly putBack: readonly LostRule[] | 'kernel' };
+
+type Material = {
+  /** The API path by which operators know the key. */
+  readonly keyPath: Path;
+  /** Endpoints whose `read` loads the key only to show its settings or its public half. They never wait for a secondary. */
+  readonly describedAt?: readonly string[];
+};
+
+type Keys = {
+  /** One key, or with a trailing slash all keys below it. */
+  readonly keys: string;
+  /** Narrows the family to the names that match. The first row that fits a key counts. */
+  readonly names?: RegExp;
+  /** In a shared mount, each cluster of a performance replication set has its own entries (mounts/layout.ts). */
+  readonly isLocal?: true;
+};
+
+/** A row as a backend writes it. */
+export type KeyRow = Keys &
+  (({ readonly class: 'key-material' } & Material) | { readonly class: Exclude<KeyClass, 'key-material'> }) &
+  (DerivedRule | SpecialRule) & {
+    /** Replaces the default of the class in a recovery. `omit` is for entries that are rebuilt from others. */
+    readonly carry?: Carry | 'omit';
+    /** Some writes to it revoke or spend a credential, although its class is not `revocation`. */
+    readonly revokes?: true;
+  };
+
+/** A row with the defaults of its class filled in. */
+export type KeyFamily = Keys &
+  SpecialRule & {
+    readonly class: KeyClass;
+    readonly material: Material | undefined;
+    /** Stores what a recovered mount has for a key. Undefined when it lacks these keys. */
+    readonly carry: Carry | undefined;
+    /** `carry` needs the writes that followed the snapshot. */
+    readonly isFollowed: boolean;
+    /** It also needs the writes that a failover or a restore has stranded. */
+    readonly revokes: boolean;
+  };
+
+export type KeyTable = {
+  readonly families: readonly KeyFamily[];
+  /** Undefined when all keys are shared. */
+  readonly localPaths: readonly string[] | undefined;
+  /** The families of that class. The keys that a request reads are checked against them. */
+  readonly keyMaterial: readonly KeyFamily[];
+};
+
+type Defaults = {
+  /** Absent: a lost write is not put back by itself. */
+  readonly putBack?: Pick<PutBack, 'kind' | 'withMount' | 'restrictions'>;
+  readonly carry: Carry | 'omit';
+};
+
+const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
+  data: { putBack: { kind: 'entry' }, carry: asInSnapshot },
+  setting: { putBack: { kind: 'config', withMount: true, restrictions: unlessDeleted }, carry: asInSnapshot },
+  grant: { putBack: { kind: 'role', restrictions: unlessWidened }, carry: asInSnapshot },
+  credential: {
+    putBack: { kind: 'credential', withMount: true, restrictions: ifPresent },
+    carry: ifKnown(asLeft),
+  },
+  // Copying a lost key could overwrite one that is in use, so only a special merge puts it back.
+  'key-material': { carry: asLastStored },
+  revocation: {
+    putBack: { kind: 'revocation', withMount: true, restrictions: unlessDeleted },
+    carry: asLastStored,
+  },
+  index: { carry: asInSnapshot },
+  ephemeral: { carry: 'omit' },
+  cluster: { carry: 'omit' },
+};
+
+export function keyTable(rows: readonly KeyRow[]): KeyTable {
+  const families = rows.map(withDefaults);
+  const localPaths = [...new Set(families.filter(({ isLocal }) => isLocal).map(({ keys }) => keys))];
+  return {
+    families,
+    localPaths: localPaths.length > 0 ? localPaths : undefined,
+    keyMaterial: families.filter(({ material }) => material !== undefined),
+  };
+}
+
+/** The row of a key; undefined for an undeclared key, and for a type of mount that this version does not know. */
+export function familyOf(table: KeyTable | undefined, key: string): KeyFamily | undefined {
+  return table?.families.find((family) => includes(family, key));
+}
+
+/** Refusal 400 for an undeclared key, which might be a credential that was revoked since. Its name may be secret, so only its folder is shown. */
+export function familyToRecover(table: KeyTable | undefined, key: string): KeyFamily {
+  const family = familyOf(table, key);
+  if (family !== undefined) return family;
+  const place = key.slice(0, key.lastIndexOf('/') + 1) || key;
+  throw badRequest(
+    `the snapshot has a storage entry at "${place}" that this version does not know: upgrade if a newer version wrote it, or else recover single items`,
+  );
+}
+
+/** The API path of the key material at `key`; undefined for every other entry. */
+export function keyMaterialPath({ keyMaterial }: KeyTable, key: string): string | undefined {
+  const family = keyMaterial.find((one) => includes(one, key));
+  return family?.material && pathFor(family.material.keyPath, key.slice(family.keys.length));
+}
+
+function includes({ keys, names }: Keys, key: string): boolean {
+  if (!key.startsWith(keys)) return false;
+  return keys.endsWith('/') ? (names?.test(key.slice(keys.length)) ?? true) : key === keys;
+}
+
+function pathFor(path: Path, name: string): string {
+  if (typeof path !== 'string') return path(name);
+  return path.endsWith('/') ? path + name : path;
+}
+
+function withDefaults(row: KeyRow): KeyFamily {
+  const { keys, names, isLocal, carry = DEFAULTS[row.class].carry } = row;
+  return {
+    keys,
+    ...(names && { names }),
+    ...(isLocal && { isLocal }),
+    class: row.class,
+    material: row.class === 'key-material' ? row : undefined,
+    putBack: 'putBack' in row ? row.putBack : [derivedRule(row)],
+    carry: carry === 'omit' ? undefined : carry,
+    isFollowed: carry !== 'omit' && carry !== asInSnapshot,
+    revokes: row.revokes ?? row.class === 'revocation',
+  };
+}
+
+function derivedRule(row: KeyRow & DerivedRule): LostRule {
+  const defaults = DEFAULTS[row.class].putBack;
+  const pathOf = (key: string) =>
+    includes(row, key) ? pathFor(row.path, key.slice(row.keys.length)) : undefined;
+  if (defaults === undefined || row.staysLost !== undefined)
+    return { kind: row.kind ?? BOOKKEEPING, pathOf, reason: row.staysLost ?? '' };
+  const { kind, withMount = false, restrictions = 'none' } = { ...defaults, ...row };
+  return { kind, pathOf, plan: copyRows, withMount, ...(restrictions !== 'none' && { restrictions }) };
+}
