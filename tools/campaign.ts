@@ -1,29 +1,75 @@
-/** Long campaigns run short in CI, to keep its budget, and print a line that says so. Without `CI=true` they run in full. */
+/**
+ * Long campaigns run short in CI, to keep its budget, and print a line that says so. The commit decides what runs:
+ * docs/decisions/0113-the-commit-selects-tests.md. Without `CI=true` they run in full.
+ */
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { baseOf, type Changes, changesSince, seedOf, touches } from './commit.ts';
+import { ROOT } from './layers.ts';
+
+export type Selection = { readonly seed: number; readonly changes: Changes };
+
+/** Gives the path prefixes of the code that a case tests. */
+export type SourcesOf<T> = (one: T) => readonly string[];
 
 export const IS_SHORT: boolean = process.env['CI'] === 'true';
 
-/** Days since 1970: a seed that lets successive days try different cases. `CI_DAY` replays another day. */
-export const TODAY: number = dayOf(process.env['CI_DAY']);
+export const SEED: number = seedOf(ROOT, process.env['CI_SEED']);
+
+export const BASE: string = baseOf(ROOT, process.env['CI_BASE']);
 
 /** Starts each line that says what ran short. The runner repeats these lines in its summary. */
 export const SHORT = 'SHORT: ';
 
-function dayOf(given: string | undefined): number {
-  if (given === undefined) return Math.floor(Date.now() / 86_400_000);
-  if (!/^\d+$/.test(given)) throw new Error(`CI_DAY must be a number of days, not "${given}"`);
-  return Number(given);
+let current: Selection | undefined;
+
+export function currentSelection(): Selection {
+  current ??= { seed: SEED, changes: changesSince(ROOT, BASE) };
+  return current;
 }
 
-/** Every `step`th of `cases`: `step` successive days cover them all. */
-export function shareOn<T>(day: number, cases: readonly T[], step: number): readonly T[] {
-  return cases.filter((_, at) => at % step === day % step);
+/** Every case whose sources changed. If those are fewer than one of `shares` equal shares, the seed chooses the rest. */
+export function select<T>(
+  { seed, changes }: Selection,
+  cases: readonly T[],
+  shares: number,
+  sourcesOf: SourcesOf<T>,
+): readonly T[] {
+  const chosen = new Set(cases.filter((one) => touches(changes, sourcesOf(one))));
+  const share = cases.filter((_, at) => at % shares === seed % shares);
+  // The start varies, so that a share that is cut short does not always lose the same cases.
+  const start = Math.floor(seed / shares) % Math.max(1, share.length);
+  for (const one of [...share.slice(start), ...share.slice(0, start)]) {
+    if (chosen.size < share.length) chosen.add(one);
+  }
+  return cases.filter((one) => chosen.has(one));
 }
 
-/** All of `cases`; in CI today's share. */
-export function shareOf<T>(what: string, cases: readonly T[], step: number): readonly T[] {
+/** Throws for a source that matches no path. After a rename it would silently select nothing. */
+export function checkSources(sources: readonly string[]): void {
+  for (const source of new Set(sources)) {
+    const folder = join(ROOT, dirname(source));
+    const names = existsSync(folder) ? readdirSync(folder).map((name) => `${name}/`) : [];
+    const start = basename(source) + (source.endsWith('/') ? '/' : '');
+    assert.ok(
+      names.some((name) => name.startsWith(start)),
+      `no path starts with ${source}`,
+    );
+  }
+}
+
+/** All of `cases`; in CI those that this commit selects. */
+export function shareOf<T>(
+  what: string,
+  cases: readonly T[],
+  shares: number,
+  sourcesOf: SourcesOf<T>,
+): readonly T[] {
+  checkSources(cases.flatMap(sourcesOf));
   if (!IS_SHORT) return cases;
-  const share = shareOn(TODAY, cases, step);
-  console.log(`${SHORT}${share.length} of ${cases.length} ${what}; all within ${step} days`);
+  const share = select(currentSelection(), cases, shares, sourcesOf);
+  if (share.length < cases.length) console.log(`${SHORT}${share.length} of ${cases.length} ${what}`);
   return share;
 }
 

@@ -1,11 +1,13 @@
 /** What a CI run concludes from its log: a run in which a test did not run is red, however long the log is. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from './layers.ts';
+import { PARTS } from './parts.ts';
 
 const summary = (skipped: number, forLater: number): string =>
   `ℹ tests 3\nℹ pass 3\nℹ fail 0\nℹ skipped ${skipped}\nℹ todo ${forLater}\n`;
@@ -45,4 +47,18 @@ test('a skip or a todo in any of the runs is red, and so is a log without a run'
     assert.equal(red.status, 1);
     assert.match(red.stderr, /^CI: /);
   }
+});
+
+test('the hosted workflow has one job for each part, and runs the demos of .ci/run', () => {
+  const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+  const workflow = read('.github/workflows/ci.yml');
+  for (const kind of ['test', 'proof']) {
+    const [, matrix = ''] = new RegExp(`^  ${kind}:$.*? part:\\s+\\[(.*?)\\]`, 'ms').exec(workflow) ?? [];
+    assert.deepEqual(
+      matrix.match(/[\w-]+/g),
+      Object.keys(PARTS).filter((name) => PARTS[name]?.kind === kind),
+    );
+  }
+  const demos = (text: string) => text.match(/npm run demo.*/g);
+  assert.deepEqual(demos(workflow), demos(read('.ci/run')));
 });

@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { buildEtcd, pinned } from '../packaging/bundled-etcd.ts';
 
 export class Needs extends Error {
-  override readonly name = 'Needs';
+  override readonly name: string = 'Needs';
+}
+
+/** Tests also check results with programs, so this is not retried as a failed set-up. */
+class ProgramFailed extends Needs {
+  override readonly name = 'ProgramFailed';
 }
 
 const PACKAGES: Readonly<Record<string, string>> = {
@@ -171,7 +176,7 @@ function pythonPackage(
   // Beside, then moved: another test may look for it at the same time.
   const beside = mkdtempSync(`${folder}-`);
   const what = `${distribution}==${version}`;
-  must('pip3', ['install', '--quiet', '--no-compile', '--target', beside, what, ...others]);
+  runInstaller('pip3', ['install', '--quiet', '--no-compile', '--target', beside, what, ...others]);
   publish(beside, folder);
   return folder;
 }
@@ -209,13 +214,27 @@ export function needConsul(): string {
   return condaProgram('consul', 'consul', '1.7');
 }
 
+/** Path of actionlint, the checker of GitHub Actions workflows. */
+export function needActionlint(): string {
+  return condaProgram('actionlint', 'actionlint', '1.7.12');
+}
+
 function condaProgram(name: string, distribution: string, version: string): string {
   const folder = join(tmpdir(), `holdfast-${name}-${version}`);
   const program = join(folder, 'bin', name);
   if (existsSync(program)) return program;
   if (spawnSync('micromamba', ['--version']).status !== 0)
     throw new Needs(`needs ${name}, or micromamba to install it`);
-  must('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', `${distribution}=${version}`]);
+  runInstaller('micromamba', [
+    'create',
+    '-y',
+    '-q',
+    '-p',
+    folder,
+    '-c',
+    'conda-forge',
+    `${distribution}=${version}`,
+  ]);
   return program;
 }
 
@@ -256,11 +275,19 @@ function install(programs: readonly string[], packageOf: (program: string) => st
   if (done.status !== 0) console.error(`apt-get failed: ${done.error?.message ?? done.stderr.trim()}`);
 }
 
+function runInstaller(program: string, args: readonly string[]): void {
+  try {
+    must(program, args);
+  } catch (cause) {
+    throw new Needs(`needs an installation that failed: ${program} ${args.join(' ')}`, { cause });
+  }
+}
+
 /** Runs a program of the machine. Throws Needs with what it said when it fails. */
 export function must(program: string, args: readonly string[], input?: string): string {
   const done = spawnSync(program, args, { encoding: 'utf8', ...(input !== undefined && { input }) });
   if (done.status !== 0) {
-    throw new Needs(`${program} ${args.join(' ')}: ${done.error?.message ?? done.stderr.trim()}`);
+    throw new ProgramFailed(`${program} ${args.join(' ')}: ${done.error?.message ?? done.stderr.trim()}`);
   }
   return done.stdout;
 }

@@ -26,6 +26,7 @@ test('a test, the source beside it and its folder are found by their paths', () 
   assert.ok(filesOf('test', ['core/src/replication']).includes(file));
   assert.equal(partOf(file), 'core');
   assert.equal(partOf('sim/src/worlds.test.ts'), 'worlds');
+  assert.equal(partOf('core/src/requests/system/recovery/every-write.test.ts'), 'exhaustive');
 });
 
 test('a word that names no test is refused with the parts', () => {

@@ -1,13 +1,13 @@
 /** The parts of the test suite: which files each has, which command runs it, and how. */
 import { existsSync, globSync, statSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { ROOT } from './layers.ts';
 
 export type Part = {
   readonly kind: 'test' | 'proof';
-  /** Folders and files below the root; a file belongs to the part with the longest one that leads to it. */
+  /** Folders, files, and prefixes that end in `*`. A file belongs to the part with the longest one that leads to it. */
   readonly places: readonly string[];
-  /** Real browsers, processes and clocks: what fails there may be this machine's moment, and gets a second try. */
+  /** Real browsers, processes and clocks: a timeout or a failed set-up is retried once. */
   readonly realTime?: true;
   /** Its code keeps no state in its process, so its files may share one. */
   readonly pure?: true;
@@ -19,7 +19,53 @@ export type Part = {
   readonly alone?: number;
   /** It only computes. So it runs beside the other parts at the lowest priority, in the time that they spend waiting. */
   readonly behind?: true;
+  /** A longer time limit in CI, for files whose cases multiply when much has changed. */
+  readonly minutesMax?: number;
 };
+
+/** Tests of `core` that try every case of a kind, or build several clusters for each case. */
+const EXHAUSTIVE = [
+  'backends/accounts/found-users.test.ts',
+  'backends/engines/aws/failover.test.ts',
+  'backends/engines/database/failover.test.ts',
+  'backends/engines/transit/import.test.ts',
+  'backends/engines/transit/put-back.test.ts',
+  'cluster/election/dr-pair.test.ts',
+  'cluster/election/fencing.test.ts',
+  'cluster/election/standby-reads.test.ts',
+  'cluster/raft/conversion.test.ts',
+  'cluster/raft/upgrade',
+  'convert/run/incremental.test.ts',
+  'convert/standby',
+  'replication/dr/commands/restore-random.test.ts',
+  'replication/dr/facts/serving.test.ts',
+  'replication/dr/keys',
+  'replication/dr/witness/commands.test.ts',
+  'replication/dr/witness/outages.test.ts',
+  'replication/operations/auto-failover/rejoiner.test.ts',
+  'replication/performance/departures',
+  'replication/performance/fencing',
+  'replication/performance/filters',
+  'replication/performance/keys.test.ts',
+  'replication/performance/secondary',
+  'replication/performance/stranded',
+  'replication/performance/with-dr.test.ts',
+  'replication/renewals.test.ts',
+  'replication/version-gate.test.ts',
+  'requests/kernel/forwarding/local-mounts.test.ts',
+  'requests/kernel/forwarding/logins.test.ts',
+  'requests/system/namespaces-matrix.test.ts',
+  'requests/system/namespaces-replication.test.ts',
+  'requests/system/recovery/every-*',
+  'requests/system/recovery/replication.test.ts',
+  'requests/system/recovery/stranded-writes.test.ts',
+  'requests/system/replication/dr/grace.test.ts',
+  'requests/system/replication/put-back.test.ts',
+  'requests/system/replication/put-back/every-*',
+  'requests/workers/replication.test.ts',
+  'storage/seal/migration.test.ts',
+  'storage/seal/root-rotation.test.ts',
+].map((place) => `core/src/${place}`);
 
 export const PARTS: Readonly<Record<string, Part>> = {
   tools: { kind: 'test', places: ['tools', 'api/src', 'packaging/manual.test.ts'] },
@@ -30,20 +76,41 @@ export const PARTS: Readonly<Record<string, Part>> = {
     pure: true,
     behind: true,
   },
+  exhaustive: { kind: 'proof', places: EXHAUSTIVE, pure: true, behind: true },
   server: { kind: 'test', places: ['server/src'] },
+  'server-slow': {
+    kind: 'proof',
+    places: [
+      'backup/damage',
+      'backup/drills',
+      'backup/gaps',
+      'backup/loaded',
+      'backup/performance',
+      'backup/root-keys',
+      'backup/s3/bucket',
+      'backup/seals',
+      'backup/wrong-clock',
+      'crypto/keys',
+      'storage/embedded-crash',
+      'main',
+    ].map((name) => `server/src/${name}.test.ts`),
+  },
   cli: { kind: 'test', places: ['cli/src'] },
   web: { kind: 'test', places: ['web/src'] },
   sim: { kind: 'proof', places: ['sim/src'] },
   fuzz: { kind: 'proof', places: ['tests/fuzz'] },
   advice: { kind: 'proof', places: ['tools/advice'], realTime: true },
   watchdog: { kind: 'proof', places: ['tools/watchdog.test.ts'], realTime: true },
+  ci: {
+    kind: 'proof',
+    places: ['run-tests', 'retryable', 'commit', 'actionlint'].map((name) => `tools/${name}.test.ts`),
+    realTime: true,
+  },
   soak: { kind: 'proof', places: ['tests/soak'] },
   bench: { kind: 'test', places: ['bench'] },
   smoke: {
     kind: 'test',
-    places: ['guide', 'failover', 'stored-data', 'node-vault'].map(
-      (name) => `tests/acceptance/${name}.test.ts`,
-    ),
+    places: ['guide', 'stored-data', 'node-vault'].map((name) => `tests/acceptance/${name}.test.ts`),
     realTime: true,
   },
   acceptance: {
@@ -59,8 +126,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     alone: 1,
   },
   packages: { kind: 'proof', places: ['packaging'], realTime: true, alone: 2 },
-  worlds: { kind: 'proof', places: ['sim/src/worlds.test.ts'], behind: true },
-  chaos: { kind: 'proof', places: ['tests/chaos'], realTime: true, alone: 1 },
+  worlds: { kind: 'proof', places: ['sim/src/worlds.test.ts'], behind: true, minutesMax: 45 },
+  chaos: { kind: 'proof', places: ['tests/chaos'], realTime: true, alone: 1, minutesMax: 45 },
   lifecycle: { kind: 'proof', places: ['tests/lifecycle'], realTime: true, alone: 1 },
   crash: { kind: 'proof', places: ['tests/crash'], alone: 2 },
   databases: {
@@ -83,7 +150,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     realTime: true,
     alone: 1,
   },
-  browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 3 },
+  browser: { kind: 'proof', places: ['web/e2e'], realTime: true, alone: 3, minutesMax: 30 },
 };
 
 const PLACES = Object.entries(PARTS)
@@ -92,7 +159,11 @@ const PLACES = Object.entries(PARTS)
 
 /** The part that runs `file`, a path below the root. */
 export function partOf(file: string): string | undefined {
-  return PLACES.find(({ place }) => file === place || file.startsWith(`${place}/`))?.name;
+  return PLACES.find(({ place }) => file === place || file.startsWith(prefixOf(place)))?.name;
+}
+
+function prefixOf(place: string): string {
+  return place.endsWith('*') ? place.slice(0, -1) : `${place}/`;
 }
 
 /** How the part of `file` runs it. */
@@ -119,6 +190,7 @@ export function asked(
   for (const name of names) {
     const found = Object.hasOwn(PARTS, name)
       ? (PARTS[name]?.places ?? [])
+          .map((place) => (place.endsWith('*') ? dirname(place) : place))
           .flatMap((place) => (place.endsWith('.ts') ? [place] : testsBelow(place)))
           .filter((file) => partOf(file) === name)
       : testsAt(name, cwd);

@@ -12,7 +12,8 @@ import { processesOf } from './shared-processes.ts';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-tries-'));
 after(() => rmSync(folder, { recursive: true }));
 
-const BEGINNING = `import { test } from 'node:test'; import { existsSync, writeFileSync } from 'node:fs';`;
+const BEGINNING = `import { test } from 'node:test'; import { existsSync, writeFileSync } from 'node:fs';
+import { TimeoutError } from ${JSON.stringify(import.meta.resolve('./retryable.ts'))};`;
 
 const QUIET = { atOnce: 2, mayRetry: () => false, stdio: 'ignore' } as const;
 
@@ -22,10 +23,10 @@ function file(name: string, body: string): string {
   return path;
 }
 
-/** Fails when it runs for the first time. */
+/** Times out when it runs for the first time. */
 function flaky(name: string): string {
   const mark = JSON.stringify(join(folder, `${name}.mark`));
-  return file(name, `if (!existsSync(${mark})) { writeFileSync(${mark}, ''); throw new Error('once'); }`);
+  return file(name, `if (!existsSync(${mark})) { writeFileSync(${mark}, ''); throw new TimeoutError(); }`);
 }
 
 async function run(files: readonly string[], mayRetry = true) {
@@ -42,14 +43,14 @@ test('a run gives the time of each file, and what ran short', async () => {
   assert.deepEqual(short, [`${SHORT}1 of 2 cases`]);
 });
 
-test('a file that fails once passes, and is named', async () => {
+test('a file that times out once passes, and is named', async () => {
   const shaky = flaky('shaky');
   const done = await run([file('steady', ''), shaky]);
   assert.deepEqual(done, { passed: true, flaky: [relative(ROOT, shaky)] });
 });
 
-test('a file that fails twice fails the run', async () => {
-  assert.deepEqual(await run([file('wrong', 'throw new Error()')]), { passed: false, flaky: [] });
+test('a file that times out twice fails the run', async () => {
+  assert.deepEqual(await run([file('wrong', 'throw new TimeoutError()')]), { passed: false, flaky: [] });
 });
 
 test('a rejection that nobody handles fails the run', async () => {

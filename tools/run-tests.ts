@@ -1,5 +1,5 @@
 /**
- * Runs files of tests. Those with real browsers, processes and clocks get a second try, and whoever needed it is named:
+ * Runs test files. A real-time file is retried once if all its failures were timeouts or failed set-up:
  * docs/decisions/0024-a-second-try.md.
  */
 import assert from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Finding } from './findings.ts';
 import { ROOT } from './layers.ts';
-import { rulesOf, runsBehind } from './parts.ts';
+import { rulesOf } from './parts.ts';
 import { processesOf } from './shared-processes.ts';
 import { type TimeLimit, watchFiles } from './watchdog.ts';
 
@@ -31,6 +31,7 @@ export type RunOptions = {
   readonly mayRetry: (file: string) => boolean;
   /** A file that takes longer is killed, and has failed. */
   readonly limit?: TimeLimit | undefined;
+  readonly isLowPriority?: boolean;
   readonly stdio: 'inherit' | 'ignore';
 };
 
@@ -38,7 +39,7 @@ export type TestRun = {
   readonly passed: boolean;
   /** Files that failed once and passed when they were run again. */
   readonly flaky: readonly string[];
-  /** The first failure of each file, in the first try. */
+  /** One failure of each file in the first try: a final one, if there is any. */
   readonly failures: readonly string[];
   /** Of the first try. */
   readonly times: readonly FileTime[];
@@ -46,12 +47,16 @@ export type TestRun = {
   readonly short: readonly string[];
 };
 
-type Try = Omit<TestRun, 'flaky'> & { readonly failed: readonly string[] };
+type Try = Omit<TestRun, 'flaky'> & {
+  readonly failed: readonly string[];
+  /** Whether every failure was recognized as a timeout or a failed set-up. */
+  readonly isRetryable: boolean;
+};
 
 export async function runTests(files: readonly string[], options: RunOptions): Promise<TestRun> {
   const { mayRetry, stdio } = options;
-  const { failed, ...first } = await runOnce(files, options);
-  if (first.passed || failed.length === 0 || failed.length > SECOND_TRIES_MAX || !failed.every(mayRetry)) {
+  const { failed, isRetryable, ...first } = await runOnce(files, options);
+  if (!isRetryable || failed.length === 0 || failed.length > SECOND_TRIES_MAX || !failed.every(mayRetry)) {
     return { ...first, flaky: [] };
   }
   if (stdio === 'inherit') console.error(`== a second try for ${failed.join(' and ')}: the failure is above`);
@@ -68,7 +73,10 @@ export function flakyNotice(file: string): string {
   return `FLAKY: ${file} failed once and passed on its retry. Look for its ✖ above. ${advice}`;
 }
 
-async function runOnce(files: readonly string[], { atOnce, limit, stdio }: RunOptions): Promise<Try> {
+async function runOnce(
+  files: readonly string[],
+  { atOnce, limit, isLowPriority, stdio }: RunOptions,
+): Promise<Try> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   const list = join(folder, 'findings');
   // A runner that believes to be the child of another one runs nothing.
@@ -92,14 +100,15 @@ async function runOnce(files: readonly string[], { atOnce, limit, stdio }: RunOp
     await once(child, 'spawn');
     assert(child.pid !== undefined);
     // The runner hands this on to the processes that it starts.
-    if (files.every(runsBehind)) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    if (isLowPriority) setPriority(child.pid, constants.priority.PRIORITY_LOW);
     const overdue: Finding[] = [];
     using _watchdog =
       limit &&
       watchFiles(child.pid, processes, limit, ({ file, killed }) => {
         const why = `still running after ${limit.ms / 1000} s; killed ${killed.join(', ')}`;
         if (stdio === 'inherit') console.error(`✖ TIMEOUT: ${file}: ${why}`);
-        overdue.push({ kind: 'failed', file: resolve(ROOT, file), why });
+        // The file may have found a violation and hung before it reported that.
+        overdue.push({ kind: 'failed', file: resolve(ROOT, file), why, severity: 'final' });
       });
     const [status] = await once(child, 'exit');
     const lines = readFileSync(list, 'utf8').split('\n').filter(Boolean);
@@ -110,10 +119,21 @@ async function runOnce(files: readonly string[], { atOnce, limit, stdio }: RunOp
       found.filter((one) => one.kind === 'failed'),
       ({ file }) => relative(ROOT, file),
     );
+    const worst = [...failed].map(([file, all]) => ({
+      ...(all.find((one) => one.severity === 'final') ??
+        all.find((one) => one.severity === 'retryable') ??
+        all[0]),
+      file,
+    }));
+    // A failure names the module that declared the test. If that is no test file, running it would test nothing.
+    const given = files.map((file) => relative(ROOT, resolve(ROOT, file)));
     return {
-      passed: status === 0 && overdue.length === 0,
+      passed: status === 0 && failed.size === 0,
+      isRetryable:
+        !found.some(({ kind }) => kind === 'uncaught') &&
+        worst.every(({ file, severity }) => severity === 'retryable' && given.includes(file)),
       failed: [...failed.keys()],
-      failures: [...failed].map(([file, [first]]) => `${file}: ${first?.why}`),
+      failures: worst.map(({ file, why }) => `${file}: ${why}`),
       times: found.flatMap((one) => (one.kind === 'ended' ? [{ file: nameOf(one.file), ms: one.ms }] : [])),
       short: found.flatMap((one) => (one.kind === 'short' ? [one.line] : [])),
     };

@@ -1,9 +1,9 @@
 /** Runs the tests that a command line asks for, part after part. */
-import { IS_SHORT, SHORT, TODAY } from './campaign.ts';
+import { BASE, currentSelection, IS_SHORT, SEED, SHORT } from './campaign.ts';
 import { ROOT } from './layers.ts';
 import { needBundledEtcd } from './need.ts';
 import { asked, PARTS, partOf, rulesOf, runsBehind } from './parts.ts';
-import { deferredOn } from './rotations.ts';
+import { deferredBy } from './rotations.ts';
 import { run } from './run.ts';
 import { flakyNotice, runTests, type TestRun } from './run-tests.ts';
 import { Timings } from './timings.ts';
@@ -12,7 +12,7 @@ import { Timings } from './timings.ts';
 const TOGETHER = 3;
 
 /** In CI. Three times the slowest file, which leaves room for a slower machine and for installations. */
-const FILE_MS_MAX = 15 * 60_000;
+const FILE_MINUTES_MAX = 15;
 
 /** Ends this process with 2 when a word names no test, with 1 when a test fails. */
 export async function runSuite(kind: 'test' | 'proof', words: readonly string[]): Promise<void> {
@@ -22,7 +22,12 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     process.exit(2);
   }
   const isWhole = words.length === 0;
-  const deferred = isWhole && IS_SHORT ? deferredOn(TODAY).filter((file) => work.files.includes(file)) : [];
+  // A file that is asked for by its path always runs.
+  const takesTurns = IS_SHORT && words.every((word) => Object.hasOwn(PARTS, word));
+  const deferred = takesTurns
+    ? deferredBy(currentSelection()).filter((file) => work.files.includes(file))
+    : [];
+  if (takesTurns) console.error(`== ${describeChanges()}`);
   const due = work.files.filter((file) => !deferred.includes(file));
   const timings = new Timings();
   if (isWhole && kind === 'test') await timings.stage('types, format and lint', () => import('./check.ts'));
@@ -37,20 +42,23 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     await timings.stage('the bundled etcd', async () => needBundledEtcd());
   }
   const runs: (TestRun & { readonly what: string })[] = [];
+  // Files that are asked for by name run at normal priority.
+  const background = isWhole ? due.filter(runsBehind) : [];
   let othersEnded = false;
   const runFiles = async (what: string, files: readonly string[], atOnce: number): Promise<void> => {
     if (files.length === 0) return;
     console.error(`== ${what}`);
     const mayRetry = (file: string): boolean => rulesOf(file).realTime === true;
-    const isBehind = files.some(runsBehind);
+    const isBehind = files === background;
+    const minutes = Math.max(...files.map((file) => rulesOf(file).minutesMax ?? FILE_MINUTES_MAX));
     // A file that runs behind the others may get no CPU time until they have ended. A full campaign has no limit.
-    const limit = IS_SHORT ? { ms: FILE_MS_MAX, hasBegun: () => !isBehind || othersEnded } : undefined;
-    const options = { atOnce, mayRetry, limit, stdio: 'inherit' } as const;
+    const limit = IS_SHORT ? { ms: minutes * 60_000, hasBegun: () => !isBehind || othersEnded } : undefined;
+    const options = { atOnce, mayRetry, limit, isLowPriority: isBehind, stdio: 'inherit' } as const;
     // The other parts still run after a failure, so that one long run shows every failure.
     runs.push({ what, ...(await timings.stage(what, () => runTests(files, options))) });
   };
-  const behind = runFiles('tests that run behind the others', due.filter(runsBehind), 1);
-  const together = due.filter((file) => rulesOf(file).alone === undefined && !runsBehind(file));
+  const behind = runFiles('tests that run behind the others', background, 1);
+  const together = due.filter((file) => rulesOf(file).alone === undefined && !background.includes(file));
   await runFiles('tests', together, TOGETHER);
   for (const [name, { alone }] of Object.entries(PARTS)) {
     if (alone === undefined) continue;
@@ -62,13 +70,21 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
 
   const short = [
     ...runs.flatMap((done) => done.short),
-    ...deferred.map((file) => `${SHORT}${file} runs on another day`),
+    ...deferred.map((file) => `${SHORT}${file} is left to other commits`),
   ];
-  if (short.length > 0) console.error([`== shortened by CI=true (CI_DAY=${TODAY})`, ...short].join('\n'));
+  if (short.length > 0)
+    console.error([`== shortened by CI=true CI_SEED=${SEED} CI_BASE=${BASE}`, ...short].join('\n'));
   if (due.length > 1) console.error(timings.lines(runs.flatMap((done) => done.times)).join('\n'));
   for (const file of runs.flatMap((done) => done.flaky)) console.error(flakyNotice(file));
   const failed = runs.filter((done) => !done.passed);
   for (const { what, failures } of failed)
     console.error([`FAILED: ${what}. Look for its ✖ above.`, ...failures].join('\n  '));
   if (failed.length > 0) process.exit(1);
+}
+
+function describeChanges(): string {
+  const { changes } = currentSelection();
+  return changes === 'unknown'
+    ? `the base ${BASE} is not a commit of this clone, so all files and cases run`
+    : `${changes.length} files changed since ${BASE}`;
 }

@@ -64,11 +64,15 @@ suite('the time limit of a file', { concurrency: true, timeout: 180_000 }, () =>
     assert.equal((await runTests([slow], { ...LIMITED, limit, mayRetry: () => false })).passed, true);
   });
 
-  test('a file that hangs once is retried, and the next file has its own time limit', async () => {
+  test('a file that hangs is not retried, and the next file has its own time limit', async () => {
     const { file } = hanging('first', HANGS['waits forever']);
     const next = join(folder, 'next.test.ts');
     writeFileSync(next, 'setTimeout(() => {}, 1500);');
-    const { passed, flaky } = await runTests([file, next], { ...LIMITED, mayRetry: () => true });
-    assert.deepEqual({ passed, flaky }, { passed: true, flaky: [file] });
+    const { passed, failures } = await runTests([file, next], { ...LIMITED, mayRetry: () => true });
+    assert.equal(passed, false);
+    assert.deepEqual(
+      failures.map((line) => line.split(':')[0]),
+      [file],
+    );
   });
 });

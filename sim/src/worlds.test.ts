@@ -3,11 +3,13 @@
  * the same worlds under another line of Node; in CI a share of each. It keeps all processors busy for some minutes;
  * whoever works on something runs `npm run sim -- --seeds A..B` meanwhile.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { countOf, IS_SHORT, shareOf } from '../../tools/campaign.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { KILL_SEEDS_MAX, killBetween, knownKills } from './mutants/kill.ts';
+import { sourceOf } from './mutants/mutant.ts';
 import { hashesUnderOtherNode, OTHER_NODE } from './other-node.ts';
 import { PROFILES, scenarioOf } from './profiles.ts';
 import type { Result } from './run.ts';
@@ -63,7 +65,7 @@ test(`nothing is violated in ${SCENARIOS.length} worlds`, async (t) => {
   assert.equal(sums.worlds, SCENARIOS.length);
 });
 
-const TRIED = shareOf('mutants', MUTANTS, 6);
+const TRIED = shareOf('mutants', MUTANTS, 6, (mutant) => [mutant, ...(mutant.also ?? [])].map(sourceOf));
 
 test(`each of ${TRIED.length} of the ${MUTANTS.length} mutants of core is noticed`, async (t) => {
   const kills = knownKills();

@@ -153,11 +153,16 @@ export async function activationToken(a: Site, id: string, ttl?: string): Promis
 
 /** Waits until `b` streams and has the root of `a`. */
 export async function inSync(a: Site, b: Site): Promise<void> {
+  let isStreaming = false;
   await until(`${b.node.name} follows ${a.node.name}`, async () => {
+    isStreaming = false;
     const [one, two] = await Promise.all([a.drStatus(), b.drStatus()]);
-    return (
-      two.state === 'stream-wals' && two.connection_state === 'ready' && one.merkle_root === two.merkle_root
-    );
+    isStreaming = two.state === 'stream-wals' && two.connection_state === 'ready';
+    return isStreaming && one.merkle_root === two.merkle_root;
+  }).catch((error: unknown) => {
+    // Divergence must not be retried as a timeout.
+    assert.ok(!isStreaming, `${b.node.name} streams from ${a.node.name}, but their Merkle roots differ`);
+    throw error;
   });
 }
 

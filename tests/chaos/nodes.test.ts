@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { countOf, TODAY } from '../../tools/campaign.ts';
+import { SEED as COMMIT_SEED, countOf } from '../../tools/campaign.ts';
 import { buildChecker, judge, type Operation } from './linearizable.ts';
 import { historyOfNodes } from './nodes/in-memory.ts';
 
-/** The seed of a run; another one every day, as in ci.test.ts. */
-const SEED = Number(process.env['CHAOS_SEED'] ?? TODAY);
+/** Each commit has another seed, as in ci.test.ts. */
+const SEED = Number(process.env['CHAOS_SEED'] ?? COMMIT_SEED);
 
 const RUNS = countOf('histories of in-memory nodes', 6, 2);
 

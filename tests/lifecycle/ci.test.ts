@@ -1,7 +1,9 @@
 /** Fixed seeds of the life-cycle campaign, about five minutes in all. The shapes of releases need more than a shallow clone. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ROOT } from '../../tools/layers.ts';
+import { SetupError } from '../../tools/retryable.ts';
 import { formatMoves, mistakeIn, parseMoves } from './plan.ts';
 import { execute, type Run } from './run.ts';
 import { shapeNamed } from './shapes.ts';
@@ -41,6 +43,7 @@ for (const fixed of RUNS) {
   test(`${fixed.shape.name} loses nothing through ${formatMoves(fixed.moves)}`, async (t) => {
     assert.equal(mistakeIn(fixed.shape, fixed.moves), false);
     const { failure } = await execute(fixed, (line) => t.diagnostic(line));
+    if (failure?.mayRetry) throw new SetupError(failure.report);
     assert.ok(failure === undefined, failure?.report ?? '');
   });
 }

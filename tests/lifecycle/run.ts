@@ -1,10 +1,12 @@
 /** One run: the setup, each step under load with the checks after it, and the final check. */
+
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { ROOT } from '../../tools/layers.ts';
+import { isRetryable } from '../../tools/retryable.ts';
 import { Random } from '../chaos/random.ts';
 import { World } from '../chaos/world.ts';
 import { checkArmed } from './auto-failover.ts';
@@ -32,7 +34,12 @@ export type Run = Start & { readonly seed: number; readonly moves: readonly Move
 export type Outcome = {
   /** How many moves passed. */
   readonly completed: number;
-  readonly failure?: { readonly stage: string; readonly report: string };
+  readonly failure?: {
+    readonly stage: string;
+    readonly report: string;
+    /** Only the setup may be retried. A later timeout leaves acknowledged writes unchecked. */
+    readonly mayRetry: boolean;
+  };
 };
 
 const worlds = new Set<World>();
@@ -63,9 +70,10 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
       appendFileSync(join(folder, 'steps.log'), `${new Date().toISOString()} ${name}\n`);
       const thrown = await action().then(
         () => [],
-        (error: unknown) => [messageOf(error)],
+        (error: unknown) => [error],
       );
-      const errors = [...thrown, ...unexplained(deployment, explains)];
+      const errors = [...thrown.map(messageOf), ...unexplained(deployment, explains)];
+      if (errors.length === 1 && isRetryable(thrown[0])) throw thrown[0];
       assert.ok(errors.length === 0, errors.slice(0, ERRORS_SHOWN_MAX).join('\n'));
       progress(`${name} (${((performance.now() - start) / 1000).toFixed(1)} s)`);
     };
@@ -94,7 +102,8 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
       `Logs and data: ${folder}`,
       `Replay (add --shrink to shorten it): ${replayCommand({ ...run, moves: run.moves.slice(0, last + 1) })}`,
     ];
-    return { completed, failure: { stage, report: report.join('\n') } };
+    const mayRetry = stage === 'setup' && isRetryable(error);
+    return { completed, failure: { stage, report: report.join('\n'), mayRetry } };
   } finally {
     await world.end();
     worlds.delete(world);

@@ -1,6 +1,8 @@
 /** A plain HTTPS client of the API, independent of our own CLI. */
+
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
+import { TimeoutError } from '../retryable.ts';
 
 export type ApiOptions = {
   readonly address: string;
@@ -68,7 +70,7 @@ export function callApi(options: ApiOptions, method: string, path: string, body?
         });
       },
     );
-    sent.once('timeout', () => sent.destroy(new Error(`${method} ${path}: no answer in time`)));
+    sent.once('timeout', () => sent.destroy(new TimeoutError(`${method} ${path}: no answer in time`)));
     sent.once('error', reject);
     sent.end(payload);
   });

@@ -1,11 +1,14 @@
 /** A Holdfast server as a real process with a folder of its own, for the demo and the acceptance tests. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Certificate } from '../../core/src/base/crypto.ts';
 import { ROOT } from '../layers.ts';
+import { SetupError, TimeoutError } from '../retryable.ts';
 import { type Answer, type ApiOptions, callApi } from './api.ts';
 import { type TlsFiles, writeTlsFiles } from './certificates.ts';
+import { ExitWatch } from './exit-watch.ts';
 import { freePort } from './ports.ts';
 
 export type NodeOptions = {
@@ -63,7 +66,7 @@ export async function until<T>(
     const value = await condition();
     if (value !== undefined && value !== false) return value;
     if (performance.now() > end) {
-      throw new Error(`gave up waiting: ${typeof what === 'string' ? what : what()}`);
+      throw new TimeoutError(`gave up waiting: ${typeof what === 'string' ? what : what()}`);
     }
     await new Promise((resolve) => setTimeout(resolve, 25));
   }
@@ -97,7 +100,10 @@ export class ClusterNode {
   readonly dataFolder: string;
   /** For the next start. */
   launch: Launch;
+  /** Set by a test whose fault may make the server stop itself. Otherwise such an exit fails the test file. */
+  mayExit = false;
   #process: ChildProcess | undefined;
+  #watch: ExitWatch | undefined;
   /** The one that was started last, stopped or not. */
   #last: ChildProcess | undefined;
   #retired = false;
@@ -186,6 +192,9 @@ ${options.extraConfig ?? ''}
       `-config=${this.configFile}`,
     ];
     const log = openSync(this.logFile, 'a', 0o600);
+    const logStart = fstatSync(log).size;
+    const readLog = (): string =>
+      existsSync(this.logFile) ? readFileSync(this.logFile).subarray(logStart).toString() : '';
     const child = spawn(command[0] ?? '', command.slice(1), {
       stdio: ['ignore', log, log],
       // AWS's SDK must not look for the instance role of the machine that runs the tests.
@@ -194,12 +203,17 @@ ${options.extraConfig ?? ''}
     closeSync(log);
     this.#process = child;
     this.#last = child;
+    // An exit during the start is reported to the caller.
+    let isStarting = true;
+    this.#watch = new ExitWatch(child, this.name, readLog, () => isStarting || this.mayExit);
     await until(`${this.name} answers`, async () => {
       if (child.exitCode !== null || child.signalCode !== null) {
-        throw new Error(`${this.name} stopped:\n${readFileSync(this.logFile, 'utf8').slice(-2000)}`);
+        const message = `${this.name} stopped:\n${readLog().slice(-2000)}`;
+        throw message.includes('EADDRINUSE') ? new SetupError(message) : new Error(message);
       }
       return (await this.call('GET', 'sys/seal-status').catch(() => undefined))?.status === 200;
     });
+    isStarting = false;
   }
 
   /** Sends `signal` and waits for the end; gives the exit code, or null for a death by signal. */
@@ -209,7 +223,7 @@ ${options.extraConfig ?? ''}
     this.#process = undefined;
     if (child.exitCode !== null || child.signalCode !== null) return child.exitCode;
     const ended = new Promise<number | null>((resolve) => child.once('exit', (code) => resolve(code)));
-    child.kill(signal);
+    this.#watch?.kill(signal);
     return ended;
   }
 
@@ -220,7 +234,7 @@ ${options.extraConfig ?? ''}
     await this.stop('SIGKILL');
   }
 
-  /** Waits until the process ends by itself; gives the exit code, or null for a death by signal. */
+  /** Waits until the process ends by itself, which needs `mayExit`; gives the exit code, or null for a death by signal. */
   async ended(limitMs: number = NEVER_MS): Promise<number | null> {
     const child = this.#process;
     if (child === undefined) return 0;
@@ -235,7 +249,7 @@ ${options.extraConfig ?? ''}
 
   /** Sends a signal without waiting (SIGSTOP, SIGCONT, SIGHUP). */
   signal(signal: NodeJS.Signals): void {
-    this.#process?.kill(signal);
+    if (this.#process !== undefined) this.#watch?.kill(signal);
   }
 
   /** Lets this process end while the server goes on. */

@@ -1,8 +1,10 @@
 /** A server in dev mode: in memory, initialised and unsealed, with a KV v2 engine at secret/. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ExitWatch } from '../../tools/cluster/exit-watch.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { ROOT } from '../../tools/layers.ts';
@@ -12,6 +14,7 @@ export class DevServer implements AsyncDisposable {
   readonly rootToken: string;
   readonly folder: string;
   readonly #process: ChildProcess;
+  readonly #watch: ExitWatch;
 
   private constructor(port: number, rootToken: string, folder: string, config: string) {
     this.address = `http://127.0.0.1:${port}`;
@@ -29,8 +32,13 @@ export class DevServer implements AsyncDisposable {
         '-dev-no-store-token',
         ...(config === '' ? [] : [`-config=${file}`]),
       ],
-      { stdio: 'ignore', env: { ...process.env, HOME: folder } },
+      { stdio: ['ignore', 'ignore', 'pipe'], env: { ...process.env, HOME: folder } },
     );
+    let log = '';
+    this.#process.stderr?.on('data', (lines) => {
+      log += lines;
+    });
+    this.#watch = new ExitWatch(this.#process, 'the dev server', () => log);
   }
 
   static async start(config = ''): Promise<DevServer> {
@@ -59,7 +67,7 @@ export class DevServer implements AsyncDisposable {
     const child = this.#process;
     if (child.exitCode === null && child.signalCode === null) {
       const ended = new Promise((resolve) => child.once('exit', resolve));
-      child.kill('SIGKILL');
+      this.#watch.kill('SIGKILL');
       await ended;
     }
     rmSync(this.folder, { recursive: true, force: true });

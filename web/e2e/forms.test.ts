@@ -1,4 +1,5 @@
 /** A hundred hostile texts in every field of every form, and in what the server answers to it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shareOf } from '../../tools/campaign.ts';
@@ -6,12 +7,15 @@ import { openChromium } from './chromium.ts';
 import { FORMS, filesWithFields } from './forms.ts';
 import { HOSTILE } from './hostile-texts.ts';
 import { Scene } from './scene.ts';
+import { sourcesOfScreen } from './screen-sources.ts';
 import { SCREENS, type Screen } from './screens.ts';
 import { tour } from './tour.ts';
 import { typeEverywhere } from './typing.ts';
 
-const TEXTS = shareOf('hostile texts in forms', HOSTILE, 5);
-const TYPED_INTO = shareOf('screen sequences typed into', sequences(), 3).flat();
+const TEXTS = shareOf('hostile texts in forms', HOSTILE, 5, () => ['web/e2e/hostile-texts.ts']);
+const TYPED_INTO = shareOf('screen sequences typed into', sequences(), 3, (screens) =>
+  screens.flatMap(sourcesOfScreen),
+).flat();
 
 /** The screens in runs that start with a navigation. A screen that continues another one depends on what was typed there. */
 function sequences(): readonly (readonly Screen[])[] {

@@ -8,7 +8,7 @@ import { intact } from './intact.ts';
 import { initialise, type Keys, logIn, Pair, unseal } from './pair.ts';
 import type { Visitor } from './visitor.ts';
 
-const TEXTS = shareOf('hostile texts in statuses and errors', HOSTILE, 5);
+const TEXTS = shareOf('hostile texts in statuses and errors', HOSTILE, 5, () => ['web/e2e/hostile-texts.ts']);
 
 describe('hostile texts', () => {
   let pair: Pair;

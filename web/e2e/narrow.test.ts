@@ -90,7 +90,9 @@ async function links(within: string): Promise<readonly string[]> {
   return visitor.page.locator(`${within} a`).allInnerTexts();
 }
 
-const AUDITED_THIRDS = shareOf("thirds of the narrow users' layouts audited by axe", [0, 1, 2], 3);
+const AUDITED_THIRDS = shareOf("thirds of the narrow users' layouts audited by axe", [0, 1, 2], 3, () => [
+  'web/src/styles/',
+]);
 const layouts = new Set<string>();
 
 /** The audits of the screen tour. Pages that are built of the same parts get them once. */

@@ -1,16 +1,18 @@
 /** Every screen, at a desk and on a phone, in light and in dark: accessible, and nothing sticks out. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shareOf } from '../../tools/campaign.ts';
 import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { Scene } from './scene.ts';
+import { sourcesOfScreen } from './screen-sources.ts';
 import { allRoutes, SCREENS } from './screens.ts';
 import { tour } from './tour.ts';
 import type { Visitor } from './visitor.ts';
 
 /** Every screen is opened in any case. */
-const AUDITED = shareOf('screens audited by axe', SCREENS, 3);
+const AUDITED = shareOf('screens audited by axe', SCREENS, 3, sourcesOfScreen);
 
 test('every URL of the interface has a screen that is looked at', () => {
   const looked = new Set(SCREENS.map((screen) => screen.route));

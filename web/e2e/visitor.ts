@@ -1,5 +1,7 @@
 /** A person with a browser window of their own: nothing is shared between two of them. */
+
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
+import { isRetryable, TimeoutError } from '../../tools/retryable.ts';
 
 export type Look = {
   readonly scheme?: 'light' | 'dark';
@@ -122,7 +124,10 @@ export class Visitor {
         .locator('body')
         .innerText({ timeout: 5_000 })
         .catch(() => 'nothing that can be read');
-      throw new Error(`at ${this.page.url()}, which shows:\n${shown.slice(0, SHOWN_MAX)}`, { cause: error });
+      const Failure = isRetryable(error) ? TimeoutError : Error;
+      throw new Failure(`at ${this.page.url()}, which shows:\n${shown.slice(0, SHOWN_MAX)}`, {
+        cause: error,
+      });
     }
   }
 

@@ -1,9 +1,11 @@
 /** `bin/holdfast server` as a real process, for tests of what signals and files do to it. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ExitWatch } from '../../../tools/cluster/exit-watch.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/holdfast', import.meta.url));
 
@@ -27,6 +29,7 @@ export function serverHome(): Disposable & {
 export class ServerProcess implements AsyncDisposable {
   readonly child: ChildProcess;
   readonly exited: Promise<number | null>;
+  readonly #watch: ExitWatch;
   #output = '';
   #changed: (() => void)[] = [];
   #ended = false;
@@ -43,6 +46,8 @@ export class ServerProcess implements AsyncDisposable {
         this.#wake();
       });
     }
+    const isStarting = () => !this.#output.includes('server started');
+    this.#watch = new ExitWatch(this.child, 'the server', () => this.#output, isStarting);
     this.exited = new Promise((resolve) => {
       this.child.once('close', (code) => {
         this.#ended = true;
@@ -68,7 +73,7 @@ export class ServerProcess implements AsyncDisposable {
   }
 
   signal(name: NodeJS.Signals): void {
-    this.child.kill(name);
+    this.#watch.kill(name);
   }
 
   #wake(): void {
@@ -78,7 +83,7 @@ export class ServerProcess implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#ended) this.child.kill('SIGKILL');
+    if (!this.#ended) this.#watch.kill('SIGKILL');
     await this.exited;
   }
 }

@@ -16,8 +16,10 @@ function selected<T extends string>(variable: string, all: readonly T[]): readon
     .map((name) => all.find((one) => one === name) ?? assert.fail(`${variable} takes ${all.join(', ')}`));
 }
 
+const CONVERSION = ['core/src/convert/converters/', 'core/src/convert/source/', 'tests/acceptance/convert/'];
+
 for (const name of selected('SOURCES', SOURCES) ??
-  shareOf('sources of a snapshot', SOURCES, SOURCES.length)) {
+  shareOf('sources of a snapshot', SOURCES, SOURCES.length, () => CONVERSION)) {
   test(`the snapshot of ${name}`, async (t) => {
     const source = await startSource(t, name);
     const checks = new Map<string, Checks>();

@@ -16,7 +16,14 @@ function stores(folder: string, name: string): boolean {
     .some((file) => readFileSync(join(file.parentPath, file.name)).includes(name));
 }
 
-for (const way of shareOf('ways of the Mount Filter guide', ['command line', 'cURL'] as const, 2)) {
+const SOURCES = ['docs/performance-replication.md', 'core/src/replication/performance/filters/'];
+
+for (const way of shareOf(
+  'ways of the Mount Filter guide',
+  ['command line', 'cURL'] as const,
+  2,
+  () => SOURCES,
+)) {
   test(`a filtered mount and a local mount stay in their regions, by ${way}`, async (t) => {
     const folder = await followGuide(t, way, afterSetUp('docs/performance-replication.md'));
     const found = (name: string) => ['a', 'b'].filter((site) => stores(join(folder, `data-${site}`), name));

@@ -26,6 +26,8 @@ const listenerConfig = `
   x_forwarded_for_authorized_addrs      = "127.0.0.3"
   x_forwarded_for_reject_not_authorized = false
   x_forwarded_for_reject_not_present    = false`;
+/** The overlap must outlast the balancer's slowest health check: an interval of 2 s and a timeout of 10 s. */
+const OVERLAP = 'replication { switchover_overlap = "13s" }';
 
 /** Runs a program with a configuration file until the test ends. Gives what it has printed. */
 function start(t: TestContext, file: string, text: string, [program = '', ...args]: readonly string[]) {
@@ -233,12 +235,12 @@ async function startDatabase(t: TestContext): Promise<PostgresqlServer> {
 }
 
 test('behind HAProxy no request fails, and Vault Agent and Vault Proxy keep their tokens and database users', async (t) => {
-  const { a, b } = await startPair(t, { listenerConfig });
+  const { a, b } = await startPair(t, { listenerConfig, extraConfig: OVERLAP });
   await switchUnderLoad(t, await startDatabase(t), [a], [b]);
 });
 
 test('nor between clusters of two nodes with a write lease, whose standby nodes take requests too', async (t) => {
-  const extraConfig = 'fence { stop_reads = true }';
+  const extraConfig = `fence { stop_reads = true }\n${OVERLAP}`;
   const startCluster = async (cluster: string) => {
     const database = await startDatabase(t);
     const node = (at: number) =>

@@ -92,16 +92,19 @@ async function useAsClients(site: Site): Promise<void> {
 test('each outage fires an alert, and a healthy cluster fires none', async (t) => {
   const extraConfig = staticSeal();
   const relays = [await openRelay(t), await openRelay(t), await openRelay(t)];
+  // The disks are unmounted after their servers have stopped.
+  const unmounts = new AsyncDisposableStack();
+  const disks = { after: (unmount: () => Promise<void>) => unmounts.defer(unmount) };
   const [raft, b] = await Promise.all([
     startRaftCluster(t, 'a', 3, {
       node: (at) => ({
-        ...{ extraConfig, listenerConfig, dataFolder: smallDisk(t, `a-${at}`, 400) },
+        ...{ extraConfig, listenerConfig, dataFolder: smallDisk(disks, `a-${at}`, 400) },
         advertisedCluster: relays[at]?.address ?? '',
       }),
       created: ({ clusterPort }, at) => relays[at]?.lead(clusterPort),
     }),
-    startSite(t, 'b', { seal: staticSeal(), listenerConfig, dataFolder: smallDisk(t, 'b', 1536) }),
-  ]);
+    startSite(t, 'b', { seal: staticSeal(), listenerConfig, dataFolder: smallDisk(disks, 'b', 1536) }),
+  ]).finally(() => t.after(() => unmounts.disposeAsync()));
   const prometheus = await Prometheus.start(t, [...raft.sites, b]);
   const onEach = (alert: string) => raft.sites.map(({ node }) => `${alert} ${node.name}`);
   const a = await raft.active();

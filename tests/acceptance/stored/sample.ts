@@ -1,4 +1,5 @@
 /** A folder with the data directories, configurations and keys that a release left behind, and servers that run in it. */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { portOwner } from '../../../server/src/process/port-owner.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { ExitWatch } from '../../../tools/cluster/exit-watch.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
@@ -16,7 +18,7 @@ export class Sample {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'holdfast-stored-'));
   /** What all its servers have logged. */
   log = '';
-  readonly #servers: ChildProcess[] = [];
+  readonly #servers: { readonly server: ChildProcess; readonly watch: ExitWatch }[] = [];
 
   static unpack(t: Cleanup, name: string): Sample {
     const sample = new Sample();
@@ -49,7 +51,7 @@ export class Sample {
     server.stderr.on('data', (lines) => {
       this.log += lines;
     });
-    this.#servers.push(server);
+    this.#servers.push({ server, watch: new ExitWatch(server, name, () => this.log) });
     await until(`${name} answers`, async () => {
       assert.equal(server.exitCode, null, `${name} ended:\n${this.log}`);
       return call(address, 'sys/init').catch(() => undefined);
@@ -58,7 +60,9 @@ export class Sample {
   }
 
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    await Promise.all(this.#servers.splice(0).map((server) => server.kill(signal) && once(server, 'exit')));
+    await Promise.all(
+      this.#servers.splice(0).map(({ server, watch }) => watch.kill(signal) && once(server, 'exit')),
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -112,6 +112,7 @@ export const rotPrimaryScenario: Scenario = {
     await a.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
     await a.site.node.stop('SIGKILL');
+    a.site.node.mayExit = true;
     const { dataFolder } = a.site.node;
     const clean = `${dataFolder}.clean`;
     cpSync(dataFolder, clean, { recursive: true });
@@ -148,6 +149,7 @@ export const rotSecondaryScenario: Scenario = {
     await prepare(world, a, b, history, `rot-${world.seed}`, WRITES_FOR_PAGES);
     await b.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
+    b.site.node.mayExit = true;
     const { dataFolder } = b.site.node;
     const clean = `${dataFolder}.clean`;
     const seen: Record<string, number> = {};
@@ -174,6 +176,7 @@ export const rotSecondaryScenario: Scenario = {
       cpSync(clean, dataFolder, { recursive: true });
     }
     demand(complaints);
+    b.site.node.mayExit = false;
     await b.site.node.start();
     await b.site.unseal();
     await checkBoth(world, a.site, b.site, history);

@@ -59,6 +59,7 @@ async function placesOnSmallDisks(world: World): Promise<{ readonly a: Place; re
     world.place('a', { dataFolder: disks.a }),
     world.place('b', { dataFolder: disks.b }),
   ]);
+  for (const { site } of [a, b]) site.node.mayExit = true;
   await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   return { a, b };
 }
@@ -249,6 +250,7 @@ export const syncErrorScenario: Scenario = {
       const { node } = victim.site;
       const nth = world.random.between(20, 60);
       node.launch = withSyncFaults(`error=EIO:when=${nth}`, join(node.folder, 'strace.log'));
+      node.mayExit = true;
       // The one that fails may already be part of the start.
       await victim.site.restart().catch(() => undefined);
       const load = new Load(world, a, history, world.seed + round, {
@@ -260,6 +262,7 @@ export const syncErrorScenario: Scenario = {
       await load.stop();
       world.tally.cycles += 1;
       node.launch = {};
+      node.mayExit = false;
       await node.start();
       await victim.site.unseal();
       await inSync(a.site, b.site);

@@ -22,7 +22,10 @@ const [debian, bundled] = await Promise.all([
 ]);
 
 describe('Raft members', { concurrency: 2 }, () => {
-  for (const etcd of [...shareOf("repeats of the member tests on Debian's etcd", [debian], 3), bundled]) {
+  const repeats = shareOf("repeats of the member tests on Debian's etcd", [debian], 3, () => [
+    'server/src/raft/member/',
+  ]);
+  for (const etcd of [...repeats, bundled]) {
     test(`etcd ${etcd.version}: nodes join, move, are rebuilt and leave`, async (t) => {
       const node = testNodes(t, etcd);
       // The path of c is too long for a socket.

@@ -1,0 +1,40 @@
+/** Fails this process when a server exits without being told to, even if no assertion notices it. */
+import type { ChildProcess } from 'node:child_process';
+
+/** Starts the report on standard error. The test runner never retries a file that has printed it. */
+export const UNEXPECTED_EXIT = 'UNEXPECTED EXIT: ';
+
+/** A server logs this for an uncaught exception. */
+const CRASH = 'internal error; the server is stopping';
+const LOG_LENGTH_MAX = 2000;
+
+export class ExitWatch {
+  readonly #child: ChildProcess;
+  readonly #sent = new Set<NodeJS.Signals>();
+
+  /** `mayExit` is asked at the exit. It never excuses an uncaught exception. */
+  constructor(child: ChildProcess, name: string, readLog: () => string, mayExit = (): boolean => false) {
+    this.#child = child;
+    child.once('exit', (code, signal) => {
+      const log = readLog();
+      if (!log.includes(CRASH) && (mayExit() || this.#wasRequested(signal))) return;
+      const how = signal ?? `exit code ${code}`;
+      console.error(`${UNEXPECTED_EXIT}${name} ended with ${how}\n${log.slice(-LOG_LENGTH_MAX)}`);
+      process.once('exit', () => {
+        process.exitCode ||= 1;
+      });
+    });
+  }
+
+  /** Sends a signal, and accepts the exit that it asks for. Returns false if the server has already exited. */
+  kill(signal: NodeJS.Signals): boolean {
+    this.#sent.add(signal);
+    return this.#child.kill(signal);
+  }
+
+  /** A server that has an exit code after SIGKILL had exited before the signal arrived. */
+  #wasRequested(signal: NodeJS.Signals | null): boolean {
+    if (signal === null) return this.#sent.has('SIGTERM') || this.#sent.has('SIGINT');
+    return ['SIGKILL', 'SIGTERM', 'SIGINT'].includes(signal) && this.#sent.has(signal);
+  }
+}
