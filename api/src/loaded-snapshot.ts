@@ -1,4 +1,5 @@
 /** The status of a loaded snapshot, and how a request names one. */
+import type { Deletion } from './recovery.ts';
 
 export const READ_SNAPSHOT_PARAMETER = 'read_snapshot_id';
 export const RECOVER_SNAPSHOT_PARAMETER = 'recover_snapshot_id';
@@ -17,6 +18,8 @@ export type LoadedSnapshotStatus = {
   readonly url?: string;
   /** The data is as of this time. Empty while a file is being uploaded. */
   readonly time: string;
+  /** The ID of a deletion, if the data ends with the WAL entry before it. */
+  readonly before_deletion?: string;
   /** Of its last WAL entry, once it is ready. */
   readonly index?: number;
   readonly done_bytes: number;
@@ -24,3 +27,21 @@ export type LoadedSnapshotStatus = {
   readonly total_bytes: number;
   readonly percent: number;
 };
+
+/** What a client loads: a time in ms since 1970, or the state before the deletion with this ID. */
+export type LoadPoint = { readonly time: number; readonly deletion?: string | undefined };
+
+export function pointBefore({ id, existed_at }: Deletion): LoadPoint {
+  return { time: Date.parse(existed_at), deletion: id };
+}
+
+/** The fields of the request that loads `point`. */
+export function loadFields({ time, deletion }: LoadPoint): Readonly<Record<string, string>> {
+  return deletion === undefined ? { time: new Date(time).toISOString() } : { before_deletion: deletion };
+}
+
+/** Whether a snapshot that is loaded already can be used for `point`. */
+export function isLoadOf(loaded: LoadedSnapshotStatus, { time, deletion }: LoadPoint): boolean {
+  if (loaded.status === 'error') return false;
+  return deletion === undefined ? Date.parse(loaded.time) === time : loaded.before_deletion === deletion;
+}

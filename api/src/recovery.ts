@@ -2,11 +2,13 @@
 
 /** A disabled mount or a deleted namespace. */
 export type Deletion = {
+  /** The `before_deletion` of a load. Release 0.3.0 has none. */
+  readonly id?: string;
   readonly path: string;
   /** That of the mount, or `namespace`. */
   readonly type: string;
   readonly time: string;
-  /** The time to recover it from. */
+  /** The time to recover it from. A load of this time ends with the WAL entry before the deletion. */
   readonly existed_at: string;
   /** A mount or a namespace has the path now: the recovered one, or another. */
   readonly in_use: boolean;

@@ -14,6 +14,10 @@ test('a time without a date is its latest occurrence, in any zone', () => {
     ['2026-02-03 03:12', '2026-02-03T03:12:00Z', true],
     ['2026-03-02T03:12:08Z', '2026-03-02T03:12:08Z', false],
     ['10 min ago', '2026-03-01T22:20:00Z', false],
+    ['10 minutes ago', '2026-03-01T22:20:00Z', false],
+    ['"2 Hours  ago"', '2026-03-01T20:30:00Z', false],
+    ['an hour and 1 second ago', '2026-03-01T21:29:59Z', false],
+    ['1 week, 2 days ago', '2026-02-20T22:30:00Z', false],
     ['1d2h30s', '2026-02-28T20:29:30Z', false],
   ] as const)
     assert.deepEqual(typedTime(text, NOW), { time: Date.parse(time), lacksZone }, text);
@@ -30,6 +34,9 @@ test('an ambiguous or impossible time is not guessed', () => {
     '2026-03-01',
     '2026-02-30 03:12',
     '5ms',
+    '1 month ago',
+    '10 ago',
+    'in 10 minutes',
   ])
     assert.equal(typedTime(text, NOW), undefined, text);
 });

@@ -218,6 +218,12 @@ incremental backup. The name is optional when the cluster has one backup.`,
       pasted: true,
       description: 'Loads up to the end of this file, instead of a time.',
     },
+    before_deletion: {
+      type: 'string',
+      pasted: true,
+      description:
+        'An "id" from sys/recovery/deleted. Loads up to the WAL entry before that deletion, instead of a time.',
+    },
   },
   operations: { update: { summary: 'Load a backup.', ...SUDO_CONTROL } },
 });

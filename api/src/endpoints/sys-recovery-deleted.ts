@@ -7,7 +7,7 @@ export const sysRecoveryDeleted = declare({
   inNamespaces: true,
   synopsis: 'Lists recently disabled mounts and deleted namespaces.',
   description:
-    'Lists the mounts and namespaces that were deleted in this namespace and its descendants, newest first, in "deleted". Each has its "path", "type", "time", and "existed_at", the time to recover it from. No snapshot needs to be loaded.',
+    'Lists the mounts and namespaces that were deleted in this namespace and its descendants, newest first, in "deleted". Each has its "id", "path", "type", "time", and "existed_at", the time to recover it from. A load of that time or ID has every write that was acknowledged before the deletion. The token needs read or recover on sys/mounts/PATH, sys/auth/PATH or sys/namespaces/NAME to see a deletion. No snapshot needs to be loaded.',
   fields: {},
   operations: { read: { summary: 'List recent deletions.', access: 'token' } },
 });

@@ -1,4 +1,6 @@
 /** `recover PATH`: Vault's command for one path of a loaded snapshot, and the way from a time to a recovered item, mount or namespace. */
+import { pointBefore } from '@holdfast/api/loaded-snapshot';
+import type { Deletion } from '@holdfast/api/recovery';
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../arguments.ts';
 import type { Client } from '../client/client.ts';
@@ -54,7 +56,7 @@ Usage: {program} recover [options] PATH
     const client = await call.connect();
     if (given && 'id' in given && !isDryRun && !yes && !order.path.endsWith('/'))
       return recoverApiPath(call, client, given.id, order);
-    const source = given ?? { time: await timeBeforeDeletion(call, client, order), backup };
+    const source = given ?? { ...pointBefore(await lastDeletion(call, client, order)), backup };
     return withSnapshot(call, client, source, (id) => planAndRecover(call, client, id, order));
   },
 });
@@ -83,13 +85,13 @@ async function recoverApiPath(call: BaseCall, client: Client, id: string, order:
   });
 }
 
-async function timeBeforeDeletion(call: BaseCall, client: Client, { path, to }: Order): Promise<number> {
+async function lastDeletion(call: BaseCall, client: Client, { path, to }: Order): Promise<Deletion> {
   const { deleted } = await deletionsOf(client.forPreflight());
   const [last, earlier] = deleted.filter((one) => [path, `${path}/`].includes(one.path));
   if (last === undefined)
     throw new Failure(
       1,
-      `Specify -time or -snapshot-id: ${path} is not a recently deleted mount or namespace.`,
+      `Specify -time or -snapshot-id: ${path} is not a recently deleted mount or namespace. The token sees only those that it may read or recover.`,
     );
   const when = `${last.path} was deleted at ${utcOf(last.time)}`;
   // Otherwise a repeated command would undo the writes since the first.
@@ -100,5 +102,5 @@ async function timeBeforeDeletion(call: BaseCall, client: Client, { path, to }: 
     );
   const also = earlier ? ` An earlier one needs -time=${earlier.existed_at}.` : '';
   if (call.terminal.format === 'table') call.terminal.warn(`${when}.${also}`);
-  return Date.parse(last.existed_at);
+  return last;
 }

@@ -11,6 +11,7 @@ import { statusAfterCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
+import { type Deleted, existedAt } from '../model/mounts/recently-deleted.ts';
 import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
 import { go, warn } from '../replication/operations/readiness/check.ts';
 import { incompleteText } from '../replication/skeleton/stranded/set.ts';
@@ -22,9 +23,9 @@ import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
 import { healFromBackup } from './heal.ts';
+import { deletionsMeant, type LoadPlan, NOT_BACKED_UP, planBefore } from './loaded/before-deletion.ts';
 import { LoadedSnapshots } from './loaded/snapshots.ts';
 import { backupSource, OF_OTHER_CLUSTER } from './loaded/sources.ts';
-import { parseMoment } from './moment.ts';
 import { ORDERS_PREFIX, PROOFS_PREFIX, readBackups, SETTINGS_PREFIX, type StoredBackup } from './rows.ts';
 import { Schedule } from './schedule.ts';
 import {
@@ -280,8 +281,10 @@ export class Backups {
     const name = order.name || (isPlaced || other !== undefined ? undefined : only);
     const settings = this.#settingsOf({ ...order, name, lineage: undefined });
     const archiver = this.#archiverOf(settings);
-    if (parseMoment(order.time) !== undefined) await this.#catchUp(archiver, true);
-    return this.#load(settings, { ...order, name }, false);
+    const deletions = await deletionsMeant(this.#deps, order);
+    const time = deletions[0] ? rfc3339(existedAt(deletions[0])) : order.time;
+    if (time) await this.#catchUp(archiver, true);
+    return this.#load(settings, { ...order, name, time }, false, deletions);
   }
 
   /** Starts to load one file. The URL only names it: no other address is ever called. */
@@ -294,21 +297,29 @@ export class Backups {
 
   async #load(
     settings: Settings,
-    { name, file, time }: Pick<LoadOrder, 'name' | 'file' | 'time'>,
+    { name, file, time, before_deletion }: Partial<LoadOrder>,
     isExclusive: boolean,
+    deletions: readonly Deleted[] = [],
   ): Promise<LoadedSnapshotStatus> {
     const deps = this.#deps;
     const stored = this.#archiverOf(settings)?.stored;
     const source = await this.#open(settings);
-    const plan = await planRestore(
-      deps,
-      source,
-      { file, time, lineage: undefined, force: false, dry_run: true },
-      stored,
-    );
+    const plan: LoadPlan =
+      (await planBefore(deps, source, deletions)) ??
+      (await planRestore(
+        deps,
+        source,
+        { file, time, lineage: undefined, force: false, dry_run: true },
+        stored,
+      ));
+    if (before_deletion && plan.deletion === undefined) throw badRequest(NOT_BACKED_UP);
     // Only the files of this lineage are authenticated.
     if (plan.full.lineage !== lineageOf(deps.barrier)) throw badRequest(OF_OTHER_CLUSTER);
-    const shown = { ...(name && { auto_config_name: name }), url: urlOf(settings) + (file ?? '') };
+    const shown = {
+      ...(name && { auto_config_name: name }),
+      url: urlOf(settings) + (file ?? ''),
+      ...(plan.deletion && { before_deletion: plan.deletion.id }),
+    };
     return this.loaded.start({ ...backupSource(deps, source, plan), shown, isExclusive });
   }
 

@@ -112,7 +112,7 @@ export async function planRestore(
   return plan;
 }
 
-function catalogOf({ env }: BackupDeps, { files }: Source, lineage: string): Promise<Catalog> {
+export function catalogOf({ env }: BackupDeps, { files }: Source, lineage: string): Promise<Catalog> {
   return Catalog.of(
     files.filter((file) => file.lineage === lineage),
     paceOf(env),

@@ -7,7 +7,7 @@ import { INCREMENT_NAME, type StateSink } from '../storage/archive/archive.ts';
 import { readMessages } from '../storage/archive/read.ts';
 import type { EncodedRecord, LogRecord, Position, Reading } from '../storage/ledger/ledger.ts';
 import { decodeRecord } from '../storage/ledger/wal/record.ts';
-import { type BackupDeps, edgeOf } from './deps.ts';
+import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, indexOf, type Point, pointOf } from './file-name.ts';
 import type { Source } from './source.ts';
 
@@ -49,6 +49,32 @@ export async function readWalSince(
   return false;
 }
 
+/** Passes on the WAL entries of a file without authenticating them. Refusal 400 if it is damaged, 503 if it cannot be fetched. */
+export async function readIncrement(
+  deps: BackupDeps,
+  destination: Destination,
+  file: BackupFile,
+  records: StateSink['records'],
+): Promise<void> {
+  const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
+  const sink: StateSink = {
+    begin: INCREMENT_NAME,
+    entries: () => Promise.reject(badRequest('an incremental backup contains a storage entry')),
+    records,
+    end: async () => undefined,
+  };
+  async function* fetched(): AsyncGenerator<Bytes> {
+    try {
+      yield* destination.get(file);
+    } catch (error) {
+      throw new Refusal(503, `could not read the backup file ${file.name}: ${messageOf(error)}`);
+    }
+  }
+  await edgeOf(deps)
+    .unpack(fetched())
+    .read((state) => readMessages(state, sha256, sink));
+}
+
 async function readOwn(ledger: Reading, reader: WalReader): Promise<boolean> {
   const head = ledger.head();
   if (reader.position.index >= head.index) return reader.position.hash === head.hash;
@@ -71,24 +97,8 @@ async function advance(reader: WalReader, records: readonly EncodedRecord[]): Pr
 }
 
 async function readFiles(deps: BackupDeps, { destination, files }: Source, reader: WalReader): Promise<void> {
-  const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
-  const sink: StateSink = {
-    begin: INCREMENT_NAME,
-    entries: () => Promise.reject(badRequest('an incremental backup contains a storage entry')),
-    records: (records) => advance(reader, records),
-    end: async () => undefined,
-  };
-  async function* fetched(file: BackupFile): AsyncGenerator<Bytes> {
-    try {
-      yield* destination.get(file);
-    } catch (error) {
-      throw new Refusal(503, `could not read the backup file ${file.name}: ${messageOf(error)}`);
-    }
-  }
   for (const file of await chainOf(deps.barrier.ledger, files, reader.position.index))
-    await edgeOf(deps)
-      .unpack(fetched(file))
-      .read((state) => readMessages(state, sha256, sink));
+    await readIncrement(deps, destination, file, (records) => advance(reader, records));
 }
 
 /** The increments from `index` into this cluster's WAL. They are found backwards, because a failover forks the files. */

@@ -1,23 +1,62 @@
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { Deletion } from '@holdfast/api/recovery';
+import { mountToRemove, unmount } from '@holdfast/core/model/mounts/lifecycle';
+import { noteDeleted } from '@holdfast/core/model/mounts/recently-deleted';
+import { mountDeps } from '@holdfast/core/requests/kernel/mounts/deps';
 import { until } from '../../../tools/cluster/node.ts';
-import { DR, type Site, sites } from './testing/sites.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 
-async function recover({ call }: Site, time: string, path: string) {
-  const { snapshot_id } = await call('POST', `${DR}/backup/load`, { time });
-  await until(
-    'it is loaded',
-    async () => (await call('GET', `sys/storage/raft/snapshot-load/${snapshot_id}`)).status !== 'loading',
-  );
+async function load({ call }: Site, order: object) {
+  const { snapshot_id } = await call('POST', `${DR}/backup/load`, order);
+  const status = () => call('GET', `sys/storage/raft/snapshot-load/${snapshot_id}`);
+  await until('it is loaded', async () => (await status()).status !== 'loading');
+  return status();
+}
+
+/** `from` is a time, or the fields of a load. */
+async function recover(site: Site, from: string | object, path: string) {
+  const { call } = site;
+  const { snapshot_id } = await load(site, typeof from === 'string' ? { time: from } : from);
   const run = async (more: object) => {
     const { id } = await call('POST', 'sys/recovery/recover', { snapshot_id, path, ...more });
     const status = () => call('GET', `sys/recovery/status/${id}`);
     await until('it has ended', async () => (await status()).state !== 'running');
     return status();
   };
-  return run({ plan_id: (await run({ dry_run: true })).id });
+  const result = await run({ plan_id: (await run({ dry_run: true })).id });
+  await site.vault.core.backups.loaded.unloadAll();
+  return result;
+}
+
+async function withBackup(site: Site): Promise<Site> {
+  await site.configure();
+  await site.task('run');
+  return site;
+}
+
+async function deletionOf({ call }: Site, path: string): Promise<Deletion> {
+  return (await call('GET', 'sys/recovery/deleted')).deleted.find((one: Deletion) => one.path === path);
+}
+
+/** Sends a DELETE to `path` while 16 clients write to `folder`, and returns the names that were acknowledged. */
+async function deleteUnderWrites({ call }: Site, path: string, folder: string): Promise<readonly string[]> {
+  const names: string[] = [];
+  let deleting: Promise<unknown> | undefined;
+  const write = async (client: number) => {
+    for (let n = 0; n < 1000; n++) {
+      await call('POST', `${folder}${client}-${n}`, { token_ttl: 60 });
+      if (names.push(`${client}-${n}`) === 24) deleting = call('DELETE', path);
+      // Calls in memory would never let the event loop turn.
+      await setImmediate();
+    }
+  };
+  await Promise.all(Array.from({ length: 16 }, (_, client) => assert.rejects(write(client), /404/)));
+  await (deleting ?? assert.fail('the writes failed before the deletion'));
+  return names.sort();
 }
 
 test('a recovery learns of later revocations from incremental backups, across a new root key, and fails closed at a gap', async (t) => {
@@ -70,4 +109,93 @@ test('a mount returns as of just before its deletion while the system time is be
   const { deleted } = await a.call('GET', 'sys/recovery/deleted');
   await recover(a, deleted[0].existed_at, 'secret/');
   assert.deepEqual(await a.call('GET', 'secret/x'), { v: 'last' });
+});
+
+test('a mount, an auth method and a namespace return with every acknowledged write, also after a failover', async (t) => {
+  const { a, b, inSync } = await sites(t).pair();
+  await withBackup(a);
+  await a.call('POST', 'sys/auth/approle', { type: 'approle' });
+  await a.call('POST', 'sys/namespaces/team');
+  await a.call('POST', 'team/sys/mounts/kv', { type: 'kv' });
+  const cases = [];
+  for (const [path, deleted, folder] of [
+    ['secret/', 'sys/mounts/secret', 'secret/'],
+    ['auth/approle/', 'sys/auth/approle', 'auth/approle/role/'],
+    ['team/', 'sys/namespaces/team', 'team/kv/'],
+  ] as const) {
+    // This full backup has the earlier deletions in it. The last deletion is backed up only by the new primary.
+    await a.task('run', { full: true });
+    cases.push({ path, folder, names: await deleteUnderWrites(a, deleted, folder) });
+  }
+  await inSync();
+  await a.call('POST', 'sys/seal');
+  await b.call('POST', `${DR}/secondary/promote`, { dr_operation_token: OPERATION_TOKEN });
+  await until('b serves', async () => b.call('GET', 'sys/mounts').then(Boolean, () => false));
+  for (const { path, folder, names } of cases) {
+    const { id, existed_at } = await deletionOf(b, path);
+    const [byId, byTime] = [await load(b, { before_deletion: id }), await load(b, { time: existed_at })];
+    assert.deepEqual([byTime.index, byTime.before_deletion, byId.time], [byId.index, id, existed_at]);
+    await recover(b, existed_at, path);
+    assert.deepEqual((await b.call('LIST', folder)).keys, names, path);
+  }
+});
+
+test('a deletion is found among many files although the clock was a day ahead', async (t) => {
+  const { start, pass, setBack } = sites(t);
+  const a = await withBackup(await start('a'));
+  pass(86_400_000);
+  const names = await deleteUnderWrites(a, 'sys/mounts/secret', 'secret/');
+  setBack(a, 86_400_000);
+  for (let n = 0; n < 18; n++) {
+    await a.call('POST', 'cubbyhole/x', { time: pass() });
+    await a.vault.core.backups.schedule('main').archiver.increment(true);
+  }
+  await recover(a, (await deletionOf(a, 'secret/')).existed_at, 'secret/');
+  assert.deepEqual((await a.call('LIST', 'secret/')).keys, names);
+});
+
+test('deletions as 0.3.0 records them are found, and their IDs tell those of one millisecond apart', async (t) => {
+  const { start, pass } = sites(t);
+  const a = await withBackup(await start('a'));
+  const { core } = a.vault;
+  await a.call('POST', 'sys/mounts/other', { type: 'kv' });
+  const time = Date.parse(pass());
+  for (const path of ['secret/', 'other/']) {
+    await a.call('POST', `${path}x`, { path });
+    await core.backups.schedule('main').archiver.increment(true);
+    await core.store.transact(async (tx) => {
+      await unmount(tx, mountDeps(core), (await mountToRemove(tx, 'mounts', path)) ?? assert.fail());
+      await noteDeleted(tx, { path, type: 'kv', time });
+    });
+  }
+  await recover(a, (await deletionOf(a, 'secret/')).existed_at, 'secret/');
+  await recover(a, { before_deletion: (await deletionOf(a, 'other/')).id }, 'other/');
+  for (const path of ['secret/', 'other/']) assert.deepEqual(await a.call('GET', `${path}x`), { path });
+});
+
+test('a namespace returns as of before the deletion of a mount in it', async (t) => {
+  const a = await withBackup(await sites(t).start('a'));
+  await a.call('POST', 'sys/namespaces/team');
+  await a.call('POST', 'team/sys/mounts/kv', { type: 'kv' });
+  const names = await deleteUnderWrites(a, 'team/sys/mounts/kv', 'team/kv/');
+  await a.call('DELETE', 'sys/namespaces/team');
+  await recover(a, (await deletionOf(a, 'team/kv/')).existed_at, 'team/');
+  assert.deepEqual((await a.call('LIST', 'team/kv/')).keys, names);
+});
+
+test('a deletion that is unknown, older than the backup, or in a damaged file is not loaded', async (t) => {
+  const { start, pass, files, folder } = sites(t);
+  const a = await start('a');
+  const before = async (path: string) => ({ before_deletion: (await deletionOf(a, path)).id });
+  await a.call('POST', 'sys/mounts/other', { type: 'kv' });
+  await a.call('DELETE', 'sys/mounts/secret');
+  pass();
+  await withBackup(a);
+  await a.call('DELETE', 'sys/mounts/other');
+  await assert.rejects(load(a, { before_deletion: 'root-9-9' }), /400 before_deletion must be/);
+  await assert.rejects(load(a, { ...(await before('other/')), time: pass() }), /400 give only one/);
+  await assert.rejects(load(a, await before('secret/')), /400 no backup covers/);
+  for (const file of files('.inc').map((name) => join(folder, name)))
+    writeFileSync(file, Buffer.alloc(statSync(file).size, 1));
+  assert.match((await load(a, await before('other/'))).error, /\.inc: /);
 });

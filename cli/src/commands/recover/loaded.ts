@@ -1,5 +1,10 @@
 /** Loads a backup as of a time beside the live data. Snapshots are managed in the root namespace, whatever -namespace says. */
-import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
+import {
+  isLoadOf,
+  type LoadedSnapshotStatus,
+  type LoadPoint,
+  loadFields,
+} from '@holdfast/api/loaded-snapshot';
 import { utc } from '@holdfast/api/time';
 import type { Client, Query } from '../../client/client.ts';
 import type { BaseCall, Call } from '../../command.ts';
@@ -9,7 +14,7 @@ import { flags } from '../../flags/flag.ts';
 import { mapOf } from '../../output/tree.ts';
 import { plain } from '../operator/dr/answers.ts';
 import { askData, askDr, watch } from '../operator/dr/long-work.ts';
-import { pointInTime } from './point-in-time.ts';
+import { pointInTime, TIME_USAGE } from './point-in-time.ts';
 
 export const LOADED_PATH = 'sys/storage/raft/snapshot-load';
 const FAILED = 'Error loading the backup';
@@ -18,9 +23,7 @@ export const backupFlags = flags({
   time: {
     kind: 'string',
     nonEmpty: true,
-    usage:
-      'Use the backups as of this time: 03:12, "03:12:08 UTC", 2026-03-01T03:12:08+01:00 or "10m ago". ' +
-      'The zone is required unless this machine is on UTC.',
+    usage: `Use the backups as of this time. ${TIME_USAGE}`,
   },
   backup: { kind: 'string', usage: 'Name of the backup to load, if several are configured.' },
 });
@@ -30,7 +33,7 @@ export const sourceFlags = flags({
   'snapshot-id': { kind: 'string', nonEmpty: true, usage: 'ID of a loaded snapshot, instead of -time.' },
 });
 
-export type Source = { readonly id: string } | { readonly time: number; readonly backup: string };
+export type Source = { readonly id: string } | (LoadPoint & { readonly backup: string });
 
 /** Undefined if the flags name none. */
 export function sourceOf({ flags: given }: Call<typeof sourceFlags>): Source | undefined {
@@ -49,7 +52,7 @@ export async function withSnapshot<T>(
   use: (id: string) => Promise<T>,
 ): Promise<T> {
   if ('id' in source) return use(source.id);
-  const { status, isNew } = await loadBackup(call, client, source.time, source.backup);
+  const { status, isNew } = await loadBackup(call, client, source, source.backup);
   const id = status.snapshot_id;
   if (!isNew) return use(id);
   // Without force, so that a recovery which has begun continues.
@@ -63,18 +66,18 @@ export async function withSnapshot<T>(
 export async function loadBackup(
   call: BaseCall,
   client: Client,
-  time: number,
+  point: LoadPoint,
   name: string,
 ): Promise<{ readonly status: LoadedSnapshotStatus; readonly isNew: boolean }> {
   const root = client.inNamespace('');
+  const { time } = point;
   const seconds = Math.floor((Date.now() - time) / 1000);
   const age = seconds < 0 ? '' : ` (${shortDuration(seconds * 1000)} ago)`;
   if (call.terminal.format === 'table') call.terminal.warn(`Loading the backup as of ${utc(time)}${age}.`);
   const found = (await loadedNow(root)).find(
-    (one) =>
-      one.status !== 'error' && Date.parse(one.time) === time && ['', one.auto_config_name].includes(name),
+    (one) => isLoadOf(one, point) && ['', one.auto_config_name].includes(name),
   );
-  const order = { time: new Date(time).toISOString(), name: name || undefined };
+  const order = { ...loadFields(point), name: name || undefined };
   const begun =
     found ??
     (await askDr<LoadedSnapshotStatus>(root, FAILED, 'backup/load', order).catch(

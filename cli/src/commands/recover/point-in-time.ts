@@ -1,6 +1,8 @@
 /** `-time` as people type it. */
-import { typedTime } from '@holdfast/api/typed-time';
+import { TIME_EXAMPLES, typedTime } from '@holdfast/api/typed-time';
 import { Failure } from '../../failure.ts';
+
+export const TIME_USAGE: string = `Examples: ${TIME_EXAMPLES}. The zone is required unless this machine is on UTC.`;
 
 /**
  * Ms since 1970. Holdfast prints UTC, and the operator's clock may not: a time without a zone counts only where both agree.
@@ -13,11 +15,7 @@ export function pointInTime(
   minutesEast: (time: number) => number = (time) => -new Date(time).getTimezoneOffset(),
 ): number {
   const typed = typedTime(text, now);
-  if (typed === undefined)
-    throw new Failure(
-      1,
-      'Invalid time. Examples: 03:12, "03:12:08 UTC", 2026-03-01T03:12:08+01:00, "10m ago"',
-    );
+  if (typed === undefined) throw new Failure(1, `Invalid time. Examples: ${TIME_EXAMPLES}`);
   const east = minutesEast(typed.time);
   if (!typed.lacksZone || east === 0) return typed.time;
   const zone = (east < 0 ? '-' : '+') + new Date(Math.abs(east) * 60_000).toISOString().slice(11, 16);

@@ -1,4 +1,4 @@
-/** Reads a full backup and the incremental backups behind it into the rows of a loaded snapshot, up to a moment. */
+/** Reads a full backup and the incremental backups behind it into the rows of a loaded snapshot, up to a time or a WAL entry. */
 
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
@@ -11,6 +11,7 @@ import { readMessages, type StateRead } from '../../storage/archive/read.ts';
 import type { Write } from '../../storage/engine/engine.ts';
 import { Divergence, type Head, type Ledger, type LedgerTransaction } from '../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../storage/ledger/wal/record.ts';
+import type { EntryTest } from './before-deletion.ts';
 import type { Rows } from './rows.ts';
 
 /**
@@ -77,8 +78,11 @@ export class Intake {
     );
   }
 
-  /** As in a restore, WAL entries that are dated after `storedAt`, the time of the last file, count if a later one does. */
-  increments(moment: number, storedAt: number): StateSink {
+  /**
+   * Takes the WAL entries up to `moment`, and before the one that `isEnd` recognizes. As in a restore, those that are dated after
+   * `storedAt`, the time of the last file, count if a later one does.
+   */
+  increments(moment: number, storedAt: number, isEnd: EntryTest = () => false): StateSink {
     const postdated: (readonly Write[])[] = [];
     let isPast = false;
     let last: string | undefined;
@@ -94,7 +98,7 @@ export class Intake {
           const { index, time, previousHash, ops } = decodeRecord(bytes);
           mustFollow(previousHash);
           last = hash;
-          isPast ||= time > moment && !isAhead(time, storedAt);
+          isPast ||= (time > moment && !isAhead(time, storedAt)) || isEnd(ops);
           if (isPast) continue;
           postdated.push(ops);
           if (time > moment) continue;

@@ -4,15 +4,15 @@ import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { badRequest } from '../../base/refusal.ts';
 import { originOf } from '../../replication/dr/snapshot.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
-import type { RestorePlan } from '../catalog.ts';
 import type { BackupDeps } from '../deps.ts';
 import { readPlan } from '../fill.ts';
 import type { Source } from '../source.ts';
+import { type LoadPlan, NOT_BACKED_UP } from './before-deletion.ts';
 import type { Intake } from './intake.ts';
 import type { Sizes } from './rows.ts';
 
 export type LoadSource = Sizes & {
-  readonly shown: Pick<LoadedSnapshotStatus, 'auto_config_name' | 'url'>;
+  readonly shown: Pick<LoadedSnapshotStatus, 'auto_config_name' | 'url' | 'before_deletion'>;
   /** Undefined takes the time of the last write in the file. */
   readonly time: number | undefined;
   /** Vault's endpoints load one snapshot at a time. */
@@ -44,20 +44,26 @@ export function uploadSource({ barrier }: BackupDeps, file: ArchiveFile, bytes: 
 export function backupSource(
   deps: BackupDeps,
   { destination }: Source,
-  plan: RestorePlan,
+  plan: LoadPlan,
 ): Omit<LoadSource, 'shown' | 'isExclusive'> {
   return {
     time: plan.restoredTo,
     entryBytes: plan.full.bytes,
     changeBytes: plan.bytes - plan.full.bytes,
-    read(intake, progress) {
-      const increments = intake.increments(plan.moment, (plan.increments.at(-1) ?? plan.full).time);
-      return readPlan(
+    async read(intake, progress) {
+      const increments = intake.increments(
+        plan.moment,
+        (plan.increments.at(-1) ?? plan.full).time,
+        plan.deletion?.isEntry,
+      );
+      const { taken } = await readPlan(
         deps,
         { destination, plan },
         { full: (state) => intake.full(state), increments },
         progress,
       );
+      if (plan.deletion !== undefined && intake.position.index === taken.head.index)
+        throw badRequest(NOT_BACKED_UP);
     },
   };
 }

@@ -38,6 +38,8 @@ export type MountDeps = {
   removed(mount: MountEntry): void;
   /** Whether a recovery is filling the storage of this mount (staging.ts). */
   isStaged?(uuid: string): boolean;
+  /** The index of the newest WAL entry. */
+  walIndex?(): number;
 };
 
 export type MountInput = {
@@ -188,7 +190,12 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
   const entry = await mountToRemove(tx, table, path);
   if (entry === undefined) return;
   await unmount(tx, deps, entry);
-  await noteDeleted(tx, { path: pathInNamespace(entry), type: entry.type, time: deps.env.clock.now() });
+  await noteDeleted(tx, {
+    path: pathInNamespace(entry),
+    type: entry.type,
+    time: deps.env.clock.now(),
+    afterIndex: deps.walIndex?.(),
+  });
 }
 
 /** The same for any row, as it was read in `tx`. */

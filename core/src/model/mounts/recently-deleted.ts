@@ -1,31 +1,90 @@
 /**
- * When mounts and child namespaces were deleted, so that an operator knows which time to recover. Each namespace has its own list,
- * which ends with it. The list is local to the cluster and its DR secondaries, so no name passes a paths filter.
+ * Which mounts and child namespaces were deleted. The transaction of a deletion writes its row, so the row marks its WAL entry.
+ * Each namespace has its own list, which passes to the parent when the namespace is deleted. The lists are local to the cluster and
+ * its DR secondaries, so no name passes a paths filter.
  */
+import { type Namespace, namespaceId } from '../../base/namespace.ts';
+import type { Pace } from '../../base/pace.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { inNamespace, storedKey } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
-export type Deleted = {
-  /** In its namespace: `secret/`, `auth/approle/`, `team/`. */
+type Facts = {
+  /** From the namespace of the list: `secret/`, `auth/approle/`, `team/`, `team/secret/`. */
   readonly path: string;
   /** That of the mount, or `namespace`. */
   readonly type: string;
-  /** Ms since 1970; never later than the WAL entry of the deletion. */
+  /** Ms since 1970, when the request ran. Other writes may commit between this time and the deletion. */
   readonly time: number;
+  /** The WAL index at that time, so that of the deletion is higher. Release 0.3.0 did not record it. */
+  readonly afterIndex?: number | undefined;
 };
+
+export type Deleted = Facts & {
+  /** The ID of the namespace in which the row was written, and the number of the row. */
+  readonly list: string;
+  readonly number: number;
+  /** The start of `path` that names namespaces which were deleted later; empty if there is none. */
+  readonly within: string;
+};
+
+/** The row of a namespace has the list that the namespace had, in `inside`. */
+export type DeletionRow = Facts & { readonly inside?: readonly Deleted[] };
 
 const DELETED = 'local/core/recently-deleted/';
 const KEPT_MAX = 200;
+/** Characters of JSON: room for a full list with ordinary paths. */
+const INSIDE_LENGTH_MAX = 32 * 1024;
 
-export async function noteDeleted(tx: Tx, deleted: Deleted): Promise<void> {
+export async function noteDeleted(tx: Tx, row: DeletionRow): Promise<void> {
   const numbers = await tx.list(DELETED);
-  putJson(tx, DELETED + String(Number(numbers.at(-1) ?? 0) + 1).padStart(12, '0'), deleted);
+  putJson(tx, rowKey(Number(numbers.at(-1) ?? 0) + 1), row);
   for (const number of numbers.slice(0, 1 - KEPT_MAX)) tx.delete(DELETED + number);
 }
 
-/** Newest first. */
-export async function recentlyDeleted(tx: ReadTx): Promise<readonly Deleted[]> {
-  const numbers = await tx.list(DELETED);
-  const rows = await Promise.all(numbers.map((number) => getJson<Deleted>(tx, DELETED + number)));
-  return rows.filter((row) => row !== undefined).reverse();
+/** The newest deletions in a namespace, for the row of its own deletion. */
+export async function deletedInside(
+  tx: ReadTx,
+  namespace: Namespace,
+  pace: Pace,
+): Promise<readonly Deleted[]> {
+  const inside: Deleted[] = [];
+  let length = 0;
+  for await (const deleted of recentlyDeleted(inNamespace(tx, namespace), pace)) {
+    length += JSON.stringify(deleted).length;
+    if (length > INSIDE_LENGTH_MAX) break;
+    inside.push(deleted);
+  }
+  return inside;
+}
+
+/** Newest first, except that each namespace is followed by what had been deleted in it. */
+export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<Deleted> {
+  for (const number of (await tx.list(DELETED)).toReversed()) {
+    const row = await getJson<DeletionRow>(tx, DELETED + number);
+    if (row === undefined) continue;
+    const { inside = [], ...facts } = row;
+    yield { ...facts, list: namespaceId(tx.namespace), number: Number(number), within: '' };
+    for (const one of inside) yield { ...one, path: row.path + one.path, within: row.path + one.within };
+    await pace();
+  }
+}
+
+/** It includes the time, because a number is used again after a restore or a failover has undone its deletion. */
+export function deletionId({ list, number, time }: Deleted): string {
+  return `${list}-${number}-${time}`;
+}
+
+/** The time that stands for "just before this deletion" in the API. */
+export function existedAt({ time }: Deleted): number {
+  return time - 1;
+}
+
+/** The key of the row in the WAL entry of the deletion. */
+export function deletionKey({ list, number }: Deleted): string {
+  return storedKey(list === namespaceId(undefined) ? undefined : { id: list }, rowKey(number));
+}
+
+function rowKey(number: number): string {
+  return DELETED + String(number).padStart(12, '0');
 }

@@ -11,7 +11,7 @@ import { type Json, NO_CONTENT, type Response } from '../../model/logical/reques
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
 import { EVERY_MOUNT } from '../../model/mounts/orders.ts';
-import { noteDeleted } from '../../model/mounts/recently-deleted.ts';
+import { deletedInside, noteDeleted } from '../../model/mounts/recently-deleted.ts';
 import { mountsBehind } from '../../model/mounts/table.ts';
 import { checkNamespaceName } from '../../model/namespaces/names.ts';
 import {
@@ -135,7 +135,13 @@ async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world
     storeNamespace(tx, { ...entry, isDeleting: true });
     if (entry.isDeleting) return;
     const parent = inNamespace(tx, await namespaceById(tx, entry.parentId));
-    await noteDeleted(parent, { path: `${nameOf(entry)}/`, type: 'namespace', time: core.env.clock.now() });
+    await noteDeleted(parent, {
+      path: `${nameOf(entry)}/`,
+      type: 'namespace',
+      time: core.env.clock.now(),
+      afterIndex: core.barrier.ledger.head().index,
+      inside: await deletedInside(tx, entry, paceOf(core.env)),
+    });
   });
   await revokeAwaited(order, world, async () => 'stop');
   for (let steps = 0; steps < AWAITED_STEPS_MAX && !world.signal.aborted; steps++) {

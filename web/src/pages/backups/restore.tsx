@@ -1,6 +1,7 @@
 /** A restore in two steps: a dry run says which moment the files reach, then the order names the cluster. */
 import type { BackupRestored, BackupRow } from '@holdfast/api/backup';
 import { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
+import { typedTime } from '@holdfast/api/typed-time';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
@@ -14,8 +15,10 @@ import { bytesText, countedText, utcText } from '../../components/time.ts';
 import { FormFields } from '../../forms/form-fields.tsx';
 import { initialTyped, typedValues } from '../../forms/model.ts';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { serverNow } from '../../session/server-clock.ts';
 import { RoleButton } from '../replication/role-button.tsx';
 import { backupFields } from './fields.ts';
+import { INVALID_TIME, timeHelp } from './typed-time.ts';
 import { BACKUP_CRUMBS, useBackups } from './use-backups.ts';
 import { windowsText } from './words.ts';
 
@@ -84,7 +87,11 @@ type Done = { readonly onDone: (restored: BackupRestored) => void };
 
 function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupRow[] }) {
   const [name, setName] = useState(backups[0]?.name ?? '');
-  const [time, setTime] = useState('');
+  // A relative time is fixed when it is typed, so that the plan stays valid.
+  const [{ text, time }, setTime] = useState<{ readonly text: string; readonly time?: number | undefined }>({
+    text: '',
+  });
+  const isEmpty = text.trim() === '';
   const [chosen, setChosen] = useState('');
   const shares = SHARES.find(({ value }) => value === chosen) ?? SHARES[0];
   const [planned, setPlanned] = useState<{ readonly asked: string; readonly plan: BackupRestored }>();
@@ -98,16 +105,20 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
   const fields = {
     ...source,
     ...shares.fields,
-    ...(time.trim() !== '' && { time: time.trim() }),
+    ...(time !== undefined && { time: new Date(time).toISOString() }),
   };
-  const asked = JSON.stringify(fields);
+  const asked = JSON.stringify([fields, isEmpty]);
   const windows = windowsText(backups.find((row) => row.name === name)?.windows ?? []);
   const plan = async (): Promise<void> =>
     setPlanned({ asked, plan: dataOf(await call(sysBackupRestore, 'update', { ...fields, dry_run: true })) });
   return (
     <>
       <Card title="Backup and point in time">
-        <Form submit="Show the plan" act={plan}>
+        <Form
+          submit="Show the plan"
+          why={isEmpty || time !== undefined ? undefined : INVALID_TIME}
+          act={plan}
+        >
           <SelectField
             label="Backup"
             value={name}
@@ -121,10 +132,10 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
           <TextField
             label="Point in time"
             optional
-            value={time}
-            onChange={setTime}
+            value={text}
+            onChange={(typed) => setTime({ text: typed, time: typedTime(typed, serverNow())?.time })}
             placeholder="2026-03-01 03:12:08 UTC"
-            help={`Leave empty for the latest backup.${windows && ` This backup covers ${windows}.`}`}
+            help={`${isEmpty ? 'Leave empty for the latest backup.' : timeHelp(time, serverNow())}${windows && ` This backup covers ${windows}.`}`}
           />
           <SelectField
             label="Key shares"

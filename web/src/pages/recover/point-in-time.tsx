@@ -3,9 +3,14 @@ import '../../components/daily.css';
 import { sysBackupLoad } from '@holdfast/api/endpoints/sys-backup';
 import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
 import { sysSnapshotLoad, sysSnapshotLoadId } from '@holdfast/api/endpoints/sys-snapshot-load';
-import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
+import {
+  isLoadOf,
+  type LoadedSnapshotStatus,
+  type LoadPoint,
+  loadFields,
+  pointBefore,
+} from '@holdfast/api/loaded-snapshot';
 import type { Deletions } from '@holdfast/api/recovery';
-import { utc } from '@holdfast/api/time';
 import { typedTime } from '@holdfast/api/typed-time';
 import { useState } from 'react';
 import { Link } from 'wouter';
@@ -16,10 +21,11 @@ import { SelectField, TextField } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
 import { ErrorNotice, Notice, Table, Tag } from '../../components/page.tsx';
-import { durationText, utcText } from '../../components/time.ts';
+import { utcText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { inNamespace } from '../../session/namespace.ts';
 import { serverNow } from '../../session/server-clock.ts';
+import { INVALID_TIME, timeHelp } from '../backups/typed-time.ts';
 import { useBackups } from '../backups/use-backups.ts';
 import { windowsText } from '../backups/words.ts';
 
@@ -36,14 +42,11 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
   const backup = backups.find((row) => row.name === name) ?? backups[0];
   const now = serverNow();
   const time = typedTime(text, now)?.time;
-  const load = async (at: number, path?: string): Promise<void> => {
+  const load = async (point: LoadPoint, path?: string): Promise<void> => {
     const found = loaded.find(
-      (one) =>
-        one.status !== 'error' &&
-        Date.parse(one.time) === at &&
-        [undefined, one.auto_config_name].includes(backup?.name),
+      (one) => isLoadOf(one, point) && [undefined, one.auto_config_name].includes(backup?.name),
     );
-    const order = { name: backup?.name, time: new Date(at).toISOString() };
+    const order = { name: backup?.name, ...loadFields(point) };
     onLoad(
       (found ?? dataOf<LoadedSnapshotStatus>(await call(sysBackupLoad, 'update', order))).snapshot_id,
       path,
@@ -62,8 +65,8 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
       <Form
         submit="Load the backup"
         failed="The backup cannot be loaded"
-        why={time === undefined ? 'Enter a time.' : time > now ? 'This time is in the future.' : undefined}
-        act={() => load(time ?? now)}
+        why={obstacleOf(text, time, now)}
+        act={() => load({ time: time ?? now })}
       >
         {backups.length > 1 && (
           <SelectField
@@ -78,11 +81,7 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
           value={text}
           onChange={setText}
           placeholder="03:12"
-          help={
-            time === undefined
-              ? 'For example 03:12, 2026-03-01 03:12:08 or 10m ago. Times are UTC unless you add a zone, such as +01:00.'
-              : meaningOf(time, now)
-          }
+          help={timeHelp(time, now)}
         />
         {backup !== undefined && backup.windows.length > 0 && (
           <p className="help">Backed up so far: {windowsText(backup.windows)}.</p>
@@ -109,14 +108,13 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
   );
 }
 
-function meaningOf(time: number, now: number): string {
-  const date = new Date(time);
-  const local =
-    date.getTimezoneOffset() === 0 ? '' : ` That is ${date.toTimeString().slice(0, 8)} in your time zone.`;
-  return `${utc(time)}${time > now ? '' : `, ${durationText(Math.floor((now - time) / 1000))} ago`}.${local}`;
+function obstacleOf(text: string, time: number | undefined, now: number): string | undefined {
+  if (text.trim() === '') return 'Enter a time.';
+  if (time === undefined) return INVALID_TIME;
+  return time > now ? 'This time is in the future.' : undefined;
 }
 
-function RecentDeletions({ load }: { readonly load: (time: number, path: string) => Promise<void> }) {
+function RecentDeletions({ load }: { readonly load: (point: LoadPoint, path: string) => Promise<void> }) {
   const deleted = useAnswer<Deletions>(sysRecoveryDeleted).data?.deleted ?? [];
   const { busy, failure, send } = useSending();
   if (deleted.length === 0) return null;
@@ -127,18 +125,18 @@ function RecentDeletions({ load }: { readonly load: (time: number, path: string)
       <Filtered label="Deletions" items={deleted} text={({ path }) => path}>
         {(shown) => (
           <Table label="Deletions" columns={['Path', 'Type', 'Deleted', 'Actions']}>
-            {shown.map(({ path, type, time, existed_at, in_use }) => (
-              <tr key={time + path}>
+            {shown.map((one) => (
+              <tr key={one.id}>
                 <td>
-                  <strong className="wide-name">{path}</strong> {in_use && <Tag>Path in use</Tag>}
+                  <strong className="wide-name">{one.path}</strong> {one.in_use && <Tag>Path in use</Tag>}
                 </td>
-                <td>{type}</td>
-                <td>{utcText(time)}</td>
+                <td>{one.type}</td>
+                <td>{utcText(one.time)}</td>
                 <td>
                   <Button
                     busy={busy}
-                    aria-label={`Load the time before ${path} was deleted`}
-                    onClick={() => void send(() => load(Date.parse(existed_at), path))}
+                    aria-label={`Load the time before ${one.path} was deleted`}
+                    onClick={() => void send(() => load(pointBefore(one), one.path))}
                   >
                     Load the time before
                   </Button>

@@ -31,6 +31,7 @@ export function mountDeps(core: Core): MountDeps {
       await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount) });
     },
     isStaged: (uuid) => core.memory.of(STAGED).has(uuid),
+    walIndex: () => core.barrier.ledger.head().index,
     removed: (mount) => core.mounts.disabled(mount),
   };
 }

@@ -28,7 +28,7 @@ test('a tenant sees its own deletions, and none of its parent or of an earlier o
   await site.send('delete', 'sys/namespaces/team');
   await site.write('sys/namespaces/team');
   await site.write('sys/auth/people', { type: 'userpass' });
-  assert.deepEqual(await rows(), ['team/ true', 'auth/people/ true']);
+  assert.deepEqual(await rows(), ['team/ true', 'team/kv/ false', 'auth/people/ true']);
   assert.deepEqual(await rows('team/'), []);
 });
 
@@ -37,4 +37,49 @@ test('only the newest deletions are kept', async () => {
   for (let n = 0; n <= 200; n++) await disable(`sys/mounts/m${n}`);
   const kept = await rows();
   assert.deepEqual([kept.length, kept[0], kept.at(-1)], [200, 'm200/ false', 'm1/ false']);
+});
+
+test('a deleted namespace is listed with what was deleted in it, under the same IDs', async () => {
+  const { site, disable, rows } = await cluster();
+  await site.write('sys/namespaces/team');
+  await site.write('team/sys/namespaces/app');
+  await disable('team/app/sys/auth/people', 'userpass');
+  await disable('sys/mounts/between');
+  await disable('team/sys/mounts/kv');
+  const ids = async () => (await site.read(DELETED)).rows('data.deleted', 'id');
+  const before = await ids();
+  await site.send('delete', 'team/sys/namespaces/app');
+  await site.send('delete', 'sys/namespaces/team');
+  assert.deepEqual((await ids()).slice(2), before);
+  await site.write('sys/namespaces/team');
+  await site.write('team/sys/mounts/kv', { type: 'kv' });
+  assert.deepEqual(await rows(), [
+    'team/ true',
+    'team/app/ false',
+    'team/kv/ true',
+    'between/ false',
+    'team/app/auth/people/ false',
+  ]);
+});
+
+test('a token sees only the deletions that it may read or recover, also after their namespace is gone', async () => {
+  const { site, disable } = await cluster();
+  for (const name of ['legal', 'team']) {
+    await site.write(`sys/namespaces/${name}`);
+    await disable(`${name}/sys/mounts/kv`);
+  }
+  for (const name of ['mine', 'other']) await disable(`sys/mounts/${name}`);
+  await disable('sys/auth/people', 'userpass');
+  const policy = `
+    path "sys/recovery/*"       { capabilities = ["read"] }
+    path "sys/mounts/mine"      { capabilities = ["recover"] }
+    path "sys/namespaces/legal" { capabilities = ["read"] }
+    path "+/sys/mounts/*"       { capabilities = ["read"] }
+    path "legal/*"              { capabilities = ["deny"] }`;
+  await site.write('sys/policies/acl/team', { policy });
+  const token = (await site.write('auth/token/create', { policies: ['team'] })).text('auth.client_token');
+  const shown = async () => (await site.send('read', DELETED, {}, token)).rows('data.deleted', 'path');
+  assert.deepEqual(await shown(), ['mine/', 'team/kv/']);
+  for (const name of ['legal', 'team']) await site.send('delete', `sys/namespaces/${name}`);
+  assert.deepEqual(await shown(), ['legal/', 'mine/', 'team/kv/']);
 });

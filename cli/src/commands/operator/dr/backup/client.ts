@@ -7,6 +7,7 @@ import { Failure, hinting } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { keyValues } from '../../../../input/key-values.ts';
 import type { Struct } from '../../../../output/tree.ts';
+import { pointInTime, TIME_USAGE } from '../../../recover/point-in-time.ts';
 import { askDr, watch } from '../long-work.ts';
 
 export const fromFlag = flags({
@@ -17,7 +18,7 @@ export const timeFlag = flags({
   time: {
     kind: 'string',
     nonEmpty: true,
-    usage: 'Point in time, with a time zone, such as 2026-03-01T03:12:08Z. The default is the latest backup.',
+    usage: `Point in time. The default is the latest backup. ${TIME_USAGE}`,
   },
 });
 
@@ -29,6 +30,15 @@ const DOING: Readonly<Record<BackupTask, string>> = {
 
 const ON_A_SECONDARY =
   'A DR secondary supports only "backup status", with -dr-token. Run the other commands on the primary.';
+
+/** `-time` for the API. An invalid one has exit code 2 in these commands, like a time that the server refuses. */
+export function timeField(text: string): string {
+  try {
+    return text === '' ? '' : new Date(pointInTime(text)).toISOString();
+  } catch (error) {
+    throw error instanceof Failure ? new Failure(2, error.message) : error;
+  }
+}
 
 export function statusOf(client: Client): Promise<BackupStatus> {
   return askDr<BackupStatus>(client, 'Error reading the backups', 'backup/status').catch(

@@ -8,7 +8,7 @@ import { printTree } from '../../../../output/print.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
 import { askDr, watch } from '../long-work.ts';
-import { fromFlag, sourceIn, statusOf, timeFlag } from './client.ts';
+import { fromFlag, sourceIn, statusOf, timeField, timeFlag } from './client.ts';
 
 const RESTORE_MS_MAX = 24 * 3_600_000;
 
@@ -61,7 +61,14 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     const client = await call.connect();
     // An older server refuses a parameter that it does not know.
     const ofKeys = call.flags['keep-keys'] && { keep_keys: true };
-    const order = { time, file, force, dry_run, ...ofKeys, ...(await sourceIn(call, client, from)) };
+    const order = {
+      time: timeField(time),
+      file,
+      force,
+      dry_run,
+      ...ofKeys,
+      ...(await sourceIn(call, client, from)),
+    };
     const patient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },
     });

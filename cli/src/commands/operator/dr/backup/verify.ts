@@ -6,7 +6,7 @@ import { Failure } from '../../../../failure.ts';
 import { printTree } from '../../../../output/print.ts';
 import { columns } from '../../../../output/table.ts';
 import { askDr } from '../long-work.ts';
-import { nameIn, timeFlag, whenDone } from './client.ts';
+import { nameIn, timeField, timeFlag, whenDone } from './client.ts';
 
 export const backupVerify = command({
   name: 'operator dr backup verify',
@@ -27,7 +27,7 @@ Usage: {program} operator dr backup verify [options] [NAME]
     const client = await call.connect();
     const path = `backup/verify/${await nameIn(call, client)}`;
     const begun = await askDr<BackupRow>(client, 'Error starting the restore test', path, {
-      time: call.flags.time,
+      time: timeField(call.flags.time),
     });
     const { proof } = await whenDone(call, client, begun, ['verify']);
     if (proof === null || proof.time === begun.proof?.time)

@@ -52,7 +52,12 @@ type Load = Call<typeof backupFlags>;
 
 async function fromBackup(call: Load, client: Client): Promise<Secret | undefined> {
   if (call.args.length > 0) throw new Failure(1, 'Specify either -time or a snapshot');
-  const { status } = await loadBackup(call, client, pointInTime(call.flags.time), call.flags.backup);
+  const { status } = await loadBackup(
+    call,
+    client,
+    { time: pointInTime(call.flags.time) },
+    call.flags.backup,
+  );
   return { ...EMPTY_SECRET, data: new Map(Object.entries(status)) };
 }
 

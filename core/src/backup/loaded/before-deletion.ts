@@ -1,0 +1,160 @@
+/**
+ * Plans a load that ends with the WAL entry before the deletion of a mount or namespace. No time can express that: other writes
+ * commit while the deletion waits for its turn, a group commit shares a millisecond, and a clock may be wrong.
+ *
+ * The search only chooses the last file. The load finds the entry again while it authenticates that file.
+ */
+
+import { type Bytes, text } from '../../base/bytes.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import {
+  type Deleted,
+  type DeletionRow,
+  deletionId,
+  deletionKey,
+  existedAt,
+  recentlyDeleted,
+} from '../../model/mounts/recently-deleted.ts';
+import { eachDescendant } from '../../model/namespaces/registry.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { Write } from '../../storage/engine/engine.ts';
+import { decodeRecord } from '../../storage/ledger/wal/record.ts';
+import type { Catalog, RestorePlan } from '../catalog.ts';
+import type { BackupDeps } from '../deps.ts';
+import { type BackupFile, indexOf, lineageOf, type Point } from '../file-name.ts';
+import { parseMoment } from '../moment.ts';
+import { catalogOf, type LoadOrder, type Source } from '../source.ts';
+import { readIncrement } from '../wal-since.ts';
+
+/** Whether these are the writes of the WAL entry that is looked for. */
+export type EntryTest = (writes: readonly Write[]) => boolean;
+
+export type LoadPlan = RestorePlan & {
+  /** The load ends before the WAL entry of this deletion, which is in the last file. */
+  readonly deletion?: { readonly id: string; readonly isEntry: EntryTest };
+};
+
+type Increment = BackupFile & { readonly from: Point };
+type Found = { readonly deleted: Deleted; readonly file: Increment; readonly index: number };
+
+export const NOT_BACKED_UP =
+  'the backup does not contain the WAL entry of this deletion: use another backup, or an earlier time';
+
+/** In each direction. The entry is nearly always in the first file, unless it has expired or a failover has forked the files. */
+const SEARCHED_FILES_MAX = 16;
+
+/** The deletion that `before_deletion` names, or those whose `existed_at` is `time`. */
+export async function deletionsMeant(
+  { barrier, env }: BackupDeps,
+  order: LoadOrder,
+): Promise<readonly Deleted[]> {
+  const { before_deletion: id, file } = order;
+  if (id && (file || order.time)) throw badRequest('give only one of time, file and before_deletion');
+  const time = parseMoment(order.time);
+  if (file || (!id && time === undefined)) return [];
+  const pace = paceOf(env);
+  const namespaces = await barrier.read(async (tx) => {
+    const all: (Namespace | undefined)[] = [undefined];
+    for await (const below of eachDescendant(tx, undefined)) {
+      all.push(below);
+      await pace();
+    }
+    return all;
+  });
+  const meant = new Map<string, Deleted>();
+  for (const namespace of namespaces) {
+    await barrier.read(async (tx) => {
+      for await (const one of recentlyDeleted(inNamespace(tx, namespace), pace))
+        if (deletionId(one) === id || existedAt(one) === time) meant.set(deletionId(one), one);
+    });
+    await pace();
+  }
+  if (id && meant.size === 0)
+    throw badRequest('before_deletion must be the id of a deletion that sys/recovery/deleted lists');
+  return [...meant.values()];
+}
+
+/** Ends before the first of `deletions`, so that all their mounts exist. Undefined when the files have none of them. */
+export async function planBefore(
+  deps: BackupDeps,
+  source: Source,
+  deletions: readonly Deleted[],
+): Promise<LoadPlan | undefined> {
+  if (deletions.length === 0) return undefined;
+  const catalog = await catalogOf(deps, source, lineageOf(deps.barrier));
+  let first: Found | undefined;
+  for (const deleted of deletions) {
+    const found = await search(deps, source, candidates(catalog, deleted), deleted);
+    if (found !== undefined && (first === undefined || found.index < first.index)) first = found;
+  }
+  if (first === undefined) return undefined;
+  const { deleted, file } = first;
+  // A full backup at the end of the file would be shorter, but has the deletion in it.
+  const start = catalog.planTo({ to: file.from, time: file.time });
+  return {
+    ...start,
+    increments: [...start.increments, file],
+    bytes: start.bytes + file.bytes,
+    restoredTo: existedAt(deleted),
+    deletion: { id: deletionId(deleted), isEntry: entryTest(deps, deleted) },
+  };
+}
+
+/** The files that may have the deletion, the most likely first. */
+function candidates(catalog: Catalog, { afterIndex, time }: Deleted): readonly Increment[] {
+  const files = catalog.files.filter(
+    (file): file is Increment =>
+      file.from !== undefined && file.from !== file.to && catalog.isRestorable(file),
+  );
+  if (afterIndex !== undefined) {
+    return files
+      .filter(({ to }) => indexOf(to) > afterIndex)
+      .sort((a, b) => indexOf(a.from) - indexOf(b.from))
+      .slice(0, SEARCHED_FILES_MAX);
+  }
+  files.sort((a, b) => Math.abs(a.time - time) - Math.abs(b.time - time));
+  return [
+    ...files.filter((file) => file.time >= time).slice(0, SEARCHED_FILES_MAX),
+    ...files.filter((file) => file.time < time).slice(0, SEARCHED_FILES_MAX),
+  ];
+}
+
+/** If no readable file has the entry, the first unreadable one is chosen: the load tries it again, and reports its fault. */
+async function search(
+  deps: BackupDeps,
+  { destination }: Source,
+  files: readonly Increment[],
+  deleted: Deleted,
+): Promise<Found | undefined> {
+  const pace = paceOf(deps.env);
+  const isEntry = entryTest(deps, deleted);
+  let found: Found | undefined;
+  let unreadable: Found | undefined;
+  for (const file of files) {
+    try {
+      await readIncrement(deps, destination, file, async (records) => {
+        for (const { index, bytes } of records)
+          if (found === undefined && isEntry(decodeRecord(bytes).ops)) found = { deleted, file, index };
+        await pace();
+      });
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      unreadable ??= { deleted, file, index: indexOf(file.to) };
+    }
+    if (found !== undefined) return found;
+  }
+  return unreadable;
+}
+
+/** Another history may have written the same key for another deletion, so the row itself is compared. */
+function entryTest({ barrier }: BackupDeps, deleted: Deleted): EntryTest {
+  const rowKey = deletionKey(deleted);
+  const isRow = (stored: Bytes): boolean => {
+    const opened = barrier.openEntry(rowKey, stored);
+    const row: DeletionRow | undefined = opened && JSON.parse(text(opened));
+    return row?.time === deleted.time && deleted.within + row.path === deleted.path;
+  };
+  return (writes) => writes.some(({ key, value }) => key === rowKey && value !== undefined && isRow(value));
+}
