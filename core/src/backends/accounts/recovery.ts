@@ -4,6 +4,7 @@
  */
 
 import type { Bytes } from '../../base/bytes.ts';
+import { sameJson } from '../../base/json.ts';
 import { namespacePath } from '../../base/namespace.ts';
 import type { LostRule } from '../../model/logical/lost-writes.ts';
 import {
@@ -36,6 +37,16 @@ export const carrySeed: Carry = (at, key, value) =>
 
 /** For a document that belongs with a password. One that was created later stays away. */
 export const asLastConfigured: Carry = (at, key, value) => value && asLastStored(at, key, value);
+
+/** For settings beside a password. The last password must not go to a former address or user, so they stay if `accountOf` has changed. */
+export function withLastAccount<T>(accountOf: (settings: T) => unknown): Carry {
+  return ({ view, later }, key, value) => {
+    if (value === undefined) return;
+    const last = lastStored(later, key, undefined) ?? value;
+    const isSameAccount = sameJson(accountOf(parseJsonEntry<T>(value)), accountOf(parseJsonEntry<T>(last)));
+    view.put(key, isSameAccount ? value : last);
+  };
+}
 
 export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'caveat' | 'accounts'>> = {
   caveat: ({ later }) => (later.isKnown ? undefined : OLD_CREDENTIALS),

@@ -1,15 +1,33 @@
 /** The rows of a connection to a directory, in the key tables of the LDAP engine and the LDAP auth method. */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
-import { asLastConfigured, carryPassword } from '../accounts/recovery.ts';
+import { carryPassword, withLastAccount } from '../accounts/recovery.ts';
 import { agendaRows, seedRow } from '../accounts/storage-keys.ts';
-import { CONNECTIONS, DIRECTORY, ROOT } from './connection.ts';
+import { CONNECTIONS, type Connection, DIRECTORY, ROOT } from './connection.ts';
 import { connectionPutBack } from './put-back.ts';
+
+const ACCOUNT_SETTINGS = [
+  'url',
+  'binddn',
+  'upndomain',
+  'starttls',
+  'insecure_tls',
+  'tls_min_version',
+  'certificate',
+  'client_tls_cert',
+  'client_tls_key',
+] as const;
+
+const carryConnection = withLastAccount<Connection>(({ settings, rotationUrl = '', usesPhrases = false }) => [
+  rotationUrl,
+  usesPhrases,
+  ...ACCOUNT_SETTINGS.map((name) => settings[name]),
+]);
 
 export function connectionRows(rotationPath: string): readonly KeyRow[] {
   const putBack = [connectionPutBack(rotationPath)];
   return [
-    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, carry: asLastConfigured },
+    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, carry: carryConnection },
     {
       keys: `password/${ROOT}`,
       class: 'key-material',

@@ -17,7 +17,7 @@ import {
   unlessDeleted,
   unlessWidened,
 } from './lost-writes.ts';
-import { asInSnapshot, asLastStored, asLeft, type Carry, ifKnown } from './recovery.ts';
+import { asInSnapshot, asLastReplaced, asLastStored, asLeft, type Carry, ifKnown } from './recovery.ts';
 
 export type KeyClass =
   /** What clients store, such as a secret. It gives nobody access. */
@@ -118,7 +118,7 @@ const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
     carry: ifKnown(asLeft),
   },
   // Copying a lost key could overwrite one that is in use, so only a special merge puts it back.
-  'key-material': { carry: asLastStored },
+  'key-material': { carry: asLastReplaced },
   revocation: {
     putBack: { kind: 'revocation', withMount: true, restrictions: unlessDeleted },
     carry: asLastStored,

@@ -27,6 +27,7 @@ import {
   type PutBackPlan,
   RelatedRows,
 } from './lost-writes.ts';
+import { type CredentialFields, REPLACEMENTS_UNKNOWN, withReplacements } from './replaced-credentials.ts';
 
 /** `index` is that of its WAL entry. Undefined deletes. */
 export type LaterWrite = { readonly index: number; readonly value: Bytes | undefined };
@@ -108,6 +109,9 @@ export const asLastStored: Carry = (at, key, value) =>
 export const asLeft: Carry = (at, key, value) =>
   asInSnapshot(at, key, (at.later.writes.get(key)?.at(-1) ?? { value }).value);
 
+/** An entry of the snapshot gets its last value. One that was created later returns only if it was kept. */
+export const asLastReplaced: Carry = (at, key, value) => (value ? asLastStored : asLeft)(at, key, value);
+
 /** Stores nothing, but has the later writes collected for the `Carry` of another family. */
 export const readByOthers: Carry = () => undefined;
 
@@ -148,6 +152,8 @@ export async function planByRule(
 type DocumentOptions<T> = {
   /** Where storing the document is not all. */
   readonly rules?: readonly LostRule[];
+  /** The fields that keep a later replacement. */
+  readonly embeds?: CredentialFields<T>;
   /** The fields that differ from the snapshot. */
   readonly changed?: (facts: { env: Env; here: T | undefined; isCopy: boolean }) => Partial<T> | undefined;
 };
@@ -157,14 +163,20 @@ export function documents<T extends object>(
   kind: string,
   stored: string,
   folder: string,
-  { rules = [], changed }: DocumentOptions<T> = {},
+  { rules = [], embeds, changed }: DocumentOptions<T> = {},
 ): Recoverable {
   return {
     kind,
     folder,
+    ...(embeds && { needsLater: true }),
     async plan(at, from, to) {
-      const value = await at.past.view.get(stored + from);
-      if (value === undefined) return undefined;
+      const original = await at.past.view.get(stored + from);
+      if (original === undefined) return undefined;
+      const value = embeds ? await withReplacements(at, stored + from, original, embeds) : original;
+      if (value !== original)
+        at.note(`The ${kind} "${from}" keeps the credential that replaced the one of the snapshot.`);
+      if (embeds && !at.later.isKnown && (await at.view.get(stored + from)) === undefined)
+        at.note(REPLACEMENTS_UNKNOWN);
       const isCopy = from !== to;
       if (isCopy && !isIdentifier(to))
         throw badRequest('the new name can have letters, digits and "_", and within it also "-" and "."');

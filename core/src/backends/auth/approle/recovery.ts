@@ -2,12 +2,19 @@
 
 import { uuid } from '../../../base/ids.ts';
 import { type Carry, documents, lastStored, type Recovery } from '../../../model/logical/recovery.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { type CredentialFields, withReplacements } from '../../../model/logical/replaced-credentials.ts';
+import { getJson, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
+import { formatOf } from '../token-parameters.ts';
 import { rolePutBack, SECRET_ID } from './put-back.ts';
-import { newIdentity, ROLES, type Role } from './role.ts';
+import { keyedHash, newIdentity, ROLE_IDS, ROLES, type Role, SALT } from './role.ts';
 import { addSecretId, REMOVED_ROLES, type SecretId } from './secret-id.ts';
 
+const NO_SECRET_IDS = 'Its secret IDs are left out: generate new ones.';
+
+const ROLE_ID: CredentialFields<Role> = { credentials: ['roleId'] };
+
 const ROLE = documents<Role>('role', ROLES, 'role/', {
+  embeds: ROLE_ID,
   rules: [rolePutBack],
   changed({ env, here, isCopy }) {
     // Under its old UUID, the secret IDs that some cluster has not cleared yet would work again.
@@ -15,6 +22,21 @@ const ROLE = documents<Role>('role', ROLES, 'role/', {
     return { uuid: here.uuid, key: here.key, roleId: here.roleId, localSecretIds: here.localSecretIds };
   },
 });
+
+/** Also indexes the role ID. One that passed to another role after this one was deleted stays with that role. */
+export const carryRole: Carry = async (at, key, value) => {
+  const { view, env, past, later } = at;
+  const salt = await getJson<string>(past.view, SALT);
+  if (value === undefined || salt === undefined) return;
+  const role = parseJsonEntry<Role>(await withReplacements(at, key, value, ROLE_ID));
+  const indexKey = (roleId: string) => ROLE_IDS + keyedHash(env, salt, roleId);
+  const holder = lastStored(later, indexKey(role.roleId), undefined);
+  const isTaken = holder !== undefined && parseJsonEntry<string>(holder) !== role.name;
+  if (isTaken) at.note(`The role "${role.name}" has a new role ID, because another role took over its own.`);
+  const roleId = isTaken ? uuid(env.entropy) : role.roleId;
+  putJson(view, key, { ...role, roleId } satisfies Role, formatOf(role.token));
+  putJson(view, indexKey(roleId), role.name);
+};
 
 export const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, key, value) => {
   const [, role = '', hash = ''] = SECRET_ID.exec(key) ?? [];
@@ -33,6 +55,8 @@ export const carrySecretId: Carry = async ({ view, env, past, later, isCopy }, k
 
 export const approleRecovery: Recovery = {
   items: () => [ROLE],
-  caveat: ({ later, isCopy }) =>
-    later.isKnown && !isCopy ? undefined : 'Its secret IDs are left out: generate new ones.',
+  caveat({ later, isCopy }) {
+    if (!later.isKnown) return `${NO_SECRET_IDS} Its role IDs are those of the snapshot.`;
+    return isCopy ? NO_SECRET_IDS : undefined;
+  },
 };

@@ -3,13 +3,13 @@
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { ifKnown, readByOthers } from '../../../model/logical/recovery.ts';
 import { rolePutBack, secretIdPutBack } from './put-back.ts';
-import { carrySecretId } from './recovery.ts';
+import { carryRole, carrySecretId } from './recovery.ts';
 import { ROLE_IDS, ROLES, SALT } from './role.ts';
 import { EXPIRES, REMOVED_ROLES, SECRET_IDS } from './secret-id.ts';
 
 export const approleKeys: KeyTable = keyTable([
-  { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
-  { keys: ROLE_IDS, class: 'index', path: 'role' },
+  { keys: ROLES, class: 'grant', putBack: [rolePutBack], carry: carryRole },
+  { keys: ROLE_IDS, class: 'index', path: 'role', carry: readByOthers },
   { keys: SALT, class: 'index', path: 'role' },
   {
     keys: SECRET_IDS,

@@ -2,18 +2,25 @@
 
 import { uuid } from '../../../base/ids.ts';
 import {
-  asInSnapshot,
+  asLastStored,
   type Carry,
   documents,
   hasAllWrites,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
-import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
+import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
+import { ACCOUNT_RECOVERY, withLastAccount } from '../../accounts/recovery.ts';
+import type { ClientConfig } from './client-config.ts';
 import { ROLES, type Role } from './role.ts';
+import type { StsRole } from './sts-roles.ts';
 
 const DENIALS = /^(?:roletag-denylist|identity-accesslist)\//;
 
+/** Creating a role anew revokes all of its role tags. */
+const TAG_KEY: CredentialFields<Role> = { credentials: ['hmacKey'], companions: ['id'] };
+
 const ROLE = documents<Role>('role', ROLES, ROLES, {
+  embeds: TAG_KEY,
   // A copy shares neither the entity nor the role tags of its original.
   changed({ env, here, isCopy }) {
     if (here !== undefined) return { id: here.id, hmacKey: here.hmacKey };
@@ -22,7 +29,20 @@ const ROLE = documents<Role>('role', ROLES, ROLES, {
 });
 
 export const carryRole: Carry = (at, key, value) =>
-  hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined;
+  hasAllWrites(at.later, DENIALS) ? keepingReplaced(TAG_KEY)(at, key, value) : undefined;
+
+const carryKnownClient = withLastAccount<ClientConfig>(
+  ({ retriesMax: _retries, allowedHeaders: _headers, ...account }) => account,
+);
+
+/** A configuration that was created later returns too: it may require a server ID. */
+export const carryClient: Carry = (at, key, value) =>
+  (value ? carryKnownClient : asLastStored)(at, key, value);
+
+export const carryStsRole: Carry = keepingReplaced<StsRole>({
+  credentials: ['externalId'],
+  companions: ['arn'],
+});
 
 export const awsAuthRecovery: Recovery = {
   ...ACCOUNT_RECOVERY,

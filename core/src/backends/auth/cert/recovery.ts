@@ -1,6 +1,6 @@
 /** Roles and mounts from a snapshot. Without the latest CRLs a role would accept revoked certificates. */
+
 import {
-  asInSnapshot,
   asLastStored,
   type Carry,
   documents,
@@ -8,11 +8,18 @@ import {
   lastStored,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
+import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { LISTS, type Origin } from './lists.ts';
-import { ROLES } from './role.ts';
+import { ROLES, type Role } from './role.ts';
 
 const DENIALS = /^(?:crl|serials)\//;
+
+/** Under the constraints of the former certificate, a new CA might admit everybody it has signed. */
+const TRUSTED: CredentialFields<Role> = {
+  credentials: ['certificate'],
+  companions: ['allowed', 'requiredExtensions', 'ocsp'],
+};
 
 /** A group that its list no longer names could never be deleted. */
 export const carryGroup: Carry = async (at, key, value) => {
@@ -23,10 +30,10 @@ export const carryGroup: Carry = async (at, key, value) => {
 };
 
 export const carryRole: Carry = (at, key, value) =>
-  hasAllWrites(at.later, DENIALS) ? asInSnapshot(at, key, value) : undefined;
+  hasAllWrites(at.later, DENIALS) ? keepingReplaced(TRUSTED)(at, key, value) : undefined;
 
 export const certRecovery: Recovery = {
-  items: () => [documents('role', ROLES, 'certs/')],
+  items: () => [documents('role', ROLES, 'certs/', { embeds: TRUSTED })],
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined

@@ -2,6 +2,7 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { documents } from '../../../model/logical/recovery.ts';
+import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { getRole, ROLES } from './role.ts';
@@ -16,7 +17,10 @@ export const jwtBackend: Backend = {
   routes: jwtRoutes,
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: renewalByRole(getRole),
-  recovery: { items: () => [documents('role', ROLES, 'role/')] },
+  recovery: {
+    items: () => [documents('role', ROLES, 'role/')],
+    caveat: ({ later }) => (later.isKnown ? undefined : REPLACEMENTS_UNKNOWN),
+  },
 };
 
 /** Its mounts have the endpoints of jwt. */

@@ -2,10 +2,24 @@
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { ifPresent } from '../../../model/logical/lost-writes.ts';
-import { CONFIG } from './config.ts';
+import { keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
+import { CONFIG, type Config } from './config.ts';
 import { ROLES } from './role.ts';
 
+const carryConfig = keepingReplaced<Config>({
+  credentials: [
+    'clientSecret',
+    'publicKeys',
+    'discoveryUrl',
+    'discoveryCaPem',
+    'jwksUrl',
+    'jwksCaPem',
+    'jwksPairs',
+  ],
+  companions: ['clientId', 'boundIssuer', 'algorithms', 'providerConfig'],
+});
+
 export const jwtKeys: KeyTable = keyTable([
-  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent },
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: carryConfig },
   { keys: ROLES, class: 'grant', path: 'role/' },
 ]);

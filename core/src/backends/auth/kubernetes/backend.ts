@@ -2,6 +2,7 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { documents } from '../../../model/logical/recovery.ts';
+import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { groupsOfNamespace } from './account.ts';
@@ -25,5 +26,8 @@ export const kubernetesBackend: Backend = {
     const groupAliases = [...groupsOfNamespace(namespace), ...(token.groupAliases ?? [])];
     return { ...(await timesByRole(view, token, call)), groupAliases };
   },
-  recovery: { items: () => [documents('role', ROLES, 'role/')] },
+  recovery: {
+    items: () => [documents('role', ROLES, 'role/')],
+    caveat: ({ later }) => (later.isKnown ? undefined : REPLACEMENTS_UNKNOWN),
+  },
 };

@@ -2,10 +2,16 @@
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { ifPresent } from '../../../model/logical/lost-writes.ts';
-import { CONFIG } from './config.ts';
+import { keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
+import { CONFIG, type Config } from './config.ts';
 import { ROLES } from './role.ts';
 
+const carryConfig = keepingReplaced<Config>({
+  credentials: ['reviewerJwt', 'caCert', 'pemKeys'],
+  companions: ['host', 'issuer', 'disableIssuerValidation', 'disableLocal'],
+});
+
 export const kubernetesKeys: KeyTable = keyTable([
-  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent },
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: carryConfig },
   { keys: ROLES, class: 'grant', path: 'role/' },
 ]);

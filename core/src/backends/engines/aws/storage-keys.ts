@@ -3,17 +3,27 @@
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { always } from '../../../model/logical/lost-writes.ts';
 import { asLeft } from '../../../model/logical/recovery.ts';
-import { asLastConfigured } from '../../accounts/recovery.ts';
+import { asLastConfigured, withLastAccount } from '../../accounts/recovery.ts';
 import { agendaRows, dynamicUserRows, rootKeyRow, seedRow } from '../../accounts/storage-keys.ts';
-import { KEPT, SETTINGS } from './account.ts';
+import { KEPT, SETTINGS, type Settings } from './account.ts';
 import { LEASE_TIMES } from './lease-config.ts';
 import { SEARCH } from './lost-users.ts';
 import { rolePutBack, rootPutBack, staticRolePutBack } from './put-back.ts';
 import { ROLES } from './role.ts';
 import { RETIRED, STATIC_KEYS, STATIC_ROLES } from './static-role.ts';
 
+const carrySettings = withLastAccount<Settings>(
+  ({ region, iamEndpoint, stsEndpoint, stsRegion, stsFallbacks }) => [
+    region,
+    iamEndpoint,
+    stsEndpoint,
+    stsRegion,
+    stsFallbacks,
+  ],
+);
+
 export const awsKeys: KeyTable = keyTable([
-  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: asLastConfigured },
+  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: carrySettings },
   rootKeyRow(SETTINGS, rootPutBack),
   { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: always },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },

@@ -46,6 +46,8 @@ const UNKNOWN = `Later revocations are unknown, so its issuers are read-only, an
 const OF_SECONDARIES = `It lacks the revocations of performance secondaries, so its issuers sign no CRL and no OCSP response. ${REMEDY}`;
 const LESS_USAGE =
   'An issuer lacks some of its usages, because revocations are unknown. Check them, then set its "usage".';
+const WAS_REPLACED =
+  'An issuer that was replaced after the snapshot lacks some of its usages. To issue with it again, set its "usage".';
 const OF_COPY = 'From now on a revocation in one of the two mounts does not reach the other.';
 
 const ISSUER: Recoverable = {
@@ -61,7 +63,11 @@ const ISSUER: Recoverable = {
     if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each certificate once');
     const lacksRevocations =
       at.mount.uuid !== at.past.mount.uuid && (await getRecovered(at.view))?.lacksRevocations === true;
-    const safe = here ?? guarded(at.later, past, lacksRevocations);
+    const merged = await withNewer(at);
+    const { usage } = (findIssuer(merged, past.id) ?? past).settings;
+    if (here === undefined && usage.length < past.settings.usage.length) at.note(WAS_REPLACED);
+    const safe =
+      here ?? guarded(at.later, { ...past, settings: { ...past.settings, usage } }, lacksRevocations);
     if (here === undefined && (lacksRevocations || !at.later.isKnown)) at.note(LESS_USAGE);
     const manual_chain = past.settings.manual_chain.filter((id) => id === past.id || findIssuer(now, id));
     const settings = { ...past.settings, manual_chain, usage: safe.settings.usage };
@@ -74,7 +80,7 @@ const ISSUER: Recoverable = {
         if (key !== undefined) await recoverKey(at, key, key.name);
         await storeIssuer(await withRow(at, `issuer/${past.id}`), issuer, here);
         if (here === undefined) await repeatRevocations(at, past);
-        if (now.defaultIssuer === '' && then.defaultIssuer === past.id)
+        if (now.defaultIssuer === '' && merged.defaultIssuer === past.id)
           await changeCatalog(at, { defaultIssuer: past.id });
       },
     };
@@ -138,12 +144,17 @@ export const pkiRecovery: Recovery = {
   },
 };
 
-/** The catalog of the snapshot, with the issuers and keys that the mount got later and kept. Names and defaults of the snapshot win. */
+/**
+ * The catalog of the snapshot, with the issuers and keys that the mount got later and kept, and with its last defaults. If no issuer
+ * was left, as when Terraform takes a mount apart, the last catalog with a default counts.
+ */
 async function withNewer({ past, later }: Recovering): Promise<Catalog> {
   const then = await getCatalog(past.view);
   const stored = lastStored(later, CATALOG, undefined);
   if (stored === undefined) return then;
-  const last = parseJsonEntry<Catalog>(stored);
+  const final = parseJsonEntry<Catalog>(stored);
+  const withDefault = lastWithDefault(later) ?? then;
+  const last = final.issuers.length > 0 || withDefault.defaultIssuer === '' ? final : withDefault;
   const held = new Set(then.keys.filter(isHeld).map(({ keyHash }) => keyHash));
   const keys = [
     ...then.keys.map((key) => (isHeld(key) ? key : { ...(findKey(last, key.id) ?? key), name: key.name })),
@@ -156,10 +167,20 @@ async function withNewer({ past, later }: Recovering): Promise<Catalog> {
     issuer &&
     then.issuers.find((one) => one.serial === issuer.serial && authorityOf(one) === authorityOf(issuer));
   const idThen = (id: string) => twinOf(findIssuer(last, id))?.id ?? id;
-  const newer = last.issuers
-    .filter((one) => !twinOf(one))
-    .map((one) => (findIssuer(then, one.name) ? { ...one, name: '' } : one));
-  const issuers = [...then.issuers, ...newer].map((one) => ({
+  const newer = last.issuers.filter((one) => !twinOf(one));
+  const defaultIssuer =
+    twinOf(findIssuer(withDefault, withDefault.defaultIssuer))?.id ?? withDefault.defaultIssuer;
+  const older = then.issuers.map((one) => {
+    const isNameTaken = one.name !== '' && newer.some(({ name }) => name === one.name);
+    const isReplaced = isNameTaken || (one.id === then.defaultIssuer && one.id !== defaultIssuer);
+    const kept = last.issuers.find((other) => other.serial === one.serial && twinOf(other) === one);
+    // One that was replaced and deleted returns only to answer for the certificates that it has signed.
+    const usage = one.settings.usage.filter((use) =>
+      kept ? kept.settings.usage.includes(use) : !isReplaced || use !== 'issuing-certificates',
+    );
+    return { ...one, name: isNameTaken ? '' : one.name, settings: { ...one.settings, usage } };
+  });
+  const issuers = [...older, ...newer].map((one) => ({
     ...one,
     parents: [...new Set([...one.parents, ...(findIssuer(last, one.id)?.parents ?? [])].map(idThen))],
     settings: { ...one.settings, manual_chain: one.settings.manual_chain.map(idThen) },
@@ -168,9 +189,16 @@ async function withNewer({ past, later }: Recovering): Promise<Catalog> {
     ...then,
     issuers,
     keys,
-    defaultIssuer: then.defaultIssuer || idThen(last.defaultIssuer),
-    defaultKey: then.defaultKey || (keys.find(({ id }) => id === last.defaultKey)?.id ?? ''),
+    defaultIssuer: issuers.some(({ id }) => id === defaultIssuer) ? defaultIssuer : '',
+    defaultKey: keys.find(({ id }) => id === last.defaultKey)?.id ?? then.defaultKey,
   };
+}
+
+function lastWithDefault({ writes }: Later): Catalog | undefined {
+  const stored = writes
+    .get(CATALOG)
+    ?.findLast(({ value }) => value && parseJsonEntry<Catalog>(value).defaultIssuer !== '')?.value;
+  return stored && parseJsonEntry<Catalog>(stored);
 }
 
 /** Its next CRL would vouch for the certificates that were revoked elsewhere. */

@@ -1,6 +1,7 @@
-/** Roles, issuers and mounts from a snapshot. One-time passwords ended with their leases. */
+/** Roles, issuers and mounts from a snapshot. A CA that was replaced never becomes the default again. */
 
 import { sameJson } from '../../../base/json.ts';
+import { paceOf } from '../../../base/pace.ts';
 import {
   type Carry,
   documents,
@@ -8,10 +9,20 @@ import {
   mendingFor,
   mustBeInPlace,
   type Recoverable,
+  type Recovering,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { DEFAULT_REF, findByKey, findIssuer, getIssuers, type Issuers, putIssuers } from './issuer.ts';
+import {
+  DEFAULT_REF,
+  findByKey,
+  findIssuer,
+  getIssuers,
+  type Issuer,
+  type Issuers,
+  KEY,
+  putIssuers,
+} from './issuer.ts';
 import { ISSUERS } from './put-back.ts';
 import { ROLES } from './role.ts';
 
@@ -19,10 +30,14 @@ const ISSUER: Recoverable = {
   kind: 'issuer',
   folder: 'issuer/',
   isKey: true,
+  needsLater: true,
   async plan(at, from, to) {
     const [then, now] = [await getIssuers(at.past.view), await getIssuers(at.view)];
-    const past = findIssuer(then, from);
-    if (past === undefined) return undefined;
+    const asked = findIssuer(then, from);
+    if (asked === undefined) return undefined;
+    const present = findIssuer(now, DEFAULT_REF);
+    const lastDefault = present ?? (await lastDefaultOf(at, then));
+    const past = (from === DEFAULT_REF && to === from && present === undefined && lastDefault) || asked;
     const { id } = past;
     const here = findIssuer(now, id);
     if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each key once');
@@ -31,8 +46,11 @@ const ISSUER: Recoverable = {
       name: from === to ? past.name : to,
       privateKey: here?.privateKey || past.privateKey,
     };
-    // A newer CA stays in the mount, and stays the default unless the operator has asked for the default itself.
-    const isDefault = then.defaultId === id && (to === DEFAULT_REF || !findIssuer(now, DEFAULT_REF));
+    const isDefault = lastDefault?.publicKey === past.publicKey;
+    if (then.defaultId === asked.id && lastDefault?.publicKey !== asked.publicKey)
+      at.note(
+        `The CA was replaced after the snapshot, so its issuer ${asked.id} is not the default. To sign with it again, recover it and write config/issuers.`,
+      );
     return {
       here: here && jsonEntry(here),
       isSame: sameJson(lost, here) && (!isDefault || now.defaultId === id),
@@ -44,26 +62,43 @@ const ISSUER: Recoverable = {
   },
 };
 
-/** A CA that the mount got later and kept returns too: hosts may trust it. Names and the default of the snapshot win. */
-export const carryIssuers: Carry = async ({ view, past, later }, key) => {
-  const then = await getIssuers(past.view);
-  const stored = lastStored(later, key, undefined);
+/**
+ * The issuers that the mount had last. If none was left, as when Terraform takes a mount apart, its last default returns. Roles
+ * refer to the names of the snapshot, so an issuer gets its former name back unless another one has taken it.
+ */
+export const carryIssuers: Carry = async (at, key) => {
+  const then = await getIssuers(at.past.view);
+  const stored = lastStored(at.later, key, undefined);
   const last = stored ? parseJsonEntry<Issuers>(stored) : then;
-  const all = [
-    ...then.all.map((one) => ({
-      ...one,
-      privateKey: one.privateKey || (findByKey(last, one.publicKey)?.privateKey ?? ''),
-    })),
-    ...last.all
-      .filter(({ publicKey }) => !findByKey(then, publicKey))
-      .map((one) => (findIssuer(then, one.name) ? { ...one, name: '' } : one)),
-  ];
-  putIssuers(view, { all, defaultId: (then.all.length > 0 ? then : last).defaultId });
+  const lastDefault = await lastDefaultOf(at, then);
+  const kept =
+    last.all.length === 0 && lastDefault ? { all: [lastDefault], defaultId: lastDefault.id } : last;
+  const all = kept.all.map((issuer) => {
+    const { name = '', privateKey = '' } = findByKey(then, issuer.publicKey) ?? {};
+    return {
+      ...issuer,
+      name: name === '' || findIssuer(kept, name) ? issuer.name : name,
+      privateKey: issuer.privateKey || privateKey,
+    };
+  });
+  putIssuers(at.view, { ...kept, all });
 };
 
 export const sshRecovery: Recovery = {
   items: () => [documents('role', ROLES, 'roles/'), ISSUER],
   canonical: (_mount, path) => (path === 'config/ca' ? ISSUER.folder + DEFAULT_REF : path),
   caveat: ({ later }) =>
-    later.isKnown ? undefined : 'It lacks the issuers that were created after the snapshot.',
+    later.isKnown
+      ? undefined
+      : 'It lacks the issuers that were created after the snapshot, and has those that were replaced since.',
 };
+
+async function lastDefaultOf({ later, env }: Recovering, then: Issuers): Promise<Issuer | undefined> {
+  const pace = paceOf(env);
+  for (const { value } of (later.writes.get(KEY) ?? []).toReversed()) {
+    const issuer = value && findIssuer(parseJsonEntry<Issuers>(value), DEFAULT_REF);
+    if (issuer !== undefined) return issuer;
+    await pace();
+  }
+  return findIssuer(then, DEFAULT_REF);
+}

@@ -1,7 +1,8 @@
-/** Keys and mounts from a snapshot. A code that was accepted stays spent. */
+/** Keys and mounts from a snapshot. A key that was replaced stays so, and a code that was accepted stays spent. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import {
+  asLastReplaced,
   type Carry,
   documents,
   lastStored,
@@ -9,22 +10,35 @@ import {
   type Recovering,
   type Recovery,
 } from '../../../model/logical/recovery.ts';
+import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
-import { getKey, KEYS } from './key.ts';
+import { getKey, KEYS, type Key } from './key.ts';
+import { currentPeriod } from './periods.ts';
 import { putSpent, SPENT, SPENT_MAX } from './spent.ts';
 
-const DOCUMENT = documents('key', KEYS, 'keys/');
+const CODES_UNKNOWN = 'It is unknown which codes were used last, so those that are valid now are refused.';
+
+const AS_IN_SNAPSHOT = documents('key', KEYS, 'keys/');
+const AS_LAST_REPLACED = documents<Key>('key', KEYS, 'keys/', {
+  embeds: {
+    credentials: ['secret'],
+    companions: ['issuer', 'accountName', 'periodSeconds', 'algorithm', 'digits', 'skew'],
+  },
+});
 
 const KEY: Recoverable = {
-  ...DOCUMENT,
+  ...AS_IN_SNAPSHOT,
   isKey: true,
   needsLater: true,
   async plan(at, from, to) {
-    const plan = await DOCUMENT.plan(at, from, to);
+    // Nobody validates codes under a new name, so a copy may hold the former key.
+    const isDeleted = from === to && (await getKey(at.view, to)) === undefined;
+    const plan = await (isDeleted ? AS_LAST_REPLACED : AS_IN_SNAPSHOT).plan(at, from, to);
     if (plan?.here !== undefined && !plan.isSame)
       throw badRequest('a newer key has this name: recover it under a new one');
     const apply = async () => {
       await plan?.apply();
+      if (!at.later.isKnown) at.note(CODES_UNKNOWN);
       const key = await getKey(at.view, to);
       const spent = await spentAt(at, SPENT + from);
       if (key && spent.length > 0) putSpent(at, to, key, spent);
@@ -38,15 +52,23 @@ export const carrySpent: Carry = async (at, key) => {
   if (spent.length > 0) putJson(at.view, key, spent);
 };
 
-export const totpRecovery: Recovery = {
-  items: () => [KEY],
+export const carryKey: Carry = async (at, key, value) => {
+  await asLastReplaced(at, key, value);
+  if (!at.later.isKnown) await carrySpent(at, SPENT + key.slice(KEYS.length), undefined);
 };
 
-async function spentAt({ later, past }: Recovering, row: string): Promise<readonly number[]> {
-  const isOwn = (await past.view.get(KEYS + row.slice(SPENT.length))) !== undefined;
-  const theirs = isOwn ? (later.elsewhere.get(row) ?? []).map(({ value }) => value) : [];
+export const totpRecovery: Recovery = {
+  items: () => [KEY],
+  caveat: ({ later }) => (later.isKnown ? undefined : `${REPLACEMENTS_UNKNOWN} ${CODES_UNKNOWN}`),
+};
+
+async function spentAt({ later, past, env }: Recovering, row: string): Promise<readonly number[]> {
+  const key = await getKey(past.view, row.slice(SPENT.length));
+  const theirs = key ? (later.elsewhere.get(row) ?? []).map(({ value }) => value) : [];
   const periods = [lastStored(later, row, await past.view.get(row)), ...theirs].flatMap((value) =>
     value ? parseJsonEntry<number[]>(value) : [],
   );
+  if (key && !later.isKnown)
+    for (let offset = -key.skew; offset <= key.skew; offset++) periods.push(currentPeriod(env, key) + offset);
   return [...new Set(periods)].sort((a, b) => a - b).slice(-SPENT_MAX);
 }

@@ -92,8 +92,11 @@ async function statesOf(at: Recovering, name: string, live: State | undefined) {
   if (first === undefined || continued === undefined) return { last, continued };
   if (live !== undefined && continues(live, continued)) continued = live;
   else if (!at.later.isKnown) {
-    at.note(ONLY_LATEST);
     const { latestVersion } = continued.key;
+    // No common version is left that could show whether the live key continues this one.
+    if (latestVersion < (live?.key.minAvailableVersion ?? 0))
+      throw badRequest('all versions that the snapshot has of this key were trimmed since');
+    at.note(ONLY_LATEST);
     continued = {
       ...continued,
       key: { ...continued.key, minDecryptionVersion: latestVersion, minEncryptionVersion: 0 },

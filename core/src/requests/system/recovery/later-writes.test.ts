@@ -352,27 +352,6 @@ test('of the writes in a copy of its namespace, a tenant gets only the revocatio
   assert.ok(crl.toString('hex').includes(own.replaceAll(':', '')));
 });
 
-test('PKI and SSH mounts return with the newer issuers that they kept, and the default of the snapshot', async () => {
-  const { world, a } = await pki();
-  await a.write('sys/mounts/ssh', { type: 'ssh' });
-  const generate = () => a.write('ssh/config/ca', { key_type: 'ed25519' });
-  const first = (await generate()).at('data.public_key');
-  const past = await world.snapshot(a);
-  for (const name of ['next', 'dropped'])
-    await a.write('pki/root/generate/internal', { common_name: name, key_type: 'ec', issuer_name: name });
-  await a.write('pki/config/issuers', { default: 'next' });
-  await world.remove(a, 'pki/issuer/dropped', 'ssh/config/ca');
-  await generate();
-  await world.remove(a, 'sys/mounts/pki', 'sys/mounts/ssh');
-  for (const mount of ['pki/', 'ssh/']) {
-    await past.recover(mount);
-    assert.equal((await a.send('list', `${mount}issuers/`)).at('data.keys.length'), 2, mount);
-  }
-  await a.write('pki/issuer/next/issue/plain', { common_name: 'x' });
-  assert.equal((await a.read('pki/issuer/default')).at('data.issuer_name'), 'ca');
-  assert.equal((await a.read('ssh/config/ca')).at('data.public_key'), first);
-});
-
 test('a used MFA passcode stays used in a recovered namespace, also without the WAL', async () => {
   const { world, a } = await RecoveryWorld.with({});
   await a.write('sys/namespaces/team');

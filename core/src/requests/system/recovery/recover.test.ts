@@ -126,7 +126,7 @@ test('an item of each backend returns in place, as a copy, and with its mount', 
   assert.deepEqual(await readAll(), before);
 });
 
-test('the CA of an SSH mount returns, and a newer one stays beside it', async () => {
+test('the CA of an SSH mount returns, and a newer one stays the default', async () => {
   const { world, a } = await RecoveryWorld.with({ ssh: 'ssh' });
   const generate = () => a.write('ssh/config/ca', { key_type: 'ed25519' });
   const first = (await generate()).at('data.public_key');
@@ -134,7 +134,7 @@ test('the CA of an SSH mount returns, and a newer one stays beside it', async ()
   await world.remove(a, 'ssh/config/ca');
   await generate();
   await past.atPath('ssh/config/ca');
-  assert.equal((await a.read('ssh/config/ca')).at('data.public_key'), first);
+  assert.notEqual((await a.read('ssh/config/ca')).at('data.public_key'), first);
   assert.equal((await a.send('list', 'ssh/issuers/')).at('data.keys.length'), 2);
 });
 

@@ -1,0 +1,61 @@
+/** Documents that embed a credential or a trust anchor. One that was replaced may have leaked, so a recovery keeps its replacement. */
+
+import type { Bytes } from '../../base/bytes.ts';
+import { sameJson } from '../../base/json.ts';
+import { paceOf } from '../../base/pace.ts';
+import {
+  type DocumentFormat,
+  formatOfEntry,
+  jsonEntry,
+  parseJsonEntry,
+} from '../../storage/barrier/json-entry.ts';
+import type { Carry, Recovering } from './recovery.ts';
+
+export type CredentialFields<T> = {
+  readonly credentials: readonly (keyof T)[];
+  /** They stay with a replacement, because they say where it is sent or what it is trusted for. */
+  readonly companions?: readonly (keyof T)[];
+};
+
+export const REPLACEMENTS_UNKNOWN =
+  'Its credentials and trusted keys are those of the snapshot. If they were replaced later, replace them again.';
+
+/**
+ * The snapshot's `value` with the last replacement of its credentials, also if the document was deleted afterwards. An emptied
+ * field replaces nothing: clients that write a whole document drop the secrets that they cannot read.
+ */
+export async function withReplacements<T extends object>(
+  { view, later, env }: Recovering,
+  key: string,
+  value: Bytes,
+  { credentials, companions = [] }: CredentialFields<T>,
+): Promise<Bytes> {
+  const past = parseJsonEntry<T>(value);
+  const versions = [...(later.writes.get(key) ?? []).map((write) => write.value), await view.get(key)];
+  const pace = paceOf(env);
+  let undecided = credentials;
+  for (const stored of versions.reverse()) {
+    await pace();
+    if (stored === undefined) continue;
+    const version = parseJsonEntry<T>(stored);
+    if (undecided.some((field) => isSet(version[field]) && !sameJson(version[field], past[field]))) {
+      const kept = Object.fromEntries(
+        [...credentials, ...companions].map((field) => [field, version[field]]),
+      );
+      // Both were parsed, so this version knows their formats.
+      const format = Math.max(formatOfEntry(value), formatOfEntry(stored)) as DocumentFormat;
+      return jsonEntry({ ...past, ...kept }, format);
+    }
+    undecided = undecided.filter((field) => !isSet(version[field]));
+    if (undecided.length === 0) break;
+  }
+  return value;
+}
+
+export function keepingReplaced<T extends object>(fields: CredentialFields<T>): Carry {
+  return async (at, key, value) => value && at.view.put(key, await withReplacements(at, key, value, fields));
+}
+
+function isSet(field: unknown): boolean {
+  return Array.isArray(field) ? field.length > 0 : Boolean(field);
+}
