@@ -15,6 +15,7 @@ import type { Backend } from './backend.ts';
 import type { MountInstance, Mounts } from './instance.ts';
 import type { Ahead } from './reach.ts';
 import type { Request, Response } from './request.ts';
+import type { Serving } from './serving.ts';
 import type { Subject } from './subject.ts';
 
 /** For engines a restore counts as one too. */
@@ -94,6 +95,8 @@ export type Route = {
   readonly subject?: (context: Context) => Promise<Subject>;
   /** The role that a login would get, for quotas. Undefined when only an external system can tell. */
   readonly roleOf?: (call: RoleCall) => Promise<string | undefined>;
+  /** As its backend declares it. */
+  readonly serving?: Serving | undefined;
   /** On one route of `sys/`: answers a recovery at any path, in place of the endpoint there. */
   readonly recoverPath?: Handler<Endpoint>;
 };

@@ -1,6 +1,7 @@
 /** Every endpoint below sys/. A family adds its routes here, in the order of the alphabet. */
 
 import type { Route } from '../../model/logical/context.ts';
+import { type Serving, served } from '../../model/logical/serving.ts';
 import { auditPathRoute, auditRoute } from './audit.ts';
 import { auditHashRoute } from './audit-hash.ts';
 import { authTuneRoute } from './auth/tune.ts';
@@ -85,7 +86,11 @@ import { versionHistoryRoute } from './version-history.ts';
 import { wellKnownLabelRoute, wellKnownRoute } from './well-known.ts';
 import { wrappingRoutes } from './wrapping/routes.ts';
 
-export const systemRoutes: readonly Route[] = [
+const SERVING: Serving = {
+  inSnapshots: /^(?:policy|policies\/(?:acl|password)|quotas\/[\w-]+)(?:\/\{[^/]+)?$/,
+};
+
+export const systemRoutes: readonly Route[] = served(SERVING, [
   auditHashRoute,
   auditPathRoute,
   auditRoute,
@@ -184,4 +189,4 @@ export const systemRoutes: readonly Route[] = [
   wellKnownLabelRoute,
   wellKnownRoute,
   ...wrappingRoutes,
-];
+]);

@@ -1,6 +1,7 @@
 /** Logins of machines with a role id and a secret id. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { orphanedSecretIds, secretIdExpiry } from './expiry.ts';
 import { approleRecovery } from './recovery.ts';
@@ -8,12 +9,14 @@ import { approleRenewal } from './renewal.ts';
 import { approleRoutes } from './routes.ts';
 import { approleKeys } from './storage-keys.ts';
 
+const SERVING: Serving = { inSnapshots: /^role(?:\/[^/]+)?$/, onWorkers: /^login$/, usesNoThreads: true };
+
 export const approleBackend: Backend = {
   name: 'approle',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   keys: approleKeys,
-  routes: approleRoutes,
+  routes: served(SERVING, approleRoutes),
   roleOfToken: ({ metadata }) => metadata['role_name'],
   renewedTimes: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),

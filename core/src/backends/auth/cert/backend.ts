@@ -1,6 +1,7 @@
 /** Logins with a certificate of TLS. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { newerListsJob } from './newer-lists.ts';
 import { certRecovery } from './recovery.ts';
@@ -8,12 +9,14 @@ import { certRenewal, certRenewalCheck } from './renewal.ts';
 import { certRoutes } from './routes.ts';
 import { certKeys } from './storage-keys.ts';
 
+const SERVING: Serving = { inSnapshots: /^(?:certs|config$)/ };
+
 export const certBackend: Backend = {
   name: 'cert',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   keys: certKeys,
-  routes: certRoutes,
+  routes: served(SERVING, certRoutes),
   roleOfToken: ({ metadata }) => metadata['cert_name'],
   renewedTimes: certRenewal,
   renewalCheck: certRenewalCheck,

@@ -3,6 +3,7 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { documents } from '../../../model/logical/recovery.ts';
 import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { groupsOfNamespace } from './account.ts';
@@ -12,13 +13,15 @@ import { kubernetesKeys } from './storage-keys.ts';
 
 const timesByRole = renewalByRole(getRole);
 
+const SERVING: Serving = { inSnapshots: /^(?:role|config$)/ };
+
 export const kubernetesBackend: Backend = {
   name: 'kubernetes',
   kind: 'auth',
   version: CORE_PLUGIN_VERSION,
   keys: kubernetesKeys,
   callsPerRequest: true,
-  routes: kubernetesRoutes,
+  routes: served(SERVING, kubernetesRoutes),
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: async (view, token, call) => {
     // All pods of an account are one entity: the renewal of an old token must not end what a newer group gives to all.

@@ -2,6 +2,7 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { documents } from '../../../model/logical/recovery.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { ACCOUNT_RECOVERY } from '../../accounts/recovery.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
@@ -13,6 +14,8 @@ import { GROUPS, mappingRoutes, USERS } from './mappings.ts';
 import { ldapRenewal, ldapRenewalCheck } from './renewal.ts';
 import { ldapAuthKeys } from './storage-keys.ts';
 
+const SERVING: Serving = { inSnapshots: /^(?:groups|users|config$)/ };
+
 export const ldapAuthBackend: Backend = {
   name: 'ldap',
   kind: 'auth',
@@ -20,7 +23,7 @@ export const ldapAuthBackend: Backend = {
   keys: ldapAuthKeys,
   tracksRestores: true,
   callsPerRequest: true,
-  routes: [...configRoutes, ...mappingRoutes, loginRoute],
+  routes: served(SERVING, [...configRoutes, ...mappingRoutes, loginRoute]),
   jobs: [upkeepJob({ engine: 'ldap', duties: { root: rootDuty }, intervalMs: 5000 })],
   renewalCheck: ldapRenewalCheck,
   renewedTimes: ldapRenewal,

@@ -1,6 +1,7 @@
 /** Credentials for AWS: IAM users that end with their leases, tokens of STS, and access keys that rotate. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { exclusively } from '../../accounts/locks.ts';
 import { type Duty, upkeepJob } from '../../accounts/upkeep.ts';
@@ -32,13 +33,22 @@ const DUTIES: Readonly<Record<string, Duty>> = {
   retired: { prefix: RETIRED, run: deleteRetired },
 };
 
+const SERVING: Serving = { inSnapshots: /^(?:(?:static-)?roles|config\/(?:root|lease)$)/ };
+
 export const awsBackend: Backend = {
   name: 'aws',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   keys: awsKeys,
   callsPerRequest: true,
-  routes: [configRoute, leaseConfigRoute, rotateRootRoute, ...roleRoutes, ...credsRoutes, ...staticRoutes],
+  routes: served(SERVING, [
+    configRoute,
+    leaseConfigRoute,
+    rotateRootRoute,
+    ...roleRoutes,
+    ...credsRoutes,
+    ...staticRoutes,
+  ]),
   jobs: [upkeepJob({ engine: 'aws', duties: DUTIES, before: refreshKept })],
   secrets: userLeases,
   recovery: awsRecovery,

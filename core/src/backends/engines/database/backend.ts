@@ -1,6 +1,7 @@
 /** Users of databases that end with their leases, and passwords that rotate. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { configRoutes } from './config.ts';
 import { credsRoute } from './creds.ts';
@@ -14,20 +15,22 @@ import { databaseKeys } from './storage-keys.ts';
 import { upkeep } from './upkeep.ts';
 import { userLeases } from './user.ts';
 
+const SERVING: Serving = { inSnapshots: /^(?:roles|static-roles|static-creds|config)/ };
+
 export const databaseBackend: Backend = {
   name: 'database',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   keys: databaseKeys,
   callsPerRequest: true,
-  routes: [
+  routes: served(SERVING, [
     ...configRoutes,
     ...operationRoutes,
     ...roleRoutes,
     credsRoute,
     ...staticRoleRoutes,
     ...staticCredsRoutes,
-  ],
+  ]),
   jobs: [upkeep],
   events: databaseEvents,
   secrets: userLeases,

@@ -2,6 +2,7 @@
 
 import { forgetLeftMembers } from '../../../model/identity/gone-members.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { localAliasCleanup, moveLocalAliases } from './local-aliases.ts';
 import { mfaCleanup } from './mfa/cleanup.ts';
@@ -11,13 +12,19 @@ import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
 import { identityKeys } from './storage-keys.ts';
 
+/** The read of one OIDC client shows its secret, so snapshots only list clients. */
+const SERVING: Serving = {
+  inSnapshots:
+    /^(?:(?:entity|group)(?:-alias)?\/(?:id|name)|mfa\/(?:login-enforcement|method|method\/totp)|oidc\/(?:config|key|role|provider|scope|assignment))(?:\/\{[^/]+)?$|^oidc\/client$/,
+};
+
 export const identityBackend: Backend = {
   name: 'identity',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   keys: identityKeys,
   once: true,
-  routes: identityRoutes,
+  routes: served(SERVING, identityRoutes),
   jobs: [
     {
       what: 'rotation of the keys of identity tokens',

@@ -1,6 +1,7 @@
 /** Key-value secrets, in both versions. */
 
 import type { Backend, StoredPlace } from '../../../model/logical/backend.ts';
+import { ALL_PATHS, type Serving, served } from '../../../model/logical/serving.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
@@ -9,12 +10,14 @@ import { kvEvents } from './events.ts';
 import { kvRecovery } from './recovery.ts';
 import { kvKeys } from './storage-keys.ts';
 
+const SERVING: Serving = { inSnapshots: ALL_PATHS, onWorkers: ALL_PATHS, usesNoThreads: true };
+
 export const kvBackend: Backend = {
   name: 'kv',
   kind: 'secret',
   version: 'v0.20.0+builtin',
   keys: kvKeys,
-  routes: [...kvV1Routes, ...kvV2Routes],
+  routes: served(SERVING, [...kvV1Routes, ...kvV2Routes]),
   placeOf,
   events: kvEvents,
   recovery: kvRecovery,

@@ -2,6 +2,7 @@
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Json } from '../../../model/logical/request.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { rootDuty } from '../../directory/rotation.ts';
@@ -25,6 +26,8 @@ function held(internal: Json): User | Borrowed {
   return internal as User | Borrowed;
 }
 
+const SERVING: Serving = { inSnapshots: /^(?:(?:static-)?role|config$|library\/[^/]+$)/ };
+
 export const ldapBackend: Backend = {
   name: 'ldap',
   kind: 'secret',
@@ -32,7 +35,7 @@ export const ldapBackend: Backend = {
   keys: ldapKeys,
   tracksRestores: true,
   callsPerRequest: true,
-  routes: [
+  routes: served(SERVING, [
     ...configRoutes,
     staticRoleRoute,
     ...staticCredRoutes,
@@ -40,7 +43,7 @@ export const ldapBackend: Backend = {
     credsRoute,
     setRoute,
     ...lendingRoutes,
-  ],
+  ]),
   jobs: [
     upkeepJob({
       engine: 'ldap',

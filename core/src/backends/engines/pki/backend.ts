@@ -1,6 +1,7 @@
 /** A certificate authority. docs/formats/pki.md lists what a mount stores. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { acmeConfigRoutes } from './acme/config.ts';
 import { externalAccountRoutes } from './acme/external-accounts.ts';
@@ -27,31 +28,36 @@ import { receiveReports } from './unified.ts';
 import { unifiedJob } from './unified-job.ts';
 import { urlRoutes } from './urls.ts';
 
+const SERVING: Serving = { inSnapshots: /^(?:(?:issuers?|keys?|roles)(?:\/[^/]+)?$|config\/(?!ca$))/ };
+
 export const pkiBackend: Backend = {
   name: 'pki',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   keys: pkiKeys,
-  routes: [
-    generateRoutes,
-    importRoutes,
-    signAuthorityRoutes,
-    issuerRoutes,
-    keyRoutes,
-    urlRoutes,
-    roleRoutes,
-    issueRoutes,
-    fetchRoutes,
-    revokeRoutes,
-    crlRoutes,
-    signListRoutes,
-    ocspRoutes,
-    tidyRoutes,
-    acmeConfigRoutes,
-    acmeRoutes,
-    externalAccountRoutes,
-    accountManagementRoutes,
-  ].flat(),
+  routes: served(
+    SERVING,
+    [
+      generateRoutes,
+      importRoutes,
+      signAuthorityRoutes,
+      issuerRoutes,
+      keyRoutes,
+      urlRoutes,
+      roleRoutes,
+      issueRoutes,
+      fetchRoutes,
+      revokeRoutes,
+      crlRoutes,
+      signListRoutes,
+      ocspRoutes,
+      tidyRoutes,
+      acmeConfigRoutes,
+      acmeRoutes,
+      externalAccountRoutes,
+      accountManagementRoutes,
+    ].flat(),
+  ),
   jobs: [tidyJob, unifiedJob],
   receive: receiveReports,
   tracksRestores: true,

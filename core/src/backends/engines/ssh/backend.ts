@@ -3,6 +3,7 @@
 import { sshTidyDynamicKeys } from '@holdfast/api/endpoints/ssh';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { authorityRoutes } from './authority.ts';
 import { issuerRoutes } from './issuers.ts';
@@ -12,12 +13,14 @@ import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
 import { issueRoute, signRoute } from './sign.ts';
 import { sshKeys } from './storage-keys.ts';
 
+const SERVING: Serving = { inSnapshots: /^(?:roles|issuers?|config)(?:\/[^/]+)?$/ };
+
 export const sshBackend: Backend = {
   name: 'ssh',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   keys: sshKeys,
-  routes: [
+  routes: served(SERVING, [
     rolesRoute,
     roleRoute,
     zeroAddressRoute,
@@ -29,7 +32,7 @@ export const sshBackend: Backend = {
     ...authorityRoutes,
     ...issuerRoutes,
     route(sshTidyDynamicKeys, { delete: async () => ({ data: { message: 'Removed 0 of 0 host keys.' } }) }),
-  ],
+  ]),
   secrets: { revoke: revokePassword },
   recovery: sshRecovery,
   revived: revivedPassword,

@@ -1,6 +1,7 @@
 /** Codes that change with the time: the server stands in for an authenticator app, or for the service that asks. */
 
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { codeRoute } from './code.ts';
 import { keyRoute, keysRoute } from './keys.ts';
@@ -8,12 +9,14 @@ import { totpRecovery } from './recovery.ts';
 import { spentCleanup } from './spent.ts';
 import { totpKeys } from './storage-keys.ts';
 
+const SERVING: Serving = { inSnapshots: /^keys/ };
+
 export const totpBackend: Backend = {
   name: 'totp',
   kind: 'secret',
   version: CORE_PLUGIN_VERSION,
   keys: totpKeys,
-  routes: [keysRoute, keyRoute, codeRoute],
+  routes: served(SERVING, [keysRoute, keyRoute, codeRoute]),
   jobs: [spentCleanup],
   recovery: totpRecovery,
 };

@@ -5,14 +5,14 @@ import { BACKENDS } from '../../../backends/backends.ts';
 import { handlersOf } from '../../../node/handlers.ts';
 import { placementOf } from '../routing/route-request.ts';
 
-const OPERATIONS = handlersOf(BACKENDS).routes.flatMap(({ endpoint, subject }) =>
+const OPERATIONS = handlersOf(BACKENDS).routes.flatMap(({ endpoint, subject, serving }) =>
   Object.entries(endpoint.operations).map(([name, declaration]) => ({
     endpoint,
     declaration,
     hasSubject: subject !== undefined,
     isWrite: name !== 'read' && name !== 'list',
     name: `${name} ${endpoint.backend}/${endpoint.path}`,
-    placement: placementOf({ mount: { local: false }, route: { endpoint } }, name as OperationName),
+    placement: placementOf({ mount: { local: false }, route: { endpoint, serving } }, name as OperationName),
   })),
 );
 

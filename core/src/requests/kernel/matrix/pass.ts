@@ -292,13 +292,10 @@ export function effectiveTtls(
   return { defaultLeaseTtlMs, maxLeaseTtlMs };
 }
 
-/** Their handlers give no work to threads, and a cluster may have 100,000 of them. */
-const WITHOUT_THREADS: ReadonlySet<string> = new Set(['kv', 'cubbyhole', 'token', 'approle', 'system']);
-
 /** The handler's view of the pass. */
 export function contextOf(
   pass: Pick<Pass, 'core' | 'request' | 'tx' | 'view' | 'validated' | 'caller' | 'identityChanged'> & {
-    readonly target: Pick<Target, 'mount'>;
+    readonly target: Pick<Target, 'mount' | 'route'>;
   },
 ): SystemContext<Endpoint> {
   const { core, target, request } = pass;
@@ -317,7 +314,10 @@ export function contextOf(
     mounts,
     caller: pass.caller,
     identityChanged: pass.identityChanged,
-    env: WITHOUT_THREADS.has(target.mount.type) ? core.env : envOf(core.env, instance),
+    env:
+      target.route.endpoint.backend === 'sys' || target.route.serving?.usesNoThreads
+        ? core.env
+        : envOf(core.env, instance),
     cipher: core.barrier.cipher,
     defaultLeaseTtlMs,
     maxLeaseTtlMs,

@@ -4,7 +4,9 @@
  * A standby node also asks before the body is read and the endpoint is known. Invariant: a request that it sends elsewhere for its
  * path alone would go there with any endpoint. What only running the request can tell is decided in `reroute.ts`.
  */
+
 import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
+import type { Serving } from '../../../model/logical/serving.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
 
 export type RoutedRequest = {
@@ -22,7 +24,11 @@ export type RoutedRequest = {
 export type RoutedTarget = {
   readonly mount: { readonly local: boolean };
   /** With `subject` the request names a mount or device, which may be a local one. */
-  readonly route: { readonly endpoint: Endpoint; readonly subject?: unknown };
+  readonly route: {
+    readonly endpoint: Endpoint;
+    readonly subject?: unknown;
+    readonly serving?: Serving | undefined;
+  };
 };
 
 export type ClusterState = Exclude<NodeState, 'standby'>;
@@ -68,19 +74,6 @@ const PERFORMANCE_PRIMARY: Routing = { kind: 'performance-primary', placement: '
 
 const ACTIVE_ONLY: readonly NodeState[] = ['active'];
 
-/** These manage the cluster that gets the request, or its tokens. */
-const LOCAL_BACKENDS: ReadonlySet<string> = new Set(['sys', 'token', 'cubbyhole']);
-
-/** What request workers serve, by backend. These handlers keep nothing in memory but caches, wake no job and call nothing outside. */
-const ON_WORKERS: Readonly<Record<string, typeof onlyReads | undefined>> = {
-  'kv-v1': () => true,
-  'kv-v2': () => true,
-  cubbyhole: () => true,
-  token: (endpoint, operation) => endpoint.path.startsWith('create') || onlyReads(endpoint, operation),
-  transit: onlyReads,
-  approle: ({ path }) => path === 'login',
-};
-
 export function routeRequest(request: RoutedRequest, facts: RoutingFacts): Routing {
   const routing = routeOnMainThread(request, facts);
   if (!facts.isWorker) return routing;
@@ -95,7 +88,7 @@ export function toPerformancePrimary(node: NodeState): Routing {
 
 /** Where an operation runs in a performance replication set. The primary checks a forwarded request with the same function. */
 export function placementOf(
-  { mount, route: { endpoint } }: RoutedTarget,
+  { mount, route: { endpoint, serving } }: RoutedTarget,
   operation: OperationName,
 ): Placement {
   if (mount.local) return 'local';
@@ -103,7 +96,7 @@ export function placementOf(
   // Such a request is only ever refused, or answered with help.
   if (declaration === undefined) return 'serve';
   if (declaration.onPerformanceSecondary !== undefined) return declaration.onPerformanceSecondary;
-  if (declaration.outsideTransaction || LOCAL_BACKENDS.has(endpoint.backend)) return 'local';
+  if (declaration.outsideTransaction || endpoint.backend === 'sys' || serving?.isClusterLocal) return 'local';
   return operation === 'read' || operation === 'list' || declaration.access === 'login' ? 'serve' : 'forward';
 }
 
@@ -155,8 +148,9 @@ function suitsStandby(request: RoutedRequest, facts: RoutingFacts): boolean {
 function suitsWorker({ path, operation, target }: RoutedRequest, facts: RoutingFacts): boolean {
   if (target === undefined || operation === undefined) return !path.startsWith('sys/');
   if (facts.isPerformanceSecondary && !isLocalRead(target, operation, facts)) return false;
-  const { endpoint } = target.route;
-  return ON_WORKERS[endpoint.backend]?.(endpoint, operation) === true;
+  const { endpoint, serving } = target.route;
+  if (serving?.onWorkers?.test(endpoint.path)) return true;
+  return serving?.readsOnWorkers === true && onlyReads(endpoint, operation);
 }
 
 /** Whether the operation only reads, and this cluster's data may answer it. */

@@ -21,7 +21,6 @@ import type { Entered } from '../namespaces/enter.ts';
 import { hasValidIdentifiers, type Match } from '../routing/path-router.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { notInSnapshot, type Removed, removedMount, sameMount } from './mount-then.ts';
-import { isReadableInSnapshot } from './readable.ts';
 
 const UNREADABLE = 'this path cannot be read from a loaded snapshot';
 const UNRECOVERABLE = 'this path cannot be recovered from a loaded snapshot';
@@ -71,7 +70,7 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount | Removed,
   const { endpoint } = match.route;
   if (mount === SYSTEM_MOUNT && endpoint.path === PREFLIGHT)
     return { ...match, mount, declaration: declared, snapshot: 'read' };
-  if (!isReadableInSnapshot(endpoint)) throw badRequest(UNREADABLE);
+  if (!isReadableInSnapshot(match)) throw badRequest(UNREADABLE);
   const reading = (context: Context) =>
     readSnapshot(core, id, async (past) => {
       const then = 'isGranted' in found ? mount : await sameMount(context.tx, past, request.namespace, mount);
@@ -99,7 +98,7 @@ function recoverTarget(deps: HelpDeps, { request, found }: Entered, sourcePath: 
   const { mount } = found;
   const match = matchOf(deps, request, found);
   const handler = deps.core.routes.find(({ recoverPath }) => recoverPath)?.recoverPath;
-  if (match === undefined || handler === undefined || !isReadableInSnapshot(match.route.endpoint))
+  if (match === undefined || handler === undefined || !isReadableInSnapshot(match))
     throw badRequest(UNRECOVERABLE);
   // Such as a dry run, which must not be ignored.
   if (Object.keys(request.body).length > 0) throw badRequest('a recovery at a path takes no parameters');
@@ -124,6 +123,10 @@ function recoverTarget(deps: HelpDeps, { request, found }: Entered, sourcePath: 
   };
 }
 
+function isReadableInSnapshot({ route: { serving, endpoint } }: Match): boolean {
+  return serving?.inSnapshots?.test(endpoint.path) === true;
+}
+
 function matchOf(
   { router }: HelpDeps,
   { namespace }: Request,
@@ -138,7 +141,7 @@ function matchOf(
 function standIn(
   { operation }: Request,
   mount: MountEntry,
-  { route: { endpoint }, parameters }: Match,
+  { route: { endpoint, serving }, parameters }: Match,
   handler: Handler<Endpoint>,
   onPerformanceSecondary: NonNullable<OperationDeclaration['onPerformanceSecondary']>,
 ): Target {
@@ -147,6 +150,7 @@ function standIn(
   const route = {
     endpoint: { ...endpoint, operations: { [operation]: declaration } },
     handlers: { [operation]: handler },
+    serving,
   };
   return { mount, route, declaration, parameters };
 }

@@ -166,7 +166,7 @@ async function contextFor(
   return contextOf({
     core,
     caller,
-    target: { mount },
+    target: { mount, route: match.route },
     request: { ...request, operation, body },
     validated: validateFields(match.route.endpoint, operation, match.parameters, body, {}),
     tx,
