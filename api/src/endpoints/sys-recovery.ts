@@ -32,12 +32,18 @@ export const sysRecoveryRecover = declare({
   inNamespaces: true,
   synopsis: 'Recovers an item, a folder, a mount or a namespace from a loaded snapshot.',
   description: `Each item needs the "recover" capability on its path. A mount or a namespace needs "recover" and "sudo" on its
-path below sys/. Anything but one item needs a dry run first. While the state is "running", read sys/recovery/status.`,
+path below sys/. Anything but one item needs a dry run first. While the state is "running", read sys/recovery/status.
+"regains" names what grants access again, and "left_out" the differences that stay.`,
   fields: {
     snapshot_id: SNAPSHOT_ID,
     path: { type: 'string', required: true, description: 'What to recover. A folder ends in a slash.' },
     to: { type: 'string', default: '', description: 'A new name. By default it is recovered in place.' },
     dry_run: { type: 'bool', default: false, description: 'Show what would be done, and change nothing.' },
+    missing_only: {
+      type: 'bool',
+      default: false,
+      description: 'Recover only what is missing, and overwrite nothing.',
+    },
     plan_id: { type: 'string', default: '', uuid: true, description: 'The "id" of the dry run.' },
   },
   operations: { update: { summary: 'Start a recovery or its dry run.', ...HERE } },

@@ -94,21 +94,26 @@ export class Loaded {
   }
 
   /** One request. Rejects with the status and the errors. */
-  async send(body: Json): Promise<Recovery> {
+  async send(body: Json): Promise<Required<Recovery>> {
     const sent = this.#site.send(
       'update',
       this.#namespace + RECOVER,
       { snapshot_id: this.id, ...body },
       this.#token,
     );
-    return (await this.#must(sent)).at('data') as Recovery;
+    return (await this.#must(sent)).at('data') as Required<Recovery>;
   }
 
   /** A dry run, then the recovery. */
-  async recover(path: string, to = ''): Promise<Recovery> {
-    const done = await this.send({ path, to, plan_id: (await this.send({ path, to, dry_run: true })).id });
+  async recover(
+    path: string,
+    to = '',
+    more: Json = {},
+  ): Promise<Required<Recovery> & { readonly dry: Required<Recovery> }> {
+    const dry = await this.send({ path, to, ...more, dry_run: true });
+    const done = await this.send({ path, to, ...more, plan_id: dry.id });
     assert.equal(done.state, 'done');
-    return done;
+    return { ...done, dry };
   }
 
   /** As `vault recover` does it. */

@@ -3,6 +3,7 @@
  * after it, so the rules also get the later writes.
  */
 
+import type { LeftOut } from '@holdfast/api/recovery';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { isIdentifier } from '../../base/identifier.ts';
@@ -49,6 +50,18 @@ export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
   readonly later: Later;
   /** Tells the operator what does not come back. */
   readonly note: (text: string) => void;
+  /** What the caller's policies say about other paths below the mount. Parameter constraints count as a refusal to write. */
+  readonly rights: Readonly<
+    Record<'maySee' | 'mayRecover' | 'isForbidden', (path: string) => Promise<boolean>>
+  >;
+};
+
+/** Names what regains access, or a difference from the snapshot that stays. Without a path below the mount it is about the item itself. */
+export type Remark = {
+  readonly effect: 'regains' | LeftOut['cause'];
+  readonly reason: string;
+  readonly path?: string;
+  readonly kind?: string;
 };
 
 /** With `isCopy` the original mount still serves. */
@@ -58,6 +71,7 @@ export type RecoveryPlan = Pick<PutBackPlan, 'apply'> & {
   /** The state that it replaces; undefined when the item does not exist now. */
   readonly here: Bytes | undefined;
   readonly isSame: boolean;
+  readonly remarks?: readonly Remark[];
 };
 
 /** A kind of thing that is recovered by itself. */
@@ -195,4 +209,9 @@ export function documents<T extends object>(
 
 export function mustBeInPlace(from: string, to: string, why: string): void {
   if (from !== to) throw badRequest(`it cannot be recovered under a new name: ${why}`);
+}
+
+/** The remarks of a plan that keeps a later change, if there was one. */
+export function keptUnless(isAsInSnapshot: boolean, reason: string): readonly Remark[] {
+  return isAsInSnapshot ? [] : [{ effect: 'kept', reason }];
 }

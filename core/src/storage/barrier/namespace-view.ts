@@ -58,6 +58,11 @@ export function storeInNamespace(store: Store, namespace: Namespace | undefined)
   };
 }
 
+/** The logical prefixes of all that a namespace stores in one of its built-in mounts. */
+export function areasOf(type: BuiltinType): readonly string[] {
+  return AREAS.filter(({ mount }) => mount === type).map(({ logical }) => logical);
+}
+
 /** Where a key or a prefix of `namespace` is stored. */
 export function storedKey(namespace: Pick<Namespace, 'id'> | undefined, key: string): string {
   const area = namespace && AREAS.find(({ logical }) => key.startsWith(logical));

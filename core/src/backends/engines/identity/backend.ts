@@ -7,7 +7,7 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { localAliasCleanup, moveLocalAliases } from './local-aliases.ts';
 import { mfaCleanup } from './mfa/cleanup.ts';
 import { codeCleanup } from './oidc/provider/codes.ts';
-import { oidcRoleRecovery } from './oidc/recovery.ts';
+import { oidcItems } from './oidc/recovery.ts';
 import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
 import { identityKeys } from './storage-keys.ts';
@@ -42,5 +42,5 @@ export const identityBackend: Backend = {
     codeCleanup,
   ],
   migrate: moveLocalAliases,
-  recovery: { items: () => [oidcRoleRecovery] },
+  recovery: { items: () => oidcItems },
 };

@@ -19,6 +19,7 @@ import { ENFORCEMENTS } from '../../../model/identity/mfa/enforcements.ts';
 import { METHODS } from '../../../model/identity/mfa/methods.ts';
 import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { asInSnapshot } from '../../../model/logical/recovery.ts';
 import { USES } from './mfa/passcode.ts';
 import { PENDING } from './mfa/pending.ts';
 import { CONFIG_KEY } from './oidc/config.ts';
@@ -27,10 +28,12 @@ import { CODES } from './oidc/provider/codes.ts';
 import { assignments, CLIENT_IDS, clients, providers, scopes } from './oidc/provider/entries.ts';
 import { providerPutBack } from './oidc/provider/put-back.ts';
 import { oidcPutBack } from './oidc/put-back.ts';
+import { carryClient } from './oidc/recovery.ts';
 import { ROLES } from './oidc/role-entry.ts';
+import { carryEntity, carryMfaSecret } from './recovery.ts';
 
 export const identityKeys: KeyTable = keyTable([
-  { keys: ENTITIES, class: 'grant', putBack: 'kernel' },
+  { keys: ENTITIES, class: 'grant', putBack: 'kernel', carry: carryEntity },
   { keys: `${ROOT}entity-name/`, class: 'index', path: 'entity' },
   { keys: ALIASES, class: 'index', path: 'entity' },
   { keys: `${ROOT}factor/`, class: 'index', path: 'entity' },
@@ -54,7 +57,7 @@ export const identityKeys: KeyTable = keyTable([
   { keys: METHODS, class: 'setting', putBack: 'kernel' },
   { keys: ENFORCEMENTS, class: 'setting', putBack: 'kernel' },
   { keys: `${ROOT}mfa/enforced`, class: 'index', path: 'mfa/login-enforcement' },
-  { keys: SECRETS, class: 'credential', putBack: 'kernel' },
+  { keys: SECRETS, class: 'credential', putBack: 'kernel', carry: carryMfaSecret, revokes: true },
   { keys: USES, class: 'revocation', putBack: 'kernel' },
   {
     keys: PENDING,
@@ -72,14 +75,16 @@ export const identityKeys: KeyTable = keyTable([
     keyPath: 'oidc/key/',
     describedAt: ['oidc/key/{name}'],
     putBack: oidcPutBack,
+    // A recovery gives it new key pairs.
+    carry: asInSnapshot,
   },
   { keys: ROLES, class: 'grant', putBack: oidcPutBack },
   { keys: `${ROOT}oidc/key-role/`, class: 'index', path: 'oidc/role' },
   { keys: providers.prefix, class: 'grant', putBack: providerPutBack },
   { keys: assignments.prefix, class: 'grant', putBack: providerPutBack },
   { keys: scopes.prefix, class: 'grant', putBack: providerPutBack },
-  { keys: clients.prefix, class: 'credential', putBack: providerPutBack },
-  { keys: CLIENT_IDS, class: 'index', path: 'oidc/client' },
+  { keys: clients.prefix, class: 'credential', putBack: providerPutBack, carry: carryClient },
+  { keys: CLIENT_IDS, class: 'index', path: 'oidc/client', carry: 'omit' },
   { keys: `${ROOT}oidc/key-client/`, class: 'index', path: 'oidc/client' },
   { keys: CODES, class: 'ephemeral', path: 'oidc/provider' },
 ]);

@@ -7,6 +7,7 @@ import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
+  keptUnless,
   planByRule,
   type Recoverable,
   type Recovering,
@@ -33,6 +34,7 @@ type Place = Recovering['past'];
 
 const DATA = 'data/';
 const OVER_MAX = 'A secret has more versions than max_versions. Its next write removes the oldest.';
+const KEEPS_SETTINGS = 'It keeps its present max_versions, cas_required and delete_version_after.';
 const FEWER_VERSIONS =
   'An existing secret gets no version back that it no longer lists. Recover it under a new name for all of them.';
 
@@ -86,6 +88,10 @@ function hasVersions(mount: MountEntry): boolean {
 /** The mount may have got versions only after the snapshot. */
 function historyAt({ view, mount, time }: Place, name: string): Promise<History | undefined> {
   return loadHistory({ view, mount: hasVersions(mount) ? mount : { ...mount, versionedSince: time } }, name);
+}
+
+function settingsOf({ maxVersions, casRequired, deleteVersionAfterMs }: History): unknown {
+  return [maxVersions, casRequired, deleteVersionAfterMs];
 }
 
 function numbersOf({ versions }: History): readonly number[] {
@@ -146,6 +152,7 @@ async function merge(at: Recovering, secret: Secret, here: History): Promise<Rec
       sameValue(document, await documentOf(at.view, to, here.currentVersion)));
   return {
     here: jsonEntry(here),
+    remarks: keptUnless(sameJson(settingsOf(here), settingsOf(past)), KEEPS_SETTINGS),
     isSame: isCurrent && ended.length === 0 && sameJson(here.customMetadata, past.customMetadata),
     async apply() {
       if (numbersOf(past).some((number) => number !== past.currentVersion && !shared.includes(number)))

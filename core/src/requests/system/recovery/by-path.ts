@@ -17,12 +17,21 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { SystemContext } from '../../kernel/core.ts';
 import { counterpart, tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
-import { type ItemOrder, isFolderName, itemOrder, notInSnapshot, planItem, recoveringOf } from './item.ts';
+import {
+  type ItemOrder,
+  isFolderName,
+  itemAt,
+  itemOrder,
+  notInSnapshot,
+  planItem,
+  recoveringOf,
+} from './item.ts';
 import { checkItemRights } from './item-rights.ts';
 import { askerOf } from './jobs.ts';
 import { LaterWrites } from './later-writes.ts';
 import { Permits } from './permits.ts';
 import { checkedPath, inSameMount } from './selection.ts';
+import { settingAt } from './settings.ts';
 
 type Found = { readonly id: string; readonly order: ItemOrder; readonly later: Later };
 
@@ -38,6 +47,10 @@ async function ask(call: SystemContext) {
     const tenant = await tenantOf(comparison, tx.namespace);
     const past = now && tenant && (await counterpart(comparison.past, tenant.past, now));
     if (now === undefined || past === undefined) throw notInSnapshot();
+    const below = request.path.slice(pathInNamespace(now).length);
+    const isSetting = source === request.path && now.type !== 'cubbyhole' && !itemAt(core, now, below);
+    const setting = isSetting && (await settingAt(comparison, { past, now }, below));
+    if (setting) return setting;
     const [from, to] = [
       await itemPath(comparison, now, source),
       await itemPath(comparison, now, request.path),
@@ -63,11 +76,13 @@ async function itemPath(comparison: Comparison, mount: MountEntry, path: string)
   return below;
 }
 
-function handle({ core, tx }: SystemContext, { id, order, later }: Found): Promise<Response> {
+function handle(call: SystemContext, { id, order, later }: Found): Promise<Response> {
+  const { core, tx } = call;
   return core.backups.loaded.use(id, async (snapshot) => {
     const warnings = new Set<string>();
     const run = {
       ...comparisonOf(core, snapshot),
+      caller: askerOf(call).caller,
       note: (_path: string, text: string) => warnings.add(text),
     };
     const plan = await planItem(await recoveringOf(run, tx, order.mounts, later), order);

@@ -4,9 +4,9 @@ import type { RecoveryChange } from '@holdfast/api/recovery';
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import { relativeTo } from '../../../base/namespace.ts';
-import { type Collection, RelatedRows } from '../../../model/logical/lost-writes.ts';
-import { mendingFor } from '../../../model/logical/recovery.ts';
+import type { Remark } from '../../../model/logical/recovery.ts';
 import { isServed } from '../../../model/mounts/builtin.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import {
@@ -16,19 +16,18 @@ import {
   nameOf,
 } from '../../../model/namespaces/registry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LedgerTransaction } from '../../../storage/ledger/ledger.ts';
-import type { Core } from '../../kernel/core.ts';
 import { counterpart, type Pair, type Tenant } from '../../kernel/snapshots/counterparts.ts';
-import { CORS_KEY } from '../config/cors.ts';
-import { UI_HEADERS_KEY } from '../config/ui/headers.ts';
-import { digestOf } from '../replication/put-back/items.ts';
-import { apiPath, Rules } from '../replication/put-back/rules.ts';
 import { keyOfOwner } from '../replication/stranded/lost-changes.ts';
 import { type Comparison, mountsOfNamespace, ownerFor, servedChildren, viewFor } from './comparison.ts';
+import { COMPARED, type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
+import { settingOrder } from './settings.ts';
+import { MOUNT_KEEPS, tunedOf, tuning } from './system-items.ts';
 import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 import { namespaceTasks } from './whole-namespace.ts';
@@ -37,26 +36,29 @@ import { namespaceTasks } from './whole-namespace.ts';
 export type Difference = Omit<RecoveryChange, 'recoverable'> & {
   /** Says who may see it. */
   readonly permit: Permit;
-  /** Those that undo it; absent when it cannot be recovered. */
-  readonly tasks?: (comparison: Comparison) => AsyncIterable<Task> | Iterable<Task>;
-};
+} & (
+    | {
+        readonly tasks: (comparison: Comparison) => AsyncIterable<Task> | Iterable<Task>;
+        readonly stays?: undefined;
+      }
+    | { readonly tasks?: undefined; readonly stays: Stays }
+  );
+
+/** Why no task undoes a difference. */
+type Stays = Pick<Remark, 'effect' | 'reason'>;
 
 /** Undefined marks a place to pause. */
 export type Differences = AsyncGenerator<Difference | undefined, void>;
 
-type Found = Pick<Difference, 'path' | 'kind' | 'change'>;
 type Rows = Pick<LedgerTransaction, 'range'>;
 
-/** The logical keys of built-in mounts. Tokens, leases and cubbyholes are not compared. */
-const AREAS: Readonly<Record<string, readonly string[]>> = {
-  system: ['shared/core/policy/', 'shared/core/quotas/', 'local/core/quotas/'],
-  identity: ['shared/identity/'],
-  token: ['shared/token/roles/'],
-  cubbyhole: [],
-};
-const AREAS_OF_ROOT: typeof AREAS = {
-  system: ['shared/core/audit', 'local/core/audit', CORS_KEY, UI_HEADERS_KEY],
-  token: ['local/token/roles/'],
+const CREATED = {
+  change: 'created',
+  stays: { effect: 'newer', reason: 'It was created later, and stays.' },
+} as const;
+const WRITE_AGAIN: Stays = {
+  effect: 'unrecoverable',
+  reason: 'It cannot be recovered by itself: write it again.',
 };
 
 const PAGE_ENTRIES_MAX = 128;
@@ -78,13 +80,59 @@ export async function* differencesIn(comparison: Comparison, tenant: Tenant, pre
     const tasks = (run: Comparison) => namespaceTasks(run, child, tenant.now, nameOf(child));
     if (now === undefined || now.isDeleting) yield { ...named(child), change: 'deleted', tasks };
     else if (!isSameTenant(child, now)) yield { ...named(child), change: 'replaced', tasks };
-    else if (await isServed(live, now)) yield* differencesIn(comparison, { past: child, now }, prefix);
+    else if (await isServed(live, now))
+      yield* differencesInChild(comparison, tenant, { past: child, now }, prefix);
   }
   for await (const child of servedChildren(live, tenant.now)) {
     if (overlaps(child.path, prefix) && !(await childNamespace(past, tenant.past, nameOf(child))))
-      yield { ...named(child), change: 'created' };
+      yield { ...named(child), ...CREATED };
     await comparison.pace();
   }
+}
+
+/** The same with the settings that the parent has for it. */
+export async function* differencesInChild(
+  comparison: Comparison,
+  parent: Tenant,
+  child: Pair<NamespaceEntry>,
+  prefix: string,
+): Differences {
+  const { past, now } = child;
+  const permit = namespacePermit(parent.now, nameOf(now));
+  const stays = { ...WRITE_AGAIN, reason: 'Its custom metadata cannot be recovered: write it again.' };
+  if (!sameJson(past.customMetadata, now.customMetadata))
+    yield { path: now.path, kind: 'namespace', change: 'changed', permit, stays };
+  yield* differencesIn(comparison, child, prefix);
+}
+
+/** In the path or the settings of a mount. */
+export async function* differencesInTuning(
+  comparison: Comparison,
+  { past, now }: Pair<MountEntry>,
+): Differences {
+  const settingsOf = ({ path, description, options, config }: MountEntry) => [
+    path,
+    description,
+    options,
+    config,
+  ];
+  if (sameJson(settingsOf(past), settingsOf(now))) return;
+  const systemOf = (tx: ReadTx, { namespace }: MountEntry) =>
+    mountAt(inNamespace(tx, namespace), 'mounts', 'sys/');
+  const [then, here] = [await systemOf(comparison.past, past), await systemOf(comparison.live, now)];
+  const named = {
+    path: mountRequestPath(now),
+    kind: 'mount',
+    change: 'changed',
+    permit: mountPermit(now.namespace, now),
+  } as const;
+  const [rule, name] = [tuning(comparison.core, now.table), `${now.path}tune`];
+  if (then && here && !sameJson(tunedOf(past), tunedOf(now)))
+    yield {
+      ...named,
+      tasks: () => [itemTask({ mounts: { past: then, now: here }, rule, from: name, to: name }, true)],
+    };
+  else yield { ...named, stays: { effect: 'kept', reason: MOUNT_KEEPS } };
 }
 
 function overlaps(path: string, prefix: string): boolean {
@@ -98,12 +146,6 @@ async function* ofMounts(comparison: Comparison, tenant: Tenant, prefix: string)
     kind: 'mount',
     permit: mountPermit(tenant.now, mount),
   });
-  const settingsOf = ({ path, description, options, config }: MountEntry) => [
-    path,
-    description,
-    options,
-    config,
-  ];
   const replacing = new Set<string>();
   for await (const past of mountsOfNamespace(comparison.past, tenant.past, pace)) {
     yield undefined;
@@ -121,10 +163,10 @@ async function* ofMounts(comparison: Comparison, tenant: Tenant, prefix: string)
     if (!overlaps(path, prefix)) continue;
     const past = await counterpart(comparison.past, tenant.past, now);
     if (past === undefined) {
-      if (!replacing.has(now.uuid)) yield { ...named(now), change: 'created' };
+      if (!replacing.has(now.uuid)) yield { ...named(now), ...CREATED };
       continue;
     }
-    if (!sameJson(settingsOf(past), settingsOf(now))) yield { ...named(now), change: 'changed' };
+    yield* differencesInTuning(comparison, { past, now });
     yield* differencesInMount(
       comparison,
       { past, now },
@@ -143,10 +185,16 @@ export async function* differencesInMount(
   const { core } = comparison;
   const { now } = mounts;
   const base = mountRequestPath(now);
-  const builtin = AREAS[now.type]?.concat((!now.namespace && AREAS_OF_ROOT[now.type]) || []);
+  const builtin = SINGLETON_TYPES.has(now.type)
+    ? familiesOf(core, now, COMPARED).map(({ keys }) => keys)
+    : undefined;
   const seen = new Set<string>();
   for (const isLocal of builtin || now.local ? [false] : [false, true]) {
-    const changesAt = await reader(comparison, mounts, isLocal, isWhole);
+    const pastView = await viewFor(core, comparison.past, mounts.past, isLocal);
+    const view = await viewFor(core, comparison.live, now, isLocal);
+    const changesOf = entryChanges(core, comparison.live, view, now);
+    const changesAt = async (key: string) =>
+      changesOf(key, await pastView.get(key), isWhole ? undefined : await view.get(key));
     const [then, here] = [ownerFor(core, mounts.past, isLocal), ownerFor(core, now, isLocal)];
     for (const area of builtin ?? recoveryOf(core, now)?.compared?.(now, below) ?? ['']) {
       for await (const rest of unequalKeys(
@@ -169,13 +217,18 @@ export async function* differencesInMount(
 async function differenceOf(
   { core, past, live, snapshot }: Comparison,
   mounts: Pair<MountEntry>,
-  found: Found,
+  entry: EntryChange,
 ): Promise<Difference> {
   const { now } = mounts;
-  const permit = { namespace: now.namespace, path: relativeTo(now.namespace, found.path), needs: [] };
+  const permit = { namespace: now.namespace, path: relativeTo(now.namespace, entry.path), needs: [] };
+  const found = { path: entry.path, kind: entry.kind, change: entry.change, permit };
   const item = itemAt(core, now, found.path.slice(mountRequestPath(now).length));
-  if (item?.rule.kind !== found.kind) return { ...found, permit };
-  const { rule, name } = item;
+  const order =
+    item?.rule.kind === found.kind
+      ? { mounts, rule: item.rule, from: item.name, to: item.name }
+      : settingOrder(core, mounts, entry);
+  if (order === undefined) return { ...found, stays: whyItStays(entry) };
+  const { rule, from: name } = order;
   let { change } = found;
   if (
     rule.exists &&
@@ -187,63 +240,24 @@ async function differenceOf(
     const place = { view: await viewFor(core, live, now), mount: now, time: core.env.clock.now() };
     change = (await rule.exists(place, name)) ? 'changed' : 'deleted';
   }
-  const tasks = () => [itemTask({ mounts, rule, from: name, to: name })];
-  return { ...found, change, permit, ...(change !== 'created' && { tasks }) };
+  return change === 'created'
+    ? { ...found, ...CREATED }
+    : { ...found, change, tasks: () => [itemTask(order, true)] };
 }
 
-/** Gives the changes that an entry holds, named by the put-back rules. */
-async function reader(
-  { core, past, live }: Comparison,
-  mounts: Pair<MountEntry>,
-  isLocal: boolean,
-  isWhole: boolean,
-) {
-  const mount = mounts.now;
-  const [rules, related, owner] = [new Rules(core), new RelatedRows(), ownerFor(core, mount, isLocal)];
-  const [pastView, view] = [
-    await viewFor(core, past, mounts.past, isLocal),
-    await viewFor(core, live, mount, isLocal),
-  ];
-  const place = { env: core.env, tx: inNamespace(live, mount.namespace), view, mount };
-  return async (key: string): Promise<readonly Found[]> => {
-    const [then, here] = [await pastView.get(key), isWhole ? undefined : await view.get(key)];
-    if (sameValue(then, here)) return [];
-    const ruling = rules.ruling({ owner, key, value: () => here ?? then });
-    if (ruling.way === 'none') return [];
-    if (ruling.way === 'items')
-      return ruling.rules.flatMap((rule) =>
-        ofCollection(core, mount, rule, { past: rule.items(then, key), now: rule.items(here, key) }),
-      );
-    const rows = new Map([[key, here ?? then]]);
-    const located = await ruling.rule.locate?.(mendingFor(place, rows, related), rows);
-    return [
-      {
-        path: located ? apiPath(mount, located) : ruling.path,
-        kind: ruling.rule.kind,
-        change: changeOf(then, here),
-      },
-    ];
-  };
-}
-
-function ofCollection(
-  core: Core,
-  mount: MountEntry,
-  rule: Collection,
-  { past, now }: Pair<ReadonlyMap<string, unknown>>,
-): readonly Found[] {
-  return [...new Set([...past.keys(), ...now.keys()])].flatMap((id) => {
-    const [then, here] = [past.get(id), now.get(id)];
-    const path =
-      digestOf(core, rule, then) === digestOf(core, rule, here) ? undefined : rule.itemPath(id, here, then);
-    return path === undefined
-      ? []
-      : { path: apiPath(mount, path), kind: rule.kind, change: changeOf(then, here) };
-  });
-}
-
-function changeOf(then: unknown, here: unknown): Found['change'] {
-  return then === undefined ? 'created' : here === undefined ? 'deleted' : 'changed';
+function whyItStays({ family, change, kind }: EntryChange): Stays {
+  const kept = (reason: string) => ({ effect: 'kept', reason }) as const;
+  if (family === undefined)
+    return { ...WRITE_AGAIN, reason: 'This version does not know the storage entry.' };
+  if (change === 'created') return CREATED.stays;
+  if (kind === 'member') return kept('The auth method decides at each login who is in an external group.');
+  // Each cluster removes its certificates and spent codes when they expire.
+  const expires = family.isLocal || family.keys.startsWith('local/');
+  if (change === 'deleted' && expires && family.class !== 'credential')
+    return kept('It was tidied, and stays removed.');
+  if (family.class === 'setting' || (family.class === 'revocation' && change === 'deleted'))
+    return WRITE_AGAIN;
+  return kept('It was revoked, used or replaced later, and stays so.');
 }
 
 /** The keys, without their prefixes, whose stored bytes differ; and undefined after each page. */

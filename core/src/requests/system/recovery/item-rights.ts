@@ -151,7 +151,7 @@ async function send(
     const { data } = await handler(await contextFor(endpoint, tx, operation, body));
     return operation === 'update' ? {} : data && JSON.parse(JSON.stringify(data));
   } catch (error) {
-    if (error instanceof Refusal && error.status < 500) return undefined;
+    if (error instanceof Refusal && error.status <= 500) return undefined;
     throw error;
   }
 }

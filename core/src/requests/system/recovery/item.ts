@@ -1,31 +1,31 @@
 /** Recovery of one item of a mount that exists: one transaction, by the rule of its backend. */
 
-import { toBase64, utf8 } from '../../../base/bytes.ts';
-import { paceOf } from '../../../base/pace.ts';
+import { toBase64 } from '../../../base/bytes.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import {
-  documents,
-  type Later,
-  type Recoverable,
-  type Recovering,
-  type Recovery,
-  type RecoveryPlan,
+import type {
+  Later,
+  Recoverable,
+  Recovering,
+  Recovery,
+  RecoveryPlan,
+  Remark,
 } from '../../../model/logical/recovery.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { backendOf, mountAt } from '../../../model/mounts/table.ts';
-import { PASSWORD_POLICIES } from '../../../model/policy/password-policy.ts';
-import { getPolicy, putPolicy } from '../../../model/policy/policies.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { asHandled } from '../capabilities-on.ts';
 import { type Comparison, rolledBack, viewFor } from './comparison.ts';
+import { identityItems } from './identity-items.ts';
 import { checkItemRights } from './item-rights.ts';
+import { IS_SET_BACK, RESTRICTING, RETURNS } from './later-changes.ts';
 import { WAL_IS_INCOMPLETE } from './later-writes.ts';
-import type { Permit } from './permits.ts';
-import type { Run, Task } from './task.ts';
+import { type Permit, Permits } from './permits.ts';
+import { systemRecovery } from './system-items.ts';
+import type { Outcome, Run, Task } from './task.ts';
 
 export type Item = { readonly rule: Recoverable; readonly name: string };
 
@@ -36,24 +36,14 @@ export type ItemOrder = {
   readonly to: string;
 };
 
-const ACL_POLICY: Recoverable = {
-  kind: 'policy',
-  folder: 'policies/acl/',
-  async plan({ past, tx, env }, from, to) {
-    const [then, here] = [await getPolicy(past.view, from), await getPolicy(tx, to)];
-    if (then === undefined || then.name === 'root') return undefined;
-    const apply = async () => void (await putPolicy(tx, to, then.text, paceOf(env)));
-    return { here: here && utf8(here.text), isSame: here?.text === then.text, apply };
-  },
-};
+export const EXISTS = 'It exists, and only missing items are recovered.';
 
-const OF_SYSTEM: Recovery = {
-  items: () => [ACL_POLICY, documents('policy', PASSWORD_POLICIES, 'policies/password/')],
-  canonical: (_mount, path) => path.replace(/^policy\//, ACL_POLICY.folder),
-};
-
-export function recoveryOf({ backends }: Core, mount: MountEntry): Recovery | undefined {
-  return mount.type === 'system' ? OF_SYSTEM : backendAt(backends, mount)?.recovery;
+export function recoveryOf(core: Core, mount: MountEntry): Recovery | undefined {
+  if (mount.type === 'system') return systemRecovery(core);
+  const own = backendAt(core.backends, mount)?.recovery;
+  return own && mount.type === 'identity'
+    ? { ...own, items: () => [...identityItems(core), ...own.items(mount)] }
+    : own;
 }
 
 /** A path below `mount` as its rules have it: without a second name, and in the letter case that is stored. */
@@ -86,7 +76,7 @@ export function itemOrder(core: Core, mounts: Pair<MountEntry>, path: string, to
       ?.items(mounts.now)
       .map(({ folder }) => folder);
     throw badRequest(
-      `this path cannot be recovered${folders ? `: the mount recovers what is below ${folders.join(', ')}` : ''}`,
+      `this path cannot be recovered${folders ? `: the mount recovers its settings and what is below ${folders.join(', ')}` : ''}`,
     );
   }
   if (target?.rule.folder !== source.rule.folder || isFolderName(source.name) !== isFolderName(target.name))
@@ -100,13 +90,15 @@ export function isFolderName(name: string): boolean {
 
 /** What the rules see of a mount in `tx`. */
 export async function recoveringOf(
-  { core, past, snapshot, note }: Comparison & Pick<Run, 'note'>,
+  { core, past, snapshot, note, caller }: Comparison & Pick<Run, 'note' | 'caller'>,
   tx: Tx,
   mounts: Pair<MountEntry>,
   later: Later,
   isLocal = false,
 ): Promise<Recovering> {
   const mount = mounts.now;
+  const permits = new Permits(core, caller);
+  const at = (below: string) => ({ namespace: mount.namespace, path: pathInNamespace(mount) + below });
   for (const text of later.notes) note(mountRequestPath(mount), text);
   return {
     env: core.env,
@@ -115,6 +107,13 @@ export async function recoveringOf(
     mount,
     past: { view: await viewFor(core, past, mounts.past, isLocal), mount: mounts.past, time: snapshot.time },
     later,
+    rights: {
+      maySee: (path) => permits.show(at(path)),
+      isForbidden: (path) => permits.forbids(at(path), []),
+      mayRecover: async (path) =>
+        (await permits.allow([{ ...at(path), needs: ['recover'] }])) &&
+        !(await permits.forbids(at(path), [])),
+    },
     note(text) {
       if (!later.isKnown) note(mountRequestPath(mount), WAL_IS_INCOMPLETE);
       note(mountRequestPath(mount), text);
@@ -137,7 +136,29 @@ export async function planItem(at: Recovering, { rule, from, to }: ItemOrder): P
   return plan;
 }
 
-export function itemTask(order: ItemOrder): Task {
+/** Whatever is written, but for a secret or a restriction, grants what it granted in the snapshot. */
+export function remarksOf(
+  { mounts, rule, from, to }: ItemOrder,
+  plan: RecoveryPlan,
+): readonly Required<Remark>[] {
+  const { here, isSame, remarks = [] } = plan;
+  const isSilent =
+    isSame ||
+    rule.kind === 'secret' ||
+    (here === undefined && RESTRICTING.includes(rule.kind)) ||
+    remarks.some(({ effect, path }) => effect === 'regains' && path === undefined);
+  const reason =
+    from !== to ? 'The copy allows what its original allowed in the snapshot.' : here ? IS_SET_BACK : RETURNS;
+  const all: readonly Remark[] = isSilent ? remarks : [{ effect: 'regains', reason }, ...remarks];
+  return all.map(({ path = rule.folder + to, kind = rule.kind, ...rest }) => ({
+    ...rest,
+    kind,
+    path: mountRequestPath(mounts.now) + path,
+  }));
+}
+
+/** With `isDifferent` the item is known to differ from the snapshot, so it is named even if there is nothing to write. */
+export function itemTask(order: ItemOrder, isDifferent = false): Task {
   const { mounts, rule, from, to } = order;
   const permit = (name: string, ...needs: Permit['needs']): Permit => ({
     namespace: mounts.now.namespace,
@@ -147,30 +168,56 @@ export function itemTask(order: ItemOrder): Task {
   const follows = rule.needsLater && mounts.past;
   /** A digest of what the dry run found at the target. Until it has found something, only an absent item is written. */
   let seen: string | undefined;
+  let staysDifferent = false;
+  const kept = (reason: string) =>
+    [
+      { path: mountRequestPath(mounts.now) + rule.folder + to, kind: rule.kind, effect: 'kept', reason },
+    ] as const;
   return {
     kind: rule.kind,
     path: mountRequestPath(mounts.now) + rule.folder + from,
     to: mountRequestPath(mounts.now) + rule.folder + to,
     permits: from === to ? [permit(to, 'recover')] : [permit(from, 'read'), permit(to, 'recover')],
     target: mounts.now,
-    follows,
+    follows: follows ? [follows] : [],
     async perform(run, permits) {
       const { core } = run;
       if (run.isDry) seen = '';
       const later = await run.history.of(follows, mounts.now);
       const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, mounts, later), order);
       await checkItemRights(run, permits, order, planIn);
-      const work = async (tx: Tx) => {
-        const { here, isSame, apply } = await planIn(tx);
+      let remarks: readonly Required<Remark>[] = [];
+      const work = async (tx: Tx): Promise<Outcome> => {
+        const at = await recoveringOf(run, tx, mounts, later);
+        const plan = await planItem(at, order);
+        const { here, isSame } = plan;
         const digest = here === undefined ? '' : toBase64(core.env.crypto.sha256(here));
-        if (run.isDry) seen = digest;
-        if (isSame) return 'same';
-        if (seen !== undefined && seen !== digest) return 'conflict';
-        await apply();
+        remarks = remarksOf(order, plan);
+        if (run.isDry) [seen, staysDifferent] = [digest, isDifferent && isSame && remarks.length === 0];
+        if (isSame)
+          return {
+            result: 'same',
+            remarks: staysDifferent ? kept('Its later versions and credentials stay.') : remarks,
+          };
+        if (
+          run.isMissingOnly &&
+          here &&
+          (await rule.exists?.({ ...at, time: core.env.clock.now() }, to)) !== false
+        )
+          return { remarks: kept(EXISTS) };
+        if (seen !== undefined && seen !== digest)
+          return { result: 'conflict', reason: 'it was written after the dry run' };
+        await plan.apply();
         tx.afterCommit(() => run.share.countOwn());
-        return here === undefined ? 'create' : 'update';
+        return { result: here === undefined ? 'create' : 'update', remarks };
       };
-      return run.isDry ? rolledBack(core, work) : core.store.transact(work);
+      if (!run.isDry) return core.store.transact(work);
+      return rolledBack(core, work).catch((error: unknown) => {
+        // It may lack only an item that the recovery writes before it, so what it would grant is named all the same.
+        if (isDifferent && error instanceof Refusal && error.status === 400)
+          return { result: 'refused', reason: error.message, remarks };
+        throw error;
+      });
     },
   };
 }

@@ -8,7 +8,8 @@ import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts'
 import { ownerOf, Shares } from '../../../base/shares.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Core, SystemContext } from '../../kernel/core.ts';
-import { type Order, type Origin, type Planned, RecoveryJob, TASKS_MAX } from './job.ts';
+import { type Origin, RecoveryJob } from './job.ts';
+import { type Order, type Planned, TASKS_MAX } from './plan.ts';
 
 export type Asker = {
   readonly core: Core;

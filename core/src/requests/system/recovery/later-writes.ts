@@ -4,17 +4,31 @@ import type { WalReader } from '../../../backup/wal-since.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import {
+  BUILTIN_TYPES,
+  builtinUuid,
+  type Namespace,
+  namespaceId,
+  namespacePath,
+  parseBuiltinUuid,
+  sameNamespace,
+} from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { ENTITIES } from '../../../model/identity/keys.ts';
 import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
 import type { Later, LaterWrite } from '../../../model/logical/recovery.ts';
-import { backendAt } from '../../../model/mounts/catalog.ts';
+import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
 import { type MountEntry, uuidStem } from '../../../model/mounts/mount.ts';
 import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
+import { CHILDREN, descend, isSameTenant, type NamespaceEntry } from '../../../model/namespaces/registry.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
+import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
+import { GUARDING } from './later-changes.ts';
 import { readStranded, type Taker } from './stranded-writes.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
@@ -55,7 +69,7 @@ export class LaterWrites {
   /** Filled by `readAll`. */
   readonly passcodes: UsedPasscodes;
   readonly #comparison: Comparison;
-  /** By the stem of the UUID. */
+  /** By the stem of the UUID. A built-in mount is there by its type and the ID of its namespace, and those of its recoveries. */
   readonly #followed = new Map<string, Followed>();
   /** UUIDs of the mounts whose deletion is ordered. */
   readonly #purged = new Set<string>();
@@ -72,8 +86,8 @@ export class LaterWrites {
     this.#comparison = comparison;
     this.#reader = { position: snapshot, take: (record) => this.#take(record) };
     for (const mount of mounts) {
-      this.#followed.set(uuidStem(mount.uuid), {
-        keys: backendAt(core.backends, mount)?.keys,
+      this.#followed.set(followedAs(mount), {
+        keys: keyTableOf(core.backends, mount),
         writes: new Map(),
         stranded: new Map(),
         homes: new Map([[mount.uuid, mount.namespace]]),
@@ -86,7 +100,7 @@ export class LaterWrites {
   /** Up to the present. Refusal 400 when they are another tenant's, 413 for too many, 503 while a backup or a stranded set cannot be read. */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<Later> {
     if (mount === undefined) return nothing();
-    const followed = this.#followed.get(uuidStem(mount.uuid));
+    const followed = this.#followed.get(followedAs(mount));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
       !followed.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
@@ -125,8 +139,7 @@ export class LaterWrites {
   }
 
   #takerOfRevocation(key: string): Taker | undefined {
-    const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
-    const followed = this.#followed.get(uuidStem(uuid));
+    const { followed, below } = this.#locate(key);
     if (followed === undefined || !familyOf(followed.keys, below)?.revokes) return undefined;
     return (value, index) => {
       this.#mustHaveRoom();
@@ -149,15 +162,21 @@ export class LaterWrites {
       if (value !== undefined) this.passcodes.takerOf(key)?.(await this.#plaintext(key, value), index);
       if (value !== undefined && partOfKey(key) !== undefined)
         this.#seeMounts(mountsIn(key, await this.#plaintext(key, value)));
-      const [, uuid = '', below = ''] = IN_MOUNT.exec(key) ?? [];
-      const followed = this.#followed.get(uuidStem(uuid));
+      if (value !== undefined && key.startsWith(CHILDREN))
+        await this.#seeNamespace(parseJsonEntry(await this.#plaintext(key, value)));
+      const { followed, uuid, below } = this.#locate(key);
       if (followed === undefined || (value === undefined && this.#purged.has(uuid))) continue;
       const { keys, writes, homes } = followed;
-      if (!familyOf(keys, below)?.isFollowed) continue;
+      const family = familyOf(keys, below);
+      if (family === undefined || !(family.isFollowed || GUARDING.includes(family.class))) continue;
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
       const last = known.at(-1);
       const moved = last?.index === index && last.uuid === uuid ? known.pop() : undefined;
+      // A login may write its entity anew, and a large group is large each time. Only their last values count.
+      const isOutdated = !moved && value && last?.value && last.uuid === uuid;
+      if (isOutdated && (!family.isFollowed || below.startsWith(ENTITIES)))
+        this.#bytes -= WRITE_BYTES + (known.pop()?.value?.length ?? 0);
       known.push({
         index,
         uuid,
@@ -169,6 +188,40 @@ export class LaterWrites {
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     }
     for (const uuid of removedBy(ops)) this.#purged.add(uuid);
+  }
+
+  /** The mount of a stored key, and the key as its table has it. */
+  #locate(key: string): {
+    readonly followed: Followed | undefined;
+    readonly uuid: string;
+    readonly below: string;
+  } {
+    const [, uuid = '', below] = IN_MOUNT.exec(key) ?? [];
+    if (below === undefined) {
+      // No item of the root namespace's other built-in mounts reads later writes.
+      const followed = /^\w+\/identity\//.test(key)
+        ? this.#followed.get(`identity ${namespaceId(undefined)}`)
+        : undefined;
+      return { followed, uuid: followed?.homes.keys().next().value ?? '', below: key };
+    }
+    const builtin = parseBuiltinUuid(uuid) && logicalKey(key);
+    if (builtin)
+      return { followed: this.#followed.get(`${builtin.mount} ${builtin.id}`), uuid, below: builtin.key };
+    return { followed: this.#followed.get(uuidStem(uuid)), uuid, below };
+  }
+
+  /** A namespace that was recovered under its own name continues that of the snapshot. What its deletion removes is no revocation. */
+  async #seeNamespace(now: NamespaceEntry): Promise<void> {
+    const past = (await descend(this.#comparison.past, undefined, now.path)).chain.at(-1);
+    if (past?.path !== now.path || !isSameTenant(past, now)) return;
+    for (const type of BUILTIN_TYPES) {
+      const [followed, uuid] = [this.#followed.get(`${type} ${past.id}`), builtinUuid(type, now.id)];
+      if (followed === undefined) continue;
+      this.#followed.set(`${type} ${now.id}`, followed);
+      followed.homes.set(uuid, now);
+      if (now.isDeleting) this.#purged.add(uuid);
+      else this.#purged.delete(uuid);
+    }
   }
 
   #seeMounts(mounts: readonly MountEntry[]): void {
@@ -193,6 +246,10 @@ export class LaterWrites {
       throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
     return value;
   }
+}
+
+function followedAs({ type, uuid, namespace }: MountEntry): string {
+  return SINGLETON_TYPES.has(type) ? `${type} ${namespaceId(namespace)}` : uuidStem(uuid);
 }
 
 /** A namespace that was recovered under another name may have another owner, whose writes stay there. */

@@ -15,12 +15,12 @@ type Call = SystemContext<typeof sysRecoveryRecover>;
 const WAIT_MS = 5000;
 
 async function ask(call: Call) {
-  const { snapshot_id, dry_run, plan_id } = call.fields;
+  const { snapshot_id, dry_run, missing_only, plan_id } = call.fields;
   const path = checkedPath('path', call.fields.path);
   const to = checkedPath('to', call.fields.to || path);
   return {
     asker: askerOf(call),
-    order: { snapshot_id, path, to, dry_run },
+    order: { snapshot_id, path, to, dry_run, missing_only },
     planId: plan_id,
     origin: { request: call.request, mount: call.mount },
   };

@@ -16,10 +16,24 @@ import { findMount } from '../../../model/mounts/table.ts';
 import { checkNamespaceName, isNamespaceName } from '../../../model/namespaces/names.ts';
 import { childNamespace, isSameTenant } from '../../../model/namespaces/registry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import { counterpart, type Tenant } from '../../kernel/snapshots/counterparts.ts';
-import type { Comparison } from './comparison.ts';
-import { type Differences, differencesIn, differencesInMount } from './differences.ts';
-import { canonicalPath, type ItemOrder, isFolderName, itemOrder, itemTask, notInSnapshot } from './item.ts';
+import { counterpart, type Pair, type Tenant } from '../../kernel/snapshots/counterparts.ts';
+import { type Comparison, viewFor } from './comparison.ts';
+import {
+  type Differences,
+  differencesInChild,
+  differencesInMount,
+  differencesInTuning,
+} from './differences.ts';
+import {
+  canonicalPath,
+  type ItemOrder,
+  isFolderName,
+  itemAt,
+  itemOrder,
+  itemTask,
+  notInSnapshot,
+} from './item.ts';
+import { settingAt } from './settings.ts';
 import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 import { namespaceTasks } from './whole-namespace.ts';
@@ -28,9 +42,9 @@ export type Selected =
   | { readonly kind: 'item'; readonly task: Task }
   /** The first task is the mount or the namespace itself. */
   | { readonly kind: 'whole'; readonly tasks: AsyncIterable<Task> | Iterable<Task> }
-  | { readonly kind: 'folder'; readonly tasks: AsyncIterable<Task> };
+  | { readonly kind: 'folder'; readonly differences: Differences };
 
-const ADMINISTRATIVE = /^sys\/(?:mounts\/|namespaces\/|(?=auth\/))(?=.)/;
+const ADMINISTRATIVE = /^sys\/(?:mounts\/|namespaces\/|(?=auth\/))(?=.)(?!.+\/tune$)/;
 
 /** Refusal 400 for a path that no request could have. */
 export function checkedPath(field: string, given: string): string {
@@ -72,7 +86,7 @@ export async function select(
   const newName = to.replace(/\/$/, '');
   checkNamespaceName(newName);
   if (child !== undefined && newName === name)
-    return { kind: 'folder', tasks: undoing(comparison, differencesIn(comparison, child, '')) };
+    return { kind: 'folder', differences: differencesInChild(comparison, tenant, child, '') };
   return { kind: 'whole', tasks: namespaceTasks(comparison, past, tenant.now, newName) };
 }
 
@@ -108,7 +122,9 @@ async function selectInMount(
   const mounts = { past, now: here.mount };
   const below = await canonicalPath(comparison, here.mount, here.rest);
   if (isInPlace && isFolderName(below))
-    return { kind: 'folder', tasks: undoing(comparison, differencesInMount(comparison, mounts, below)) };
+    return { kind: 'folder', differences: inFolder(comparison, mounts, below) };
+  const setting = isInPlace ? await settingFor(comparison, mounts, here.rest, below) : undefined;
+  if (setting !== undefined) return { kind: 'item', task: itemTask(setting) };
   const order = itemOrder(
     core,
     mounts,
@@ -116,7 +132,7 @@ async function selectInMount(
     await inSameMount(comparison, here.mount, isFolderName(below) ? mountPath(to) : to),
   );
   return isFolderName(order.from)
-    ? { kind: 'folder', tasks: copying(comparison, order) }
+    ? { kind: 'folder', differences: copying(comparison, order) }
     : { kind: 'item', task: itemTask(order) };
 }
 
@@ -127,15 +143,41 @@ export function inSameMount(comparison: Comparison, mount: MountEntry, path: str
   return canonicalPath(comparison, mount, path.slice(base.length));
 }
 
-async function* undoing(comparison: Comparison, differences: Differences): AsyncGenerator<Task> {
-  for await (const difference of differences) yield* difference?.tasks?.(comparison) ?? [];
+/** The setting at a path, unless that names an item: `config` is also the name of a secret, if the snapshot has one. */
+export async function settingFor(
+  comparison: Comparison,
+  mounts: Pair<MountEntry>,
+  typed: string,
+  canonical: string,
+): Promise<ItemOrder | undefined> {
+  const { core, past, snapshot } = comparison;
+  const item = itemAt(core, mounts.now, canonical);
+  if (item === undefined) return settingAt(comparison, mounts, canonical);
+  const then = { view: await viewFor(core, past, mounts.past), mount: mounts.past, time: snapshot.time };
+  return (await item.rule.exists?.(then, item.name)) === false
+    ? settingAt(comparison, mounts, typed)
+    : undefined;
 }
 
-async function* copying(comparison: Comparison, order: ItemOrder): AsyncGenerator<Task> {
+async function* inFolder(comparison: Comparison, mounts: Pair<MountEntry>, below: string): Differences {
+  if (below === '') yield* differencesInTuning(comparison, mounts);
+  // Entities and groups are listed by ID, and their aliases with them.
+  const listed =
+    mounts.now.type === 'identity'
+      ? below.replace(/^(entity|group)(?:\/name|-alias(?:\/id)?)\/$/, '$1/')
+      : below;
+  yield* differencesInMount(comparison, mounts, listed);
+}
+
+async function* copying(comparison: Comparison, order: ItemOrder): Differences {
   const { mounts, rule, from, to } = order;
   for await (const difference of differencesInMount(comparison, mounts, rule.folder + from, true)) {
     if (difference?.tasks === undefined) continue;
     const name = difference.path.slice((mountRequestPath(mounts.now) + rule.folder + from).length);
-    yield itemTask({ ...order, from: from + name, to: to + name });
+    yield {
+      ...difference,
+      change: 'deleted',
+      tasks: () => [itemTask({ ...order, from: from + name, to: to + name })],
+    };
   }
 }

@@ -3,6 +3,7 @@
 import type { RecoveryItem } from '@holdfast/api/recovery';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import type { Caller } from '../../../model/logical/context.ts';
+import type { Remark } from '../../../model/logical/recovery.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { CommitShare } from './commit-share.ts';
@@ -12,6 +13,7 @@ import { type Permit, Permits } from './permits.ts';
 
 export type Run = Comparison & {
   readonly isDry: boolean;
+  readonly isMissingOnly: boolean;
   readonly caller: Caller;
   /** The one that started it. */
   readonly request: Request;
@@ -23,6 +25,13 @@ export type Run = Comparison & {
   readonly advance: (entries: number) => void;
 };
 
+/** `result` is absent for an item that the order excludes. The paths of `remarks` count from the root namespace. */
+export type Outcome = {
+  readonly result?: RecoveryItem['result'];
+  readonly reason?: string;
+  readonly remarks?: readonly Required<Remark>[];
+};
+
 export type Task = {
   readonly kind: string;
   /** From the root namespace. */
@@ -32,10 +41,10 @@ export type Task = {
   readonly permits: readonly [Permit, ...Permit[]];
   /** The mount that it writes, whose durability counts. */
   readonly target: MountEntry;
-  /** The mount of the snapshot whose later writes it needs. */
-  readonly follows: MountEntry | undefined;
+  /** The mounts of the snapshot whose later writes it needs. */
+  readonly follows: readonly MountEntry[];
   /** A Refusal means that nothing of it serves. */
-  readonly perform: (run: Run, permits: Permits) => Promise<Exclude<RecoveryItem['result'], 'refused'>>;
+  readonly perform: (run: Run, permits: Permits) => Promise<Outcome>;
 };
 
 /** For the start and the end of a long task. Refusal 403 when the caller has lost the right to it. */

@@ -13,7 +13,7 @@ import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import { needsStorage } from '../../../model/leases/owned.ts';
 import { familyToRecover } from '../../../model/logical/key-table.ts';
-import type { Later, Recovery } from '../../../model/logical/recovery.ts';
+import type { Later, Recovery, Remark } from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
@@ -48,6 +48,7 @@ import { keyTableOf } from '../storage-keys.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
 import { READING, refuseEscape, USING } from './copy-rights.ts';
 import { recoveringOf, recoveryOf } from './item.ts';
+import { laterChanges } from './later-changes.ts';
 import { MOVED_AWAY } from './later-writes.ts';
 import { mountPermit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
@@ -84,26 +85,27 @@ export function mountTask(
   const namespace = home && { id: home.id, path: home.path };
   const target = { ...past, namespace, path, accessor: accessorIn(core.env, home, past) };
   const permits = within ?? [mountPermit(home, past), mountPermit(home, target)];
-  const follows = needsLater(core, past) ? past : undefined;
+  // Static secrets grant nothing, so the WAL need not be read for them.
+  const follows = past.type === 'kv' ? undefined : past;
   return {
     kind: 'mount',
     path: mountRequestPath(past),
     to: mountRequestPath(target),
     permits,
     target,
-    follows,
+    follows: follows ? [follows] : [],
     async perform(run) {
       const there = await mountAt(inNamespace(run.live, home), past.table, path);
       if (there && (isSameMount(there, past) || (within && there.accessor === target.accessor)))
-        return 'same';
+        return { result: 'same' };
       const [busy, stem] = [core.memory.of(BUSY), uuidStem(past.uuid)];
       if (busy.has(stem)) throw new Refusal(409, 'another recovery of this mount is running');
       busy.add(stem);
       try {
         const prepared = await prepare(run, past, target);
         await checkRights(run, prepared, permits);
-        await recoverMount(run, prepared, await run.history.of(follows, target), permits);
-        return 'create';
+        const remarks = await recoverMount(run, prepared, await run.history.of(follows, target), permits);
+        return { result: 'create', remarks };
       } finally {
         busy.delete(stem);
       }
@@ -268,13 +270,21 @@ async function recoverMount(
   prepared: Prepared,
   later: Later,
   permits: Task['permits'],
-): Promise<void> {
+): Promise<readonly Required<Remark>[]> {
   const { mounts, original, recovery } = prepared;
   const placeIn = async (tx: Tx, isLocal = false) => ({
     ...(await recoveringOf(run, tx, mounts, later, isLocal)),
     isCopy: original !== undefined,
   });
   const preview = await placeIn(run.live);
+  const remarks = [...(await laterChanges(run, preview))];
+  if (mounts.now.table === 'auth')
+    remarks.push({
+      path: mountRequestPath(mounts.now),
+      kind: 'mount',
+      effect: 'regains',
+      reason: 'Its users and roles can log in again.',
+    });
   const caveat = await recovery.caveat?.(preview);
   if (caveat !== undefined) preview.note(caveat);
   if (original !== undefined)
@@ -308,7 +318,7 @@ async function recoverMount(
     await copy([...added], false);
     await checkRights(run, prepared, permits);
   };
-  if (run.isDry) return fill();
+  if (run.isDry) return fill().then(() => remarks);
   await stage(run, [mounts.now], {
     fill,
     async mount(tx) {
@@ -318,4 +328,5 @@ async function recoverMount(
       await recoverQuotas(run, tx, { past: mounts.past.namespace, now: mounts.now.namespace }, mounts);
     },
   });
+  return remarks;
 }

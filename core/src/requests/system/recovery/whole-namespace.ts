@@ -3,10 +3,6 @@
  * It appears with its policies, identities and MFA enforcements. Its mounts and children follow as tasks of their own.
  */
 
-import { putUse, USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
-import { KEYS as OIDC_KEYS } from '../../../backends/engines/identity/oidc/named-key.ts';
-import { withNewPairs } from '../../../backends/engines/identity/oidc/recovery.ts';
-import { type Bytes, EMPTY, textIn, utf8 } from '../../../base/bytes.ts';
 import { base62 } from '../../../base/ids.ts';
 import {
   BUILTIN_TYPES,
@@ -18,8 +14,6 @@ import {
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { indexForeignMembers, type Members } from '../../../model/identity/foreign-members.ts';
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
-import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
-import { familyToRecover } from '../../../model/logical/key-table.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
@@ -41,33 +35,20 @@ import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
 import { mountDeps } from '../../kernel/mounts/deps.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
-import { builtinTableOf } from '../storage-keys.ts';
+import { builtinData } from './builtin-data.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
 import { refuseEscape, USING } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
-import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
-import { confirmPermits, type Run, type Task } from './task.ts';
-import { accessorIn, mountTask } from './whole-mount.ts';
-
-/** What comes back of its built-in mounts. Pending logins and authorization codes do not. */
-const AREAS: readonly string[] = [
-  'shared/core/policy/',
-  'shared/identity/',
-  'shared/token/roles/',
-  'local/identity/alias/',
-  'local/identity/entity/',
-  'local/identity/factor/',
-];
+import { type StagedWrite, stage } from './staged.ts';
+import { confirmPermits, type Outcome, type Run, type Task } from './task.ts';
+import { mountTask } from './whole-mount.ts';
 
 /** Those that its identity data may need. A restore may have ended their use on this cluster. */
 const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-local'];
 
 const NEW_ID =
   'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';
-
-const PASSCODES_UNKNOWN =
-  'It is unknown which MFA passcodes were used last, so those that are valid now are refused.';
 
 /** A namespace that an interrupted recovery has left gets what it lacks. It serves, so its lock and the policies on its paths apply. */
 export async function* namespaceTasks(
@@ -97,11 +78,11 @@ export async function* namespaceTasks(
     to: path,
     permits,
     target: builtinMount(now, 'system'),
-    follows: undefined,
+    follows: BUILTIN_TYPES.map((type) => builtinMount(past, type)),
     async perform(run) {
       if (!isResumed) return recoverNamespace(run, { past, now }, parent, permits);
       await refuseLocked(run.live, now);
-      return 'same';
+      return { result: 'same' };
     },
   };
   if (there !== undefined && !isResumed) return;
@@ -148,7 +129,7 @@ async function recoverNamespace(
   pair: Pair<NamespaceEntry>,
   parent: Namespace | undefined,
   permits: Task['permits'],
-): Promise<'create'> {
+): Promise<Outcome> {
   const { core } = run;
   const { now } = pair;
   const past = inNamespace(run.past, pair.past);
@@ -163,24 +144,9 @@ async function recoverNamespace(
   await check(run, run.live, pair, parent);
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
-  const renamed = await accessorRenaming(run, pair);
+  const data = await builtinData(run, pair);
   const fill = async (write?: StagedWrite) => {
-    for (const area of AREAS) {
-      for await (const keys of pagesOf(run, past, area)) {
-        for (const key of keys) familyToRecover(builtinTableOf(key), key);
-        if (write === undefined) continue;
-        const rekeyed = new Map<string, Bytes>();
-        for (const key of keys.filter((one) => one.startsWith(OIDC_KEYS)))
-          rekeyed.set(key, await withNewPairs(core.env, run.snapshot.signal, (await past.get(key)) ?? EMPTY));
-        await copyKeys(run, write, keys, async (tx) => async (key) => {
-          const value = rekeyed.get(key) ?? (await past.get(key)) ?? EMPTY;
-          const document = textIn(value);
-          inNamespace(tx, now).put(renamed(key), document === undefined ? value : utf8(renamed(document)));
-          await run.pace();
-        });
-      }
-    }
-    await carryUsedPasscodes(run, pair, write);
+    await data.copy(write);
     await checkRights();
   };
   const builtins = BUILTIN_TYPES.map((type) => builtinMount(now, type));
@@ -203,38 +169,5 @@ async function recoverNamespace(
     await recoverQuotas(run, tx, pair);
   };
   await (run.isDry ? fill() : stage(run, builtins, { fill, mount }));
-  return 'create';
-}
-
-async function carryUsedPasscodes(
-  run: Run,
-  pair: Pair<NamespaceEntry>,
-  write: StagedWrite | undefined,
-): Promise<void> {
-  const past = inNamespace(run.past, pair.past);
-  for await (const keys of pagesOf(run, past, SECRETS)) {
-    const isComplete = await run.history.readAll();
-    if (!isComplete) run.note(pair.now.path, PASSCODES_UNKNOWN);
-    if (write === undefined) continue;
-    await copyKeys(run, write, keys, async (tx) => async (key) => {
-      const secret = await getJson<MfaSecret>(past, key);
-      const use =
-        secret && run.history.passcodes.of(secret, await getJson<Use>(past, USES + secret.id), isComplete);
-      if (secret && use) putUse(inNamespace(tx, pair.now), secret.id, use);
-    });
-  }
-}
-
-/** Replaces the accessors of its auth methods wherever they stand: in aliases, enforcements and templates. */
-async function accessorRenaming(
-  run: Run,
-  { past, now }: Pair<NamespaceEntry>,
-): Promise<(text: string) => string> {
-  const accessors = new Map<string, string>();
-  for await (const mount of mountsOfNamespace(run.past, past, run.pace))
-    accessors.set(
-      mount.accessor,
-      mount.type === 'token' ? builtinMount(now, 'token').accessor : accessorIn(run.core.env, now, mount),
-    );
-  return (text) => text.replace(/\bauth_[\w-]+/g, (word) => accessors.get(word) ?? word);
+  return { result: 'create', remarks: data.remarks };
 }

@@ -1,22 +1,96 @@
-/** Roles and keys of identity tokens from a snapshot. The copy of a role is another audience. */
+/** Roles, keys and clients of identity tokens from a snapshot. The copy of a role is another audience. */
+
 import type { Bytes } from '../../../../base/bytes.ts';
 import type { Env, Signal } from '../../../../base/env.ts';
 import { base62 } from '../../../../base/ids.ts';
-import { documents, type Recoverable } from '../../../../model/logical/recovery.ts';
-import { jsonEntry, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
-import { bothPairs, makePairs, type NamedKey } from './named-key.ts';
+import { sameJson } from '../../../../base/json.ts';
+import { createScope } from '../../../../base/scope.ts';
+import {
+  type Carry,
+  documents,
+  lastStored,
+  mustBeInPlace,
+  planByRule,
+  type Recoverable,
+} from '../../../../model/logical/recovery.ts';
+import { jsonEntry, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { bothPairs, getNamedKey, KEYS, makePairs, type NamedKey, putNamedKey } from './named-key.ts';
+import { CLIENT_IDS, type Client, clients } from './provider/entries.ts';
+import { providerPutBack } from './provider/put-back.ts';
 import { oidcPutBack } from './put-back.ts';
 import { type OidcRole, ROLES } from './role-entry.ts';
 
 const CLIENT_ID_CHARACTERS = 26;
 
-export const oidcRoleRecovery: Recoverable = documents<OidcRole>('role', ROLES, 'oidc/role/', {
+const ROLE = documents<OidcRole>('role', ROLES, 'oidc/role/', {
   rules: oidcPutBack,
   changed: ({ env, here, isCopy }) =>
     isCopy ? { clientId: here?.clientId ?? base62(env.entropy, CLIENT_ID_CHARACTERS) } : undefined,
 });
 
-/** A stored key of a recovered namespace. Under its old pairs the identity tokens of that time would verify again. */
+/** A key that exists keeps its pairs. */
+const KEY: Recoverable = {
+  kind: 'key',
+  folder: 'oidc/key/',
+  async plan({ tx, env, past }, from, to) {
+    mustBeInPlace(from, to, 'its key pairs do not return');
+    const [stored, here] = [await past.view.get(KEYS + from), await getNamedKey(tx, to)];
+    if (stored === undefined) return undefined;
+    if (here?.pairs === undefined) {
+      const apply = async () => tx.put(KEYS + to, await withNewPairs(env, createScope().signal, stored));
+      const reason = 'It gets new key pairs, so the tokens that it has signed stay invalid.';
+      return { here: here && jsonEntry(here), isSame: false, apply, remarks: [{ effect: 'kept', reason }] };
+    }
+    const { rotationPeriodMs, verificationTtlMs, allowedClientIds, pairs } = parseJsonEntry<NamedKey>(stored);
+    const key = { ...here, rotationPeriodMs, verificationTtlMs, allowedClientIds };
+    const nextRotation = Math.min(here.nextRotation, env.clock.now() + rotationPeriodMs);
+    return {
+      here: jsonEntry(here),
+      isSame: sameJson(key, here),
+      apply: () => putNamedKey(tx, to, { ...key, nextRotation }),
+      remarks: sameJson(pairs, here.pairs) ? [] : [{ effect: 'kept', reason: 'Its later key pairs stay.' }],
+    };
+  },
+};
+
+const CLIENT: Recoverable = {
+  kind: 'client',
+  folder: 'oidc/client/',
+  needsLater: true,
+  async plan(at, from, to) {
+    mustBeInPlace(from, to, 'it returns with its ID and secret');
+    const key = clients.prefix + from;
+    const past = await at.past.view.get(key);
+    if (past === undefined) return undefined;
+    const client = withCredentials(past, (await at.view.get(key)) ?? lastStored(at.later, key, past));
+    const plan = await planByRule(at, providerPutBack, new Map([[key, jsonEntry(client)]]));
+    const isReplaced = !sameJson(client, parseJsonEntry(past));
+    return (
+      plan && {
+        ...plan,
+        remarks: isReplaced ? [{ effect: 'kept', reason: 'Its later ID and secret stay.' }] : [],
+      }
+    );
+  },
+};
+
+export const oidcItems: readonly Recoverable[] = [ROLE, KEY, CLIENT];
+
+export const carryClient: Carry = ({ view, later }, key, value) => {
+  if (value === undefined) return;
+  const client = withCredentials(value, lastStored(later, key, value));
+  putJson(view, key, client);
+  putJson(view, CLIENT_IDS + client.id, key.slice(clients.prefix.length));
+};
+
+/** A client that was created again under its name has another ID and secret. The former ones may have leaked. */
+function withCredentials(past: Bytes, last: Bytes = past): object & Pick<Client, 'id'> {
+  const [client, { id, secret }] = [parseJsonEntry<Client>(past), parseJsonEntry<Client>(last)];
+  const replaced = { ...client, id, secret };
+  return client.id === id && client.secret === secret ? client : replaced;
+}
+
+/** A recovered key. Under its old pairs the identity tokens of that time would verify again. */
 export async function withNewPairs(env: Env, signal: Signal, stored: Bytes): Promise<Bytes> {
   const key = parseJsonEntry<NamedKey>(stored);
   if (key.pairs === undefined) return stored;

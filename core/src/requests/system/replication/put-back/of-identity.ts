@@ -111,7 +111,7 @@ export async function groupPutBack(
 }
 
 /** The name that a first login gives to an entity tells nobody who it is. */
-function nameOfEntity({ id, name, aliases: [alias] }: Entity): string {
+export function nameOfEntity({ id, name, aliases: [alias] }: Entity): string {
   return alias !== undefined && name === `entity_${id.slice(0, 8)}` ? alias.name : name;
 }
 
@@ -245,7 +245,7 @@ async function planExternalMember(
 }
 
 /** The tokens and groups of the successors pass to the lost entity. */
-async function absorb(
+export async function absorb(
   tx: Tx,
   { lost, here, successors }: { lost: Entity; here: Entity | undefined; successors: readonly Entity[] },
   pace: Pace,
@@ -317,7 +317,7 @@ async function successorsOf(tx: ReadTx, lost: Entity): Promise<readonly Entity[]
 }
 
 /** It holds nothing but what a first login gives. */
-function isOfLogin({ aliases: [alias, second], policies, metadata, disabled }: Entity): boolean {
+export function isOfLogin({ aliases: [alias, second], policies, metadata, disabled }: Entity): boolean {
   return (
     alias !== undefined && !(second || policies.length > 0 || metadata || alias.customMetadata || disabled)
   );

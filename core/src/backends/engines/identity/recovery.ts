@@ -1,0 +1,38 @@
+/** What stays of later changes when an entity returns, by itself or with its namespace. */
+
+import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import type { Entity } from '../../../model/identity/entity.ts';
+import { entityKey } from '../../../model/identity/keys.ts';
+import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
+import { asInSnapshot, type Carry, type Later, lastStored } from '../../../model/logical/recovery.ts';
+import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+
+export function wasDisabledLater(later: Later, id: string): boolean {
+  const last = lastStored(later, entityKey(id), undefined);
+  return last !== undefined && parseJsonEntry<Entity>(last).disabled;
+}
+
+export const carryEntity: Carry = (at, key, value) => {
+  const entity = value && parseJsonEntry<Entity>(value);
+  const isDisabled = entity !== undefined && wasDisabledLater(at.later, entity.id);
+  return asInSnapshot(at, key, isDisabled ? jsonEntry({ ...entity, disabled: true }) : value);
+};
+
+/** The secret that the entity had last. The deletion of the entity takes its secrets along, and revokes none. */
+export function lastMfaSecret(later: Later, key: string, value: Bytes | undefined): Bytes | undefined {
+  const ofEntity = later.writes.get(entityKey(ownerOf(key))) ?? [];
+  const deletions = new Set(ofEntity.flatMap((write) => (write.value ? [] : write.index)));
+  const last = later.writes.get(key)?.findLast((write) => write.value || !deletions.has(write.index));
+  if (last !== undefined) return last.value;
+  const stranded = later.elsewhere.get(key)?.at(-1);
+  return stranded === undefined || sameValue(stranded.value, value) ? value : undefined;
+}
+
+export const carryMfaSecret: Carry = async (at, key, value) => {
+  if (await at.past.view.get(entityKey(ownerOf(key))))
+    await asInSnapshot(at, key, lastMfaSecret(at.later, key, value));
+};
+
+function ownerOf(key: string): string {
+  return key.slice(SECRETS.length, key.lastIndexOf('/'));
+}

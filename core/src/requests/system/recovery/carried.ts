@@ -1,0 +1,42 @@
+/** What a recovery would store for one key, without storing it. */
+
+import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import { sameJson } from '../../../base/json.ts';
+import type { KeyFamily } from '../../../model/logical/key-table.ts';
+import type { Recovering } from '../../../model/logical/recovery.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+
+/** The rule of the family writes into an empty mount that exists only in memory. */
+export async function carried(
+  at: Recovering & { readonly isCopy?: boolean },
+  { carry }: KeyFamily,
+  key: string,
+): Promise<Bytes | undefined> {
+  const entries = new Map<string, Bytes>();
+  const view: Tx = {
+    get: async (one) => entries.get(one),
+    async parsed(one, parse) {
+      const value = entries.get(one);
+      return value && parse(value);
+    },
+    list: async () => [],
+    scan: async () => [],
+    put: (one, value) => void entries.set(one, value),
+    delete: (one) => void entries.delete(one),
+    afterCommit: () => undefined,
+  };
+  await carry?.({ isCopy: false, ...at, view }, key, await at.past.view.get(key));
+  return entries.get(key);
+}
+
+/** The order of the fields of a document does not count. */
+export function sameEntry(a: Bytes | undefined, b: Bytes | undefined): boolean {
+  if (sameValue(a, b)) return true;
+  try {
+    return a !== undefined && b !== undefined && sameJson(parseJsonEntry(a), parseJsonEntry(b));
+  } catch {
+    // Key material need not be JSON.
+    return false;
+  }
+}

@@ -1,0 +1,95 @@
+/** What two values of a storage entry differ in, by API path. The put-back rules of the key table give the names. */
+
+import type { RecoveryChange } from '@holdfast/api/recovery';
+import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import { familyOf, type KeyClass, type KeyFamily } from '../../../model/logical/key-table.ts';
+import type { Collection, PutBack } from '../../../model/logical/lost-writes.ts';
+import { RelatedRows } from '../../../model/logical/lost-writes.ts';
+import { mendingFor } from '../../../model/logical/recovery.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../../kernel/core.ts';
+import { digestOf } from '../replication/put-back/items.ts';
+import { apiPath, Rules } from '../replication/put-back/rules.ts';
+import { keyTableOf } from '../storage-keys.ts';
+import { ownerFor } from './comparison.ts';
+
+/** `path` counts from the root namespace. */
+export type EntryChange = Omit<RecoveryChange, 'recoverable'> & {
+  readonly key: string;
+  /** Undefined for an undeclared key. */
+  readonly family: KeyFamily | undefined;
+  /** What would write it. Absent for an entry that no rule writes by itself. */
+  readonly writer?: { readonly rule: PutBack } | { readonly collection: Collection; readonly id: string };
+};
+
+export type EntryChanges = (
+  key: string,
+  before: Bytes | undefined,
+  after: Bytes | undefined,
+) => Promise<readonly EntryChange[]>;
+
+/** Entries of the other classes follow from these, or are no data of a mount. */
+export const COMPARED: readonly KeyClass[] = [
+  'data',
+  'setting',
+  'grant',
+  'credential',
+  'key-material',
+  'revocation',
+];
+
+/** The families of these classes. A namespace lacks those that the cluster has once. */
+export function familiesOf(
+  { backends }: Core,
+  mount: MountEntry,
+  classes: readonly KeyClass[],
+): readonly KeyFamily[] {
+  const isClusterWide = ({ keys }: KeyFamily) =>
+    mount.namespace && /^(?:shared|local)\//.test(keys) && storedKey(mount.namespace, keys) === keys;
+  const families = keyTableOf(backends, mount)?.families ?? [];
+  return families.filter((family) => classes.includes(family.class) && !isClusterWide(family));
+}
+
+/** Rules that find a name in another entry read it in `view`. */
+export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): EntryChanges {
+  const [rules, related, owner] = [new Rules(core), new RelatedRows(), ownerFor(core, mount)];
+  const table = keyTableOf(core.backends, mount);
+  const place = { env: core.env, tx: inNamespace(tx, mount.namespace), view, mount };
+  return async (key, before, after) => {
+    if (sameValue(before, after)) return [];
+    const family = familyOf(table, key);
+    const entry = { key, family, change: changeOf(before, after) };
+    if (family === undefined) return [{ ...entry, path: mountRequestPath(mount) + key, kind: 'entry' }];
+    if (!COMPARED.includes(family.class)) return [];
+    const ruling = rules.ruling({ owner, key, value: () => after ?? before });
+    if (ruling.way === 'none')
+      return ruling.rule.reason === '' ? [] : [{ ...entry, path: ruling.path, kind: ruling.rule.kind }];
+    if (ruling.way === 'rows') {
+      const { rule } = ruling;
+      const rows = new Map([[key, after ?? before]]);
+      const located = await rule.locate?.(mendingFor(place, rows, related), rows);
+      // Put-back takes the local aliases of an entity for a write of their own.
+      const path = rule.kind === 'entity' ? ruling.path.replace(/\/local-aliases$/, '') : ruling.path;
+      return [
+        { ...entry, path: located ? apiPath(mount, located) : path, kind: rule.kind, writer: { rule } },
+      ];
+    }
+    return ruling.rules.flatMap((collection) => {
+      const [past, now] = [collection.items(before, key), collection.items(after, key)];
+      return [...new Set([...past.keys(), ...now.keys()])].flatMap((id) => {
+        const [then, here] = [past.get(id), now.get(id)];
+        const isSame = digestOf(core, collection, then) === digestOf(core, collection, here);
+        const path = isSame ? undefined : collection.itemPath(id, here, then);
+        if (path === undefined) return [];
+        const named = { path: apiPath(mount, path), kind: collection.kind, change: changeOf(then, here) };
+        return { ...entry, ...named, writer: { collection, id } };
+      });
+    });
+  };
+}
+
+function changeOf(before: unknown, after: unknown): EntryChange['change'] {
+  return before === undefined ? 'created' : after === undefined ? 'deleted' : 'changed';
+}

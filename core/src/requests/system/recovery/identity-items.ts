@@ -1,0 +1,342 @@
+/**
+ * Entities and groups as items, with their IDs. A deletion also takes them out of their groups, so they join again those that
+ * the caller may recover. An alias that belongs to somebody else by now stays there.
+ */
+
+import { lastMfaSecret, wasDisabledLater } from '../../../backends/engines/identity/recovery.ts';
+import { sameJson } from '../../../base/json.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
+import type { Alias } from '../../../model/identity/alias.ts';
+import {
+  type Entity,
+  entityByAliasId,
+  entityByFactors,
+  entityByName,
+  entityOfToken,
+  getEntity,
+} from '../../../model/identity/entity.ts';
+import {
+  type Group,
+  getGroup,
+  groupByAliasId,
+  groupByFactors,
+  groupByName,
+  parentIds,
+  saveGroup,
+} from '../../../model/identity/group.ts';
+import { entityGroupKey, entityKey, goneGroupKey, groupKey } from '../../../model/identity/keys.ts';
+import { secretKey } from '../../../model/identity/mfa/secrets.ts';
+import {
+  mustBeInPlace,
+  type Recoverable,
+  type Recovering,
+  type RecoveryPlan,
+  type Remark,
+} from '../../../model/logical/recovery.ts';
+import { quoted } from '../../../model/mounts/mount-path.ts';
+import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../../kernel/core.ts';
+import { absorb, isOfLogin, nameOfEntity } from '../replication/put-back/of-identity.ts';
+
+type Lookup<T> = (tx: ReadTx, name: string) => Promise<T | undefined>;
+type MemberList = 'memberEntityIds' | 'memberGroupIds';
+
+const ALIAS_IS_TAKEN = 'The alias was replaced, or belongs to somebody else now.';
+const ALIAS_IS_DENIED = 'This token may not write the alias.';
+
+export function identityItems(core: Core): readonly Recoverable[] {
+  return [
+    ...byIdOrName('entity', getEntity, entityByName, planEntity),
+    ...byIdOrName('group', getGroup, groupByName, (at, past, here) => planGroup(core, at, past, here)),
+  ];
+}
+
+function byIdOrName<T extends Entity | Group>(
+  kind: string,
+  byId: Lookup<T>,
+  byName: Lookup<T>,
+  plan: (at: Recovering, past: T, here: T | undefined) => Promise<RecoveryPlan>,
+): readonly Recoverable[] {
+  return [byId, byName].map((lookup) => ({
+    kind,
+    folder: `${kind}/${lookup === byId ? 'id' : 'name'}/`,
+    needsLater: true,
+    async plan(at, from, to) {
+      mustBeInPlace(from, to, 'it returns with its ID');
+      const past = await lookup(at.past.view, from);
+      if (past === undefined) return undefined;
+      const [here, namesake] = [await byId(at.tx, past.id), await byName(at.tx, past.name)];
+      if (namesake !== undefined && namesake.id !== past.id)
+        throw badRequest(`another ${kind} has the name ${quoted(past.name)} now: rename or delete it first`);
+      // A policy on the former name does not cover it any more.
+      if (lookup === byName && here !== undefined && namesake === undefined)
+        throw badRequest(`it was renamed: recover identity/${kind}/id/${past.id}`);
+      return plan(at, past, here);
+    },
+  }));
+}
+
+async function planEntity(at: Recovering, past: Entity, here: Entity | undefined): Promise<RecoveryPlan> {
+  const { tx, env, later } = at;
+  const name = quoted(nameOfEntity(past));
+  if (here === undefined && (await entityOfToken(tx, past.id)) !== undefined) {
+    const reason = `${name} was merged into another entity, which has its tokens.`;
+    return { here, isSame: true, apply() {}, remarks: [{ effect: 'unrecoverable', reason }] };
+  }
+  const remarks: Remark[] = [];
+  const { aliases, successors } = await aliasesOf(at, past, here, remarks);
+  const disabled = past.disabled || (here?.disabled ?? wasDisabledLater(later, past.id));
+  if (disabled && !past.disabled)
+    remarks.push({ effect: 'kept', reason: `${name} was disabled later, and stays so.` });
+  const { policies, metadata } = past;
+  const entity = { ...(here ?? past), name: past.name, policies, metadata, disabled, aliases };
+  const isSame = sameJson(entity, here);
+  if (!isSame) {
+    const what = here
+      ? 'has the policies and aliases of the snapshot again'
+      : 'returns, and its unexpired tokens work again';
+    const secrets =
+      here || later.isKnown ? '' : ' So do the MFA secrets of the snapshot: later changes are unknown.';
+    remarks.push({ effect: 'regains', reason: `${name} ${what}.${secrets}` });
+  }
+  const groupIds = await at.past.view.list(entityGroupKey(past.id));
+  const join = await rejoining(
+    at,
+    { id: past.id, name, isDeleted: !here },
+    'memberEntityIds',
+    groupIds,
+    remarks,
+  );
+  return {
+    // A login writes the metadata of its alias, which is no conflict.
+    here:
+      here &&
+      jsonEntry([here.name, here.policies, here.metadata, here.disabled, here.aliases.map(settingsOf)]),
+    isSame,
+    remarks,
+    async apply() {
+      await absorb(
+        tx,
+        { lost: { ...entity, lastUpdateTime: env.clock.now() }, here, successors },
+        paceOf(env),
+      );
+      await join();
+      if (here === undefined) await storeMfaSecrets(at, past.id);
+    },
+  };
+}
+
+function newerAlias({ name }: Pick<Alias, 'name'>): Remark {
+  return { effect: 'kept', reason: `Its newer alias ${quoted(name)} stays.` };
+}
+
+function settingsOf({ id, mountAccessor, name, customMetadata }: Alias) {
+  return { id, mountAccessor, name, customMetadata };
+}
+
+/** The present aliases and those of the snapshot. `successors` are the entities that logins have created in place of a deleted one. */
+async function aliasesOf(at: Recovering, past: Entity, here: Entity | undefined, remarks: Remark[]) {
+  const aliases = new Map(here?.aliases.map((alias) => [alias.id, alias]));
+  const successors: Entity[] = [];
+  const remark = ({ id }: Alias, effect: Remark['effect'], reason: string) =>
+    remarks.push({ path: `entity-alias/id/${id}`, kind: 'alias', effect, reason });
+  for (const alias of aliases.values())
+    if (!past.aliases.some(({ id }) => id === alias.id)) remarks.push(newerAlias(alias));
+  for (const alias of past.aliases) {
+    const present = aliases.get(alias.id);
+    if (present && sameJson(settingsOf(present), settingsOf(alias))) continue;
+    const owner = await entityByFactors(at.tx, alias.mountAccessor, alias.name);
+    const rival = owner?.id === past.id ? undefined : owner;
+    const isTaken =
+      [...aliases.values()].some(
+        ({ id, mountAccessor }) => id !== alias.id && mountAccessor === alias.mountAccessor,
+      ) ||
+      (!present && (await entityByAliasId(at.tx, alias.id)) !== undefined) ||
+      (rival !== undefined && !(await isSuccessor(at, rival)));
+    if (isTaken) remark(alias, 'kept', ALIAS_IS_TAKEN);
+    else if (await isAliasForbidden(at, 'entity-alias', alias.id))
+      remark(alias, 'unrecoverable', ALIAS_IS_DENIED);
+    else {
+      aliases.set(alias.id, { ...(present ?? alias), ...settingsOf(alias) });
+      if (rival !== undefined) successors.push(rival);
+      const merged = rival ? ' The entity that its logins got since is merged into this one.' : '';
+      remark(alias, 'regains', `${quoted(alias.name)} logs in as ${quoted(past.name)} again.${merged}`);
+    }
+  }
+  return { aliases: [...aliases.values()], successors };
+}
+
+async function isSuccessor({ past, rights }: Recovering, entity: Entity): Promise<boolean> {
+  const isNew = (await past.view.get(entityKey(entity.id))) === undefined;
+  return isNew && isOfLogin(entity) && rights.mayRecover(`entity/id/${entity.id}`);
+}
+
+async function isAliasForbidden({ rights }: Recovering, folder: string, id: string): Promise<boolean> {
+  return (await rights.isForbidden(folder)) || rights.isForbidden(`${folder}/id/${id}`);
+}
+
+/** One that a successor has enrolled stays. */
+async function storeMfaSecrets({ tx, past, later }: Recovering, entityId: string): Promise<void> {
+  const folder = secretKey(entityId);
+  const keys = new Set((await past.view.list(folder)).map((method) => folder + method));
+  for (const key of later.writes.keys()) if (key.startsWith(folder)) keys.add(key);
+  for (const key of keys) {
+    const secret = lastMfaSecret(later, key, await past.view.get(key));
+    if (secret !== undefined && (await tx.get(key)) === undefined) tx.put(key, secret);
+  }
+}
+
+/** Gives the step that puts a deleted member back into its groups. One that still exists was removed on purpose, so those are only named. */
+async function rejoining(
+  at: Recovering,
+  { id, name, isDeleted }: { readonly id: string; readonly name: string; readonly isDeleted: boolean },
+  list: MemberList,
+  groupIds: readonly string[],
+  remarks: Remark[],
+): Promise<() => Promise<void>> {
+  const { tx, rights } = at;
+  const pace = paceOf(at.env);
+  const joined: string[] = [];
+  for (const groupId of groupIds) {
+    await pace();
+    const group = await getGroup(tx, groupId);
+    if (group?.type === 'external' || group?.[list].includes(id)) continue;
+    const path = `group/id/${groupId}`;
+    const remark = (effect: Remark['effect'], reason: string) =>
+      remarks.push({ path, kind: 'group', effect, reason });
+    if (group === undefined || !isDeleted)
+      remark('kept', `${name} is no longer in this group: recover the group.`);
+    else if ((await rights.mayRecover(path)) || (await rights.mayRecover(`group/name/${group.name}`))) {
+      joined.push(groupId);
+      remark('regains', `${name} is in ${quoted(group.name)} again.`);
+    } else remark('unrecoverable', `${name} was in this group, which this token may not recover.`);
+  }
+  return async () => {
+    for (const groupId of joined) {
+      const group = await getGroup(tx, groupId);
+      if (group !== undefined) await saveGroup(tx, { ...group, [list]: [...group[list], id] }, group, pace);
+    }
+  };
+}
+
+async function planGroup(
+  { replication }: Core,
+  at: Recovering,
+  past: Group,
+  here: Group | undefined,
+): Promise<RecoveryPlan> {
+  const { tx, env } = at;
+  if ((await tx.get(goneGroupKey(past.id))) !== undefined)
+    throw new Refusal(409, 'the members of the deleted group are still being removed; try again');
+  const remarks: Remark[] = [];
+  const name = quoted(past.name);
+  const { alias: _alias, ...rest } = past;
+  const alias = await groupAliasOf(at, past, here, remarks);
+  const group: Group = {
+    ...rest,
+    ...(alias && { alias }),
+    memberEntityIds: await presentMembers(at, 'entity', past, here, remarks),
+    memberGroupIds: await presentMembers(at, 'group', past, here, remarks),
+    lastUpdateTime: env.clock.now(),
+  };
+  const isSame = here !== undefined && sameJson(contentOf(group), contentOf(here));
+  const joining = past.type === 'external' ? ' Its members join it at their next login or renewal.' : '';
+  if (!isSame)
+    remarks.unshift({
+      effect: 'regains',
+      reason: `${name} grants the policies of the snapshot again.${joining}`,
+    });
+  const parents = await parentIds(at.past.view, past.id);
+  const join = await rejoining(
+    at,
+    { id: past.id, name, isDeleted: !here },
+    'memberGroupIds',
+    parents,
+    remarks,
+  );
+  // Deleted members join it when they are recovered, perhaps just before it. That is no write of a client.
+  const isReturning = (key: string) =>
+    !at.later.isKnown || at.later.writes.get(key)?.some(({ value }) => !value);
+  const returning = new Set([
+    ...past.memberEntityIds.filter((id) => isReturning(entityKey(id))),
+    ...past.memberGroupIds.filter((id) => isReturning(groupKey(id))),
+  ]);
+  return {
+    here: here && jsonEntry(contentOf(here, returning)),
+    isSame,
+    remarks,
+    async apply() {
+      if (alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
+      await saveGroup(tx, group, here, paceOf(env));
+      await join();
+    },
+  };
+}
+
+function contentOf(group: Group, ignored: ReadonlySet<string> = new Set()): unknown {
+  const members = [...group.memberEntityIds, ...group.memberGroupIds].filter((id) => !ignored.has(id)).sort();
+  return [
+    group.name,
+    group.policies,
+    group.metadata,
+    group.alias ?? null,
+    group.ancestorMembers ?? null,
+    members,
+  ];
+}
+
+async function groupAliasOf(
+  at: Recovering,
+  { id, alias }: Group,
+  here: Group | undefined,
+  remarks: Remark[],
+): Promise<Group['alias']> {
+  const shown = alias ?? here?.alias;
+  if (shown === undefined || sameJson(alias, here?.alias)) return alias;
+  const keep = (effect: Remark['effect'], reason: string) => {
+    remarks.push({ path: `group-alias/id/${shown.id}`, kind: 'alias', effect, reason });
+    return here?.alias;
+  };
+  if (alias === undefined) {
+    remarks.push(newerAlias(shown));
+    return shown;
+  }
+  const owners = [
+    await groupByFactors(at.tx, alias.mountAccessor, alias.name),
+    await groupByAliasId(at.tx, alias.id),
+  ];
+  if (owners.some((owner) => owner && owner.id !== id)) return keep('kept', ALIAS_IS_TAKEN);
+  return (await isAliasForbidden(at, 'group-alias', alias.id))
+    ? keep('unrecoverable', ALIAS_IS_DENIED)
+    : alias;
+}
+
+/** The members of the snapshot that exist. A merged entity counts as its successor. */
+async function presentMembers(
+  at: Recovering,
+  kind: 'entity' | 'group',
+  past: Group,
+  here: Group | undefined,
+  remarks: Remark[],
+): Promise<readonly string[]> {
+  const list = kind === 'entity' ? 'memberEntityIds' : 'memberGroupIds';
+  const [pace, present, ids] = [paceOf(at.env), new Set(here?.[list]), new Set<string>()];
+  for (const id of past[list]) {
+    await pace();
+    const member = await (kind === 'entity' ? entityOfToken : getGroup)(at.tx, id);
+    const remark = (effect: Remark['effect'], reason: string) =>
+      remarks.push({ path: `${kind}/id/${member?.id ?? id}`, kind, effect, reason });
+    if (member === undefined)
+      remark('kept', `This member of ${quoted(past.name)} was deleted: recover it too.`);
+    else {
+      ids.add(member.id);
+      if (present.has(member.id)) continue;
+      const isShown = await at.rights.maySee(`${kind}/id/${member.id}`);
+      const name = isShown ? quoted('aliases' in member ? nameOfEntity(member) : member.name) : 'It';
+      remark('regains', `${name} is in ${quoted(past.name)} again.`);
+    }
+  }
+  return [...ids];
+}

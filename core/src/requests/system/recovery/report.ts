@@ -1,0 +1,71 @@
+/** What a recovery or its dry run tells its caller. Paths arrive as the root namespace names them. */
+
+import type { LeftOut, Recovery, RecoveryItem, Regained } from '@holdfast/api/recovery';
+import { type Namespace, relativeTo } from '../../../base/namespace.ts';
+import type { Remark } from '../../../model/logical/recovery.ts';
+
+export type Reported = Required<
+  Pick<Recovery, 'counts' | 'items' | 'notes' | 'regains' | 'regains_count' | 'left_out' | 'left_out_counts'>
+>;
+
+const SHOWN_MAX = 500;
+const REGAINS_SHOWN_MAX = 10_000;
+const NOTES_MAX = 200;
+/** The remarks on one path are joined up to about this length. */
+const REASON_CHARACTERS_MAX = 400;
+
+export class Report {
+  readonly #namespace: Namespace | undefined;
+  readonly #counts = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
+  readonly #items: RecoveryItem[] = [];
+  readonly #notes = new Set<string>();
+  readonly #remarkCounts = { regains: 0, newer: 0, kept: 0, unrecoverable: 0 };
+  /** Those that are shown, by effect and path. */
+  readonly #remarks = new Map<string, Required<Remark>>();
+
+  /** It begins with the remarks of `earlier`. */
+  constructor(namespace: Namespace | undefined, earlier?: Report) {
+    this.#namespace = namespace;
+    if (earlier === undefined) return;
+    this.#remarkCounts = { ...earlier.#remarkCounts };
+    this.#remarks = new Map(earlier.#remarks);
+  }
+
+  item(item: RecoveryItem): void {
+    if (++this.#counts[item.result] <= SHOWN_MAX)
+      this.#items.push({ ...item, path: this.#shown(item.path), to: this.#shown(item.to) });
+  }
+
+  note(path: string, text: string): void {
+    if (this.#notes.size < NOTES_MAX) this.#notes.add(`${this.#shown(path)}: ${text}`);
+  }
+
+  remark(remark: Required<Remark>): void {
+    const { effect, path } = remark;
+    const known = this.#remarks.get(`${effect} ${path}`);
+    if (known !== undefined) {
+      if (!known.reason.includes(remark.reason) && known.reason.length < REASON_CHARACTERS_MAX)
+        this.#remarks.set(`${effect} ${path}`, { ...known, reason: `${known.reason} ${remark.reason}` });
+    } else if (++this.#remarkCounts[effect] <= (effect === 'regains' ? REGAINS_SHOWN_MAX : SHOWN_MAX))
+      this.#remarks.set(`${effect} ${path}`, { ...remark, path: this.#shown(path) });
+  }
+
+  get hasRemarks(): boolean {
+    return this.#remarks.size > 0;
+  }
+
+  fields(): Reported {
+    const { regains: regains_count, ...left_out_counts } = this.#remarkCounts;
+    const [regains, left_out]: [Regained[], LeftOut[]] = [[], []];
+    for (const { effect, path, kind, reason } of this.#remarks.values()) {
+      if (effect === 'regains') regains.push({ path, kind, reason });
+      else left_out.push({ path, kind, cause: effect, reason });
+    }
+    const [counts, items, notes] = [{ ...this.#counts }, [...this.#items], [...this.#notes]];
+    return { regains, regains_count, counts, items, left_out, left_out_counts, notes };
+  }
+
+  #shown(path: string): string {
+    return relativeTo(this.#namespace, path);
+  }
+}

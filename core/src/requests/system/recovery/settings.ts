@@ -1,0 +1,147 @@
+/** Each setting and grant of a key table is an item. One without a recovery rule of its own is written by its put-back rule. */
+
+import { type Bytes, EMPTY, sameValue } from '../../../base/bytes.ts';
+import { sameJson } from '../../../base/json.ts';
+import type { KeyClass, KeyFamily } from '../../../model/logical/key-table.ts';
+import { type Collection, type PutBack, RelatedRows } from '../../../model/logical/lost-writes.ts';
+import {
+  lastStored,
+  mendingFor,
+  mustBeInPlace,
+  type Recoverable,
+  type Recovering,
+  type RecoveryPlan,
+} from '../../../model/logical/recovery.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
+import type { Core } from '../../kernel/core.ts';
+import type { Pair } from '../../kernel/snapshots/counterparts.ts';
+import { carried, sameEntry } from './carried.ts';
+import { type Comparison, viewFor } from './comparison.ts';
+import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
+import { type ItemOrder, itemAt } from './item.ts';
+
+const SETTINGS: readonly KeyClass[] = ['setting', 'grant'];
+const PAGE_KEYS_MAX = 256;
+
+const KEEPS_CREDENTIAL =
+  'A credential in it was replaced later, and stays with the settings that it belongs to.';
+
+/** Undefined for a change of anything else. An audit device is none: even a dry run would open its file or socket. */
+export function settingOrder(
+  core: Core,
+  mounts: Pair<MountEntry>,
+  change: EntryChange,
+): ItemOrder | undefined {
+  const { key, family, writer, kind } = change;
+  if (!family || !writer || !SETTINGS.includes(family.class) || ['audit-device', 'member'].includes(kind))
+    return undefined;
+  const [, folder = '', name = ''] =
+    /^(.*\/)?(.+)$/s.exec(change.path.slice(mountRequestPath(mounts.now).length)) ?? [];
+  const rule: Recoverable = {
+    kind,
+    folder,
+    ...(family.isFollowed && { needsLater: true }),
+    plan(at, from, to) {
+      mustBeInPlace(from, to, 'it is a setting');
+      return 'rule' in writer
+        ? planEntry(core, at, family, writer.rule, key)
+        : planPart(at, writer.collection, key, writer.id);
+    },
+  };
+  return { mounts, rule, from: name, to: name };
+}
+
+/** The setting that the snapshot has at a path below the mount. */
+export async function settingAt(
+  { core, past, pace }: Comparison,
+  mounts: Pair<MountEntry>,
+  below: string,
+): Promise<ItemOrder | undefined> {
+  const base = mountRequestPath(mounts.now);
+  const view = await viewFor(core, past, mounts.past);
+  const changesOf = entryChanges(core, past, view, mounts.now);
+  const inFamily = async ({ keys }: KeyFamily) => {
+    const pageAfter = (after?: string) =>
+      keys.endsWith('/') ? view.scan(keys, PAGE_KEYS_MAX, after) : after === undefined ? [keys] : [];
+    for (let page = await pageAfter(); page.length > 0; page = await pageAfter(page.at(-1))) {
+      for (const key of page) {
+        for (const change of await changesOf(key, await view.get(key), undefined)) {
+          // The large families have rules of their own.
+          if (itemAt(core, mounts.now, change.path.slice(base.length))) return undefined;
+          if (change.path === base + below) return settingOrder(core, mounts, change);
+        }
+        await pace();
+      }
+    }
+    return undefined;
+  };
+  for (const family of familiesOf(core, mounts.now, SETTINGS)) {
+    const order = await inFamily(family);
+    if (order !== undefined) return order;
+  }
+  return undefined;
+}
+
+async function planEntry(
+  core: Core,
+  at: Recovering,
+  family: KeyFamily,
+  rule: PutBack,
+  key: string,
+): Promise<RecoveryPlan | undefined> {
+  const [past, here] = [await at.past.view.get(key), await at.view.get(key)];
+  if (past === undefined) return undefined;
+  const value = (await carried(await withPresent(at, key), family, key)) ?? here;
+  if (value === undefined) return undefined;
+  const rows = new Map<string, Bytes | undefined>([[key, value]]);
+  // A password or an access key beside the settings is always the last one.
+  for (const { keys } of familiesOf(core, at.mount, ['credential', 'key-material'])) {
+    if (keys.endsWith('/') || rule.pathOf(keys, at.mount, () => undefined) === undefined) continue;
+    const last = here ? await at.view.get(keys) : lastStored(at.later, keys, await at.past.view.get(keys));
+    if (last !== undefined) rows.set(keys, last);
+  }
+  const related = new RelatedRows();
+  for (const needed of rule.needs ?? [])
+    if (!needed.endsWith('/')) related.set(needed, await at.past.view.get(needed));
+  const plan = await rule.plan(mendingFor(at, rows, related), rows);
+  const remarks = sameEntry(past, value) ? [] : [{ effect: 'kept', reason: KEEPS_CREDENTIAL } as const];
+  // The absence of a cluster's setting is a choice too, such as CORS turned off.
+  const isChosen = at.mount.type === 'system' && rule.kind === 'config';
+  return (
+    plan && {
+      here: here ?? (isChosen ? EMPTY : undefined),
+      isSame: sameEntry(here, value),
+      apply: plan.apply,
+      remarks,
+    }
+  );
+}
+
+/** The live value is the last of the later writes, also when the others are unknown. */
+async function withPresent(at: Recovering, key: string): Promise<Recovering> {
+  const value = await at.view.get(key);
+  if (value === undefined || sameValue(value, lastStored(at.later, key, await at.past.view.get(key))))
+    return at;
+  const all = [...(at.later.writes.get(key) ?? []), { index: Number.POSITIVE_INFINITY, value }];
+  return { ...at, later: { ...at.later, writes: new Map(at.later.writes).set(key, all) } };
+}
+
+async function planPart(
+  at: Recovering,
+  collection: Collection,
+  key: string,
+  id: string,
+): Promise<RecoveryPlan | undefined> {
+  const lost = collection.items(await at.past.view.get(key), key).get(id);
+  const here = await collection.find(at, id);
+  const plan =
+    lost === undefined ? undefined : await collection.change(mendingFor(at, new Map()), { id, lost, here });
+  return (
+    plan && {
+      here: here === undefined ? here : jsonEntry(here),
+      isSame: sameJson(lost, here),
+      apply: plan.apply,
+    }
+  );
+}

@@ -1,0 +1,75 @@
+/** The items below `sys/` that need a rule of their own: policies, and the settings of mounts. */
+
+import { utf8 } from '../../../base/bytes.ts';
+import { sameJson } from '../../../base/json.ts';
+import { paceOf } from '../../../base/pace.ts';
+import {
+  documents,
+  mustBeInPlace,
+  type Recoverable,
+  type Recovery,
+} from '../../../model/logical/recovery.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
+import { writingOf } from '../../../model/mounts/stored-table.ts';
+import { mountAt, storeMount } from '../../../model/mounts/table.ts';
+import { PASSWORD_POLICIES } from '../../../model/policy/password-policy.ts';
+import { getPolicy, putPolicy } from '../../../model/policy/policies.ts';
+import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Core } from '../../kernel/core.ts';
+import { mountDeps } from '../../kernel/mounts/deps.ts';
+import { counterpart } from '../../kernel/snapshots/counterparts.ts';
+
+const ACL_POLICY: Recoverable = {
+  kind: 'policy',
+  folder: 'policies/acl/',
+  async plan({ past, tx, env }, from, to) {
+    const [then, here] = [await getPolicy(past.view, from), await getPolicy(tx, to)];
+    if (then === undefined || then.name === 'root') return undefined;
+    const apply = async () => void (await putPolicy(tx, to, then.text, paceOf(env)));
+    return { here: here && utf8(here.text), isSame: here?.text === then.text, apply };
+  },
+};
+
+const PASSWORD_POLICY = documents('policy', PASSWORD_POLICIES, 'policies/password/');
+
+export function systemRecovery(core: Core): Recovery {
+  return {
+    items: () => [ACL_POLICY, PASSWORD_POLICY, ...MOUNT_TABLES.map((table) => tuning(core, table))],
+    canonical: (_mount, path) =>
+      path.replace(/^policy\//, ACL_POLICY.folder).replace(/^mounts\/auth\//, 'auth/'),
+  };
+}
+
+/** The settings that a recovery sets back. */
+export function tunedOf({ description, config: { durability: _kept, ...config } }: MountEntry) {
+  return { description, config };
+}
+
+/** The name is the path of the mount and `tune`. A mount keeps its versions, and the durability that the cluster's operators chose. */
+export function tuning(core: Core, table: MountEntry['table']): Recoverable {
+  return {
+    kind: 'tune',
+    folder: `${table}/`,
+    async plan({ tx, past }, from, to) {
+      mustBeInPlace(from, to, 'it is a setting');
+      const here = from.endsWith('/tune')
+        ? await mountAt(tx, table, from.slice(0, -'tune'.length))
+        : undefined;
+      const then = here && (await counterpart(inNamespace(past.view, undefined), past.mount.namespace, here));
+      if (here === undefined || then === undefined) return undefined;
+      const fixedOf = ({ path, options, config }: MountEntry) => [path, options, config.durability ?? null];
+      const config = { ...then.config, durability: here.config.durability };
+      return {
+        here: jsonEntry(tunedOf(here)),
+        isSame: sameJson(tunedOf(then), tunedOf(here)),
+        remarks: sameJson(fixedOf(then), fixedOf(here)) ? [] : [{ effect: 'kept', reason: MOUNT_KEEPS }],
+        apply: () =>
+          storeMount(tx, { ...here, description: then.description, config }, writingOf(mountDeps(core))),
+      };
+    },
+  };
+}
+
+export const MOUNT_KEEPS = 'The mount keeps its present path, options and durability.';
