@@ -128,6 +128,8 @@ export type OperationDeclaration = {
   readonly onStandbyNode?: 'serve';
   /** With `access: 'dr-operation'`: a token other than the DR operation token needs `sudo` too. */
   readonly sudo?: true;
+  /** Its body or its response is no single document, and lasts as long as the client takes. */
+  readonly stream?: 'upload' | 'download' | 'log' | 'events';
   /** Status of the usual answer, for OpenAPI; 200 when absent. */
   readonly status?: 200 | 204;
   /** Request and response never reach audit devices (health, seal-status and the like). */

@@ -35,5 +35,5 @@ X-Holdfast-Catch-Up (latest or versions) requests an event for each existing KV 
       description: "Child namespaces to include, relative to the request's. Each * matches any text.",
     },
   },
-  operations: { read: { summary: 'Subscribe to events.', access: 'token' } },
+  operations: { read: { summary: 'Subscribe to events.', access: 'token', stream: 'events' } },
 });

@@ -11,7 +11,7 @@ export const sysSnapshotLoad = declare({
 for 72 hours, or until it is sealed or steps down.`,
   fields: {},
   operations: {
-    update: { summary: 'Load a snapshot.', ...CONTROL },
+    update: { summary: 'Load a snapshot.', stream: 'upload', ...CONTROL },
     list: { summary: 'List the loaded snapshots.', ...CONTROL },
   },
 });

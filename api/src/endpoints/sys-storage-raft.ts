@@ -212,6 +212,7 @@ unseal keys of the cluster that it was taken from.`;
 
 /** They take as long as there is data, and hold no other request up. */
 const OF_ANY_SIZE = { access: 'token', outsideTransaction: true } as const;
+const UPLOAD = { ...OF_ANY_SIZE, stream: 'upload' } as const;
 
 export const sysStorageRaftSnapshot = declare({
   backend: 'sys',
@@ -229,8 +230,8 @@ given as X-Vault-Token.`,
     },
   },
   operations: {
-    read: { summary: 'Save a snapshot.', ...OF_ANY_SIZE, ...ON_DR_SECONDARY },
-    update: { summary: 'Restore a snapshot.', ...OF_ANY_SIZE, status: 204 },
+    read: { summary: 'Save a snapshot.', stream: 'download', ...OF_ANY_SIZE, ...ON_DR_SECONDARY },
+    update: { summary: 'Restore a snapshot.', ...UPLOAD, status: 204 },
   },
 });
 
@@ -241,7 +242,7 @@ export const sysStorageRaftSnapshotForce = declare({
   description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.
 It also takes a snapshot of Vault or OpenBao, as sys/storage/raft/snapshot-convert does.`,
   fields: {},
-  operations: { update: { summary: 'Restore a snapshot.', ...OF_ANY_SIZE, status: 204 } },
+  operations: { update: { summary: 'Restore a snapshot.', ...UPLOAD, status: 204 } },
 });
 
 const EXCLUDE = {
@@ -262,7 +263,7 @@ The body is the snapshot. Every node then reports that it is sealed, and takes t
 sys/unseal. With the auto seal of the source, the conversion starts at once. It may outlast the request: "restore" in
 sys/seal-status shows its progress. After a failure the cluster serves its former data again.`,
   fields: EXCLUDE,
-  operations: { update: { summary: 'Restore a Vault or OpenBao snapshot.', ...OF_ANY_SIZE, status: 204 } },
+  operations: { update: { summary: 'Restore a Vault or OpenBao snapshot.', ...UPLOAD, status: 204 } },
 });
 
 export const sysStorageRaftSnapshotDryRun = declare({
@@ -273,7 +274,7 @@ export const sysStorageRaftSnapshotDryRun = declare({
 sys/storage/raft/conversion: submit the key shares there, and read the report. It needs sudo, because it opens the
 audit devices that the snapshot names, which may create an empty file.`,
   fields: EXCLUDE,
-  operations: { update: { summary: 'Start a dry run.', ...OF_ANY_SIZE, access: 'sudo' } },
+  operations: { update: { summary: 'Start a dry run.', ...UPLOAD, access: 'sudo' } },
 });
 
 const ALSO_PENDING = { ...OF_ANY_SIZE, duringRestore: true } as const;

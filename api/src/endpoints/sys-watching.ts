@@ -8,8 +8,8 @@ export const sysMonitor = declare({
   backend: 'sys',
   path: 'monitor',
   synopsis: 'Streams the log of this node.',
-  description: `The stream ends when the client closes it, or when this node is sealed or stops serving. A client
-that reads too slowly loses lines, and gets a line with the number dropped.`,
+  description: `The stream ends when the client closes it, when its token may no longer read it, or when this node is sealed
+or stops serving. A client that reads too slowly loses lines, and gets a line with the number dropped.`,
   fields: {
     log_level: {
       type: 'string',
@@ -26,7 +26,7 @@ that reads too slowly loses lines, and gets a line with the number dropped.`,
       description: 'Log format: standard or json.',
     },
   },
-  operations: { read: { summary: 'Follow the log.', ...LOOK } },
+  operations: { read: { summary: 'Follow the log.', stream: 'log', ...LOOK } },
 });
 
 export const sysInFlightReq = declare({

@@ -358,6 +358,28 @@ describe('who gets an event', () => {
     assert.deepEqual(await ofRenewed.news(), ['end denied']);
   });
 
+  test('a rotation that revokes batch tokens ends their subscriptions, also on a performance secondary', async () => {
+    const { regions, a, b } = await Regions.joined();
+    const create = (type: string) =>
+      regions.settle(at(regions, a).tokenWith('app', eventPolicy(['kv/*']), { type, no_parent: true }));
+    const token = await create('batch');
+    const service = await at(regions, a).listen('kv*', { token: await create('service') });
+    await regions.inStep(a, b);
+    const all = [service];
+    for (const site of [a, b]) all.push(await at(regions, site).listen('kv*', { token }));
+    const afterRotation = async (revoke_batch_tokens: boolean) => {
+      await regions.settle(a.write('sys/rotate/root', { revoke_batch_tokens }));
+      await regions.settle(a.write('kv/data/x', SECRET));
+      await regions.inStep(a, b);
+      const news: string[][] = [];
+      for (const one of all) news.push(await one.news());
+      return news;
+    };
+    const written = ['kv-v2/data-write kv/data/x'];
+    assert.deepEqual(await afterRotation(false), [written, written, written]);
+    assert.deepEqual(await afterRotation(true), [written, ['end denied'], ['end denied']]);
+  });
+
   test('events stay inside the namespace of the request, and of the listener', async () => {
     const { a, listen, put, tokenWith } = await setUp('t', 't/sub', 'tt');
     const token = await tokenWith('all', eventPolicy(['*']), {}, 't/');

@@ -54,3 +54,15 @@ test('a level or form that is none is refused, and so is a caller without a toke
   }
   assert.equal((await ask('read', 'sys/monitor')).status, 403);
 });
+
+test('the log ends when the token cannot be checked for half a minute', async () => {
+  const { follow, log, env, barrier } = await node();
+  const { lines, state } = await follow();
+  await env.clock.advance(40_000);
+  barrier.seal();
+  await env.clock.advance(20_000);
+  log('early');
+  await env.clock.advance(20_000);
+  assert.equal(log('late'), 0);
+  assert.deepEqual([lines, state.ended], [['info standard early'], true]);
+});

@@ -84,6 +84,8 @@ export type NewShares = {
 export type RotationOptions = {
   /** The retired keys can forge batch tokens for as long as the existing ones are accepted. */
   readonly revokesBatchTokens?: boolean | undefined;
+  /** Runs in the transaction of the rotation. */
+  readonly alsoWrite?: ((tx: Tx) => Promise<void>) | undefined;
 };
 
 /** Of data that replaces the current data. `proved` is the nonce of its shares, if a quorum has submitted them. */

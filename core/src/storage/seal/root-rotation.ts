@@ -121,7 +121,7 @@ export class RootRotation {
   }
 
   async #rotate(
-    { revokesBatchTokens }: RotationOptions,
+    { revokesBatchTokens, alsoWrite }: RotationOptions,
     signal: Signal,
     writeShares: (tx: Tx, rootKey: Bytes) => Promise<void>,
   ): Promise<void> {
@@ -138,6 +138,7 @@ export class RootRotation {
           this.#mustStillServe(retired);
           await writeShares(tx, rootKey);
           await hooks.versionGate?.().use(tx, FEATURE);
+          await alsoWrite?.(tx);
           await barrier.changeRootKey(tx, rootKey, revokesBatchTokens);
           for (const { key, value } of rows) tx.put(key, value);
         });

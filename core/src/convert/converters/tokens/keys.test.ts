@@ -54,6 +54,19 @@ test('the keys of batch tokens last for the longest TTL, and are then deleted', 
   assert.equal(await entry(site, IMPORTED_BATCH_KEY), undefined);
 });
 
+test('a rotation that revokes batch tokens revokes the imported ones too', async (t) => {
+  const s = new TokenSource();
+  const { site } = await converted(t, s);
+  const tokens = { batch: s.batch() };
+  const keys = (await entry(site, IMPORTED_BATCH_KEY)) ?? assert.fail();
+  const { sites, a } = await Sites.pair();
+  await a.vault.core.store.transact(async (tx) => tx.put(IMPORTED_BATCH_KEY, keys));
+  await sites.settle(a.write('sys/rotate/root'));
+  assert.deepEqual(await accepted(a, tokens), ['batch']);
+  await sites.settle(a.write('sys/rotate/root', { revoke_batch_tokens: true }));
+  assert.deepEqual(await accepted(a, tokens), []);
+});
+
 test('an imported batch token promotes a DR secondary, where a lost deletion of the keys is put back', async (t) => {
   const s = new TokenSource();
   const { site } = await converted(t, s);

@@ -22,6 +22,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { type Owner, Shares } from '../../../base/shares.ts';
 import type { Ending, Event, EventSink } from '../../../model/events/event.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { isBatchText } from '../../../model/tokens/token-text.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import { PathIndex } from './path-index.ts';
@@ -148,6 +149,12 @@ export class Audience {
 
   invalidate(keys: readonly string[]): void {
     for (const key of keys) this.#byStorageKey.collect(key, this.#stale);
+  }
+
+  /** They are in no storage key, and a root key rotation may revoke them. */
+  invalidateBatchTokens(): void {
+    for (const subscriber of this.#all)
+      if (isBatchText(subscriber.request.token ?? '')) this.#stale.add(subscriber);
   }
 
   invalidateExpired(): void {

@@ -105,6 +105,10 @@ export class Dispatcher {
     this.#unwatch = [
       barrier.ledger.onChange((keys, _head, records) => this.#committed(keys, records)),
       barrier.ledger.onReplace(() => this.#end(REPLACED)),
+      barrier.onRootKey(() => {
+        this.#audience.invalidateBatchTokens();
+        this.#wake();
+      }),
       replication.history.watch((notice) =>
         this.enqueue({ kind: 'of-cluster', event: ofHistory('dr', notice) }),
       ),

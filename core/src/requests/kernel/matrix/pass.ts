@@ -10,7 +10,7 @@ import type { Caller, Context, Route } from '../../../model/logical/context.ts';
 import type { AuthBlock, Json, Request, Response } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
-import type { Acl } from '../../../model/policy/acl.ts';
+import type { AccessQuestion, Acl } from '../../../model/policy/acl.ts';
 import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { Demand } from '../../../replication/dr/safety/write-guard.ts';
@@ -93,7 +93,7 @@ export type Pass = Site & {
   caller: Caller | undefined;
   /** What the policies were asked for, and whether they granted it. */
   operation: AuditRecord['operation'];
-  asked: AuditRecord['asked'];
+  asked: AccessQuestion | undefined;
   allowed: boolean | undefined;
   /** When the lookup of its token began, on the monotonic clock. */
   checkBegun: number | undefined;

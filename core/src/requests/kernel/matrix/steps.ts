@@ -35,6 +35,7 @@ import { wrapResponse } from '../../../model/wrapping/wrap.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { accessQuestion } from '../authorization/access-question.ts';
+import { handleStream } from '../authorization/streams.ts';
 import { REACH_MS_MAX } from '../bulkheads/reach.ts';
 import { takeCall } from '../bulkheads/request-shares.ts';
 import { confirmRead, confirmSharedData } from '../consistency/standby-read.ts';
@@ -246,7 +247,11 @@ async function ask(pass: Pass): Promise<void> {
 }
 
 async function handle(pass: Pass): Promise<void> {
-  pass.response = await handlerOf(pass)(contextOf(pass), pass.finding);
+  const handler = handlerOf(pass);
+  const context = contextOf(pass);
+  pass.response = await (pass.target.declaration.stream === undefined
+    ? handler(context, pass.finding)
+    : handleStream(pass, tokenDeps(pass.core), (request) => handler({ ...context, request }, pass.finding)));
   pass.warnings.push(...(pass.response.warnings ?? []));
 }
 

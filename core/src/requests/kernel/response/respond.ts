@@ -1,5 +1,6 @@
 /** Turns a finished pass, or a failure, into the HTTP answer. */
 
+import { assert } from '../../../base/assert.ts';
 import { EMPTY, utf8 } from '../../../base/bytes.ts';
 import { jsonBytes } from '../../../base/json-text.ts';
 import { inTurns, paceOf } from '../../../base/pace.ts';
@@ -31,6 +32,8 @@ export async function answerOf(pass: Pass): Promise<HttpAnswer> {
   const headers = durability === undefined ? given : { ...given, [DURABILITY_HEADER]: durability };
   if (response?.raw !== undefined) {
     const { contentType, bytes, archive, feed, subscription } = response.raw;
+    const stream = (archive && 'download') ?? (feed && 'log') ?? (subscription && 'events');
+    assert(stream === undefined || stream === pass.target.declaration.stream, 'a stream is declared');
     return {
       status: response.status ?? 200,
       headers: { ...headers, 'content-type': contentType },

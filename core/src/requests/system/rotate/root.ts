@@ -1,5 +1,6 @@
 import { sysRotateRoot } from '@holdfast/api/endpoints/sys-seal';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { deleteBatchKeys } from '../../../model/tokens/imported/batch-keys.ts';
 import { SEAL_TEXT } from '../../../storage/seal/texts.ts';
 import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
 
@@ -7,7 +8,11 @@ const update: SystemHandler<typeof sysRotateRoot> = async ({ core, fields }) => 
   const { rekeyGuard } = core.replication;
   rekeyGuard.mustAllow?.();
   await rekeyGuard.admit(false, 'rotation');
-  await core.seal.rotateRootKey({ revokesBatchTokens: fields.revoke_batch_tokens });
+  await core.seal.rotateRootKey({
+    revokesBatchTokens: fields.revoke_batch_tokens,
+    // Those of Vault or OpenBao have keys of their own.
+    alsoWrite: fields.revoke_batch_tokens ? (tx) => deleteBatchKeys(tx, core.env) : undefined,
+  });
   const warnings = await rekeyGuard.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach]);
   return warnings.length > 0 ? { warnings } : NO_CONTENT;
 };
