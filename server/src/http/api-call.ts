@@ -7,7 +7,7 @@ import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { HandedOver, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { archiveFile } from '../snapshot/open.ts';
-import { uploadOf } from '../snapshot/upload.ts';
+import { SNAPSHOT_PATHS, Upload } from '../snapshot/upload.ts';
 import { readBody, release } from './body.ts';
 import type { Budget } from './budget.ts';
 import { certificatesInHeader, type Shown } from './client-certificates.ts';
@@ -43,8 +43,6 @@ export type Declined = {
 
 export type ApiCalls = (call: ApiCall) => Promise<HttpAnswer | Relayed | Declined>;
 
-/** Their bodies and answers are files, and take as long as these are large. */
-const SNAPSHOTS = /^\/v1\/sys\/storage\/raft\/snapshot(?:-force|-convert|-dry-run|-load)?$/;
 /** It takes as long as the backup is large. */
 const RESTORE = '/v1/sys/replication/dr/backup/restore';
 /** A body up to this size is read before it is sent on, so that a slow client holds no connection to the active node. */
@@ -71,7 +69,9 @@ export function createApiCalls(deps: {
     const method = request.method ?? '';
     const certificates = certificatesOf(call);
     const pace = deps.pace();
-    const ofAnySize = SNAPSHOTS.test(target.path);
+    const ofAnySize = SNAPSHOT_PATHS.has(target.path);
+    // The listener's write timeout would end a long restore. The upload has its own limit.
+    if (ofAnySize) response.setTimeout(0);
     let held: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
       held ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
@@ -84,7 +84,10 @@ export function createApiCalls(deps: {
       if (rules.requestLimits !== undefined) await inTurns(checkLimits(parsed, rules.requestLimits), pace);
       // The kernel begins a turn of its own, which would add to the last one of the parser.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
-      if (ofAnySize) return await handler.handle({ ...parsed, upload: archiveFile(uploadOf(request)) });
+      if (ofAnySize) {
+        using upload = new Upload(request);
+        return await handler.handle({ ...parsed, upload: archiveFile(upload) });
+      }
       if (target.path === RESTORE) return await handler.handle(parsed);
       const { handedOver } = call.way;
       const resumed = handedOver === undefined ? parsed : { ...parsed, id: handedOver.id, handedOver };

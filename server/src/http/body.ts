@@ -43,7 +43,7 @@ function tooManyBodies(): Refusal {
   return new Refusal(503, 'too many request bodies at once, try again');
 }
 
-/** The client went away in the middle of its body: nobody waits for an answer. */
+/** The client went away in the middle of its request: nobody waits for an answer. */
 export class BodyAborted extends Error {
   override readonly name = 'BodyAborted';
 }

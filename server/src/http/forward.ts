@@ -19,6 +19,7 @@ import { authorityHint, clusterTls, reasonOf, sameMaterial } from '../cluster/cr
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { racingLookup } from '../outside/dial.ts';
 import { placeOf } from '../outside/proxy.ts';
+import { FILE_SILENCE_MS_MAX } from '../snapshot/upload.ts';
 import { Channel, Channels } from './channels.ts';
 import {
   ACTIVE_NAME,
@@ -389,6 +390,8 @@ export async function relay(
   response.writeHead(statusCode, undefined, [...headers, ...[...own].flat()]);
   // What has no length may be a log that is silent for long: its reader wants to know that it listens.
   if (answer.headers['content-length'] === undefined) response.flushHeaders();
+  // The active node gives up a stalled download too, but its close waits behind the data that this node does not read.
+  if (answer.headers['content-type'] === 'application/gzip') response.setTimeout(FILE_SILENCE_MS_MAX);
   await new Promise<void>((resolve) => {
     // Half an answer is none: the connection is cut, and the client sees that something is missing.
     const cut = (): void => {

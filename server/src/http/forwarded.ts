@@ -97,6 +97,8 @@ function serverOf(
     const sender = origin && (await senderOf(request));
     if (response.destroyed) return;
     if (origin === undefined || sender === undefined) {
+      // The sender must not reuse a connection that ends with this response.
+      if (!request.complete) response.shouldKeepAlive = false;
       response.writeHead(origin === undefined ? 400 : MISDIRECTED).end();
       return;
     }

@@ -105,10 +105,14 @@ export function createFront(deps: FrontDeps): Front {
     archive: Archive,
     context: AnswerContext,
   ): Promise<void> => {
-    const file = await packSnapshot(archive, deps.scratchFolder);
-    countStatus(answer.status);
-    if (response.destroyed) await file.discard();
-    else await writeFileAnswer(response, answer, file, context);
+    const state = whileAwaited(archive.state, response);
+    const file = await packSnapshot({ ...archive, state }, deps.scratchFolder);
+    try {
+      countStatus(answer.status);
+      if (!response.destroyed) await writeFileAnswer(response, answer, file, context);
+    } finally {
+      await file.discard();
+    }
   };
 
   const serve: Front['serve'] = (request, response, rules, way) => {
@@ -253,6 +257,14 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   if (rules.metrics === (ofMetrics ? 'hidden' : 'alone')) throw notFound();
   if (target.path === API_PREFIX) throw notFound();
   return await api({ request, response, way, rules, target, handler, client });
+}
+
+/** A client that times out and retries would otherwise have several snapshots written at once. */
+async function* whileAwaited(state: Archive['state'], response: HttpResponse): Archive['state'] {
+  for await (const piece of state) {
+    if (response.destroyed) throw new BodyAborted('client closed the connection');
+    yield piece;
+  }
 }
 
 function clientOf({ request, way, rules }: Exchange): Client {

@@ -22,8 +22,8 @@ import { isHandshake, mergeRepeatedHeaders } from './events/handshake.ts';
 import type { Way } from './forward-protocol.ts';
 import type { Front } from './front.ts';
 import { canParseAgain, parseWithoutUpgrade } from './ignored-upgrade.ts';
-import { lingerWhenCut } from './linger.ts';
-import { continueWithList, restoreMethod, socketOf } from './list-method.ts';
+import { cutAfter, LINGER_SILENCE_MS_MAX, lingerWhenCut } from './linger.ts';
+import { type Answering, continueWithList, restoreMethod, socketOf } from './list-method.ts';
 import { unwrapProxied } from './proxied-connections.ts';
 import type { LoadedTls } from './tls.ts';
 import { refusalAnswer } from './write-answer.ts';
@@ -74,6 +74,8 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   let current = config;
   const secure = config.tls !== undefined;
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+    // It follows a refused body on a connection that is closing, so nobody would learn its result.
+    if (request.socket.writableEnded) return;
     restoreMethod(request);
     if (lastOfParser.has(request)) response.shouldKeepAlive = false;
     connections.busy(request.socket, response);
@@ -226,8 +228,10 @@ function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): bool
 type ClientError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 
 /** What node itself refuses: malformed heads, too many bytes of them, heads and bodies that come too slowly. */
-function answerClientError(error: ClientError, socket: Socket): void {
-  if (error.code === 'ECONNRESET' || !socket.writable) {
+function answerClientError(error: ClientError, socket: Answering): void {
+  // The refusal would become part of a download.
+  const isResponding = socket._httpMessage?.headersSent && !socket._httpMessage.writableEnded;
+  if (error.code === 'ECONNRESET' || !socket.writable || isResponding) {
     socket.destroy();
     return;
   }
@@ -251,6 +255,8 @@ function answerClientError(error: ClientError, socket: Socket): void {
   const answer = Buffer.concat([Buffer.from(`${head.join('\r\n')}\r\n\r\n`), body]);
   if (refusal.status !== 408) {
     socket.end(answer);
+    // A request with a malformed body ends only with its connection, and the client may keep that open.
+    cutAfter(socket, LINGER_SILENCE_MS_MAX);
     return;
   }
   // This parser has not failed. It would take the rest of the request, and the server would carry out what it has refused.

@@ -1,16 +1,34 @@
-/** The end of a connection whose request was answered before its body was there. */
+/**
+ * The end of a connection whose request was answered before its body had arrived (RFC 9112, 9.6). Closing a socket with unread data
+ * resets it, and the client would lose the response. Many clients read it only after they have sent the whole body.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 
-/** How long a refused body may still drain, so that its client sees the answer before the reset, ms (Go: 500). */
-const LINGER_MS = 500;
+/** For the rest of the body, and for a pause in it. They are nginx's `lingering_time` and `lingering_timeout`. */
+export const LINGER_MS_MAX = 30_000;
+export const LINGER_SILENCE_MS_MAX = 5_000;
 
-/** After an early answer the rest of the body is thrown away for a moment, then the connection is cut. */
-export function lingerWhenCut(request: IncomingMessage, response: ServerResponse): void {
-  // A handler that stops reading destroys the request, which then has no socket.
+/** With `_last`, Node destroys the socket as soon as the response is written. It has no public way to prevent that. */
+type Response = ServerResponse & { _last?: boolean };
+
+/** After an early response, closes the sending side and discards the rest of the body. */
+export function lingerWhenCut(request: IncomingMessage, response: Response): void {
+  // Node takes the socket away from a request whose stream is destroyed.
   const { socket } = request;
-  response.on('finish', () => {
-    if (request.complete) return;
+  response.prependListener('finish', () => {
+    if (request.complete || socket.destroyed) return;
+    response._last = false;
+    socket.end();
+    cutAfter(socket, LINGER_MS_MAX);
+    const silence = cutAfter(socket, LINGER_SILENCE_MS_MAX);
+    request.on('data', () => silence.refresh()).once('end', () => socket.destroy());
     request.resume();
-    setTimeout(() => socket.destroy(), LINGER_MS).unref();
   });
+}
+
+export function cutAfter(socket: Socket, ms: number): NodeJS.Timeout {
+  const timer = setTimeout(() => socket.destroy(), ms).unref();
+  socket.once('close', () => clearTimeout(timer));
+  return timer;
 }

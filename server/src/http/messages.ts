@@ -8,18 +8,14 @@ export type HttpRequest = Readable &
       IncomingMessage,
       'method' | 'url' | 'httpVersion' | 'headers' | 'headersDistinct' | 'rawHeaders' | 'complete'
     >
-  > & { readonly socket: Timed & { destroy(): unknown } };
+  > & { readonly socket: { destroy(): unknown } };
 
-export type HttpResponse = Writable &
-  Timed & {
-    readonly req: Pick<HttpRequest, 'method'>;
-    readonly headersSent: boolean;
-    /** `headers` alternates names and values. */
-    writeHead(status: number, reason: string | undefined, headers: string[]): unknown;
-    flushHeaders(): void;
-  };
-
-type Timed = {
+export type HttpResponse = Writable & {
+  readonly req: Pick<HttpRequest, 'method'>;
+  readonly headersSent: boolean;
+  /** `headers` alternates names and values. */
+  writeHead(status: number, reason: string | undefined, headers: string[]): unknown;
+  flushHeaders(): void;
   /** Closes the connection once it has been silent for `ms`; 0 is no limit. */
   setTimeout(ms: number): unknown;
 };

@@ -9,13 +9,11 @@ import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
 import { headersFor, type ResponseHeaders } from '../config/response-headers.ts';
 import { streamSink } from '../process/log.ts';
 import type { PackedFile } from '../snapshot/pack.ts';
+import { FILE_SILENCE_MS_MAX } from '../snapshot/upload.ts';
 import type { HttpResponse } from './messages.ts';
 
 /** Vault's value. */
 const STRICT_TRANSPORT_SECURITY = 'max-age=31536000; includeSubDomains';
-
-/** Longest pause of a client that takes a file, ms. */
-const FILE_SILENCE_MS_MAX = 60_000;
 
 /** Most bytes that wait for a client that follows the log; it is told how many lines it missed. */
 const FEED_WAITING_BYTES_MAX = 1024 * 1024;
@@ -101,7 +99,11 @@ export function writeFeedAnswer(
   const sink = streamSink(response, FEED_WAITING_BYTES_MAX);
   const stop = feed(
     (line) => sink.write(line),
-    () => void response.end(),
+    () => {
+      // A reader that has stalled never takes the end.
+      response.setTimeout(FILE_SILENCE_MS_MAX);
+      response.end();
+    },
   );
   response.once('close', stop);
 }

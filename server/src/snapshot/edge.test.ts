@@ -7,6 +7,7 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { exchange, OK, openEdge, RawClient } from '../http/testing/edge.ts';
 import { inspectSnapshot } from './inspect.ts';
+import { FILE_SILENCE_MS_MAX } from './upload.ts';
 
 const SAMPLE = readFileSync(new URL('testing/format-1.snap', import.meta.url));
 const PLACE = '/v1/sys/storage/raft/snapshot';
@@ -51,6 +52,63 @@ test('a client that goes away in the middle of its snapshot ends the restore', a
   client.send([`POST ${PLACE} HTTP/1.1`, 'Host: x', `Content-Length: ${SAMPLE.length}`, '']);
   client.socket.write(SAMPLE.subarray(0, 5000), () => client.socket.destroy());
   assert.match(String(await promise), /closed the connection/);
+});
+
+test('a client that falls silent in the middle of its snapshot gets 408', async (t) => {
+  const begun = Promise.withResolvers<void>();
+  await using edge = await openEdge({
+    async handle(request) {
+      await request.upload?.read(async () => begun.resolve());
+      return OK;
+    },
+  });
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  using client = new RawClient(edge.port);
+  client.send([`POST ${PLACE} HTTP/1.1`, 'Host: x', `Content-Length: ${SAMPLE.length}`, '']);
+  client.socket.write(SAMPLE.subarray(0, 5000));
+  await begun.promise;
+  t.mock.timers.tick(FILE_SILENCE_MS_MAX);
+  assert.equal((await client.answer())?.status, 408);
+});
+
+test('a path that only resembles that of a snapshot has the time limit of any other', async () => {
+  await using edge = await openEdge({ settings: { http_read_timeout: '100ms' } });
+  using client = new RawClient(edge.port);
+  client.send([`POST ${PLACE}/ HTTP/1.1`, 'Host: x', 'Content-Length: 10', ''], '{');
+  assert.equal((await client.answer())?.status, 408);
+});
+
+test('a request behind a refused body does not run', async () => {
+  await using edge = await openEdge({ settings: { max_request_size: 1 } });
+  using client = new RawClient(edge.port);
+  client.socket.allowHalfOpen = true;
+  client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Content-Length: 2', '']);
+  assert.equal((await client.answer())?.status, 413);
+  client.socket.end('{}DELETE /v1/behind HTTP/1.1\r\nHost: x\r\n\r\n');
+  await client.ended();
+  await exchange(edge.port, 'GET', '/v1/next');
+  assert.deepEqual(
+    edge.requests.map(({ path }) => path),
+    ['next'],
+  );
+});
+
+test('a snapshot is not written to its end for a client that has left', async () => {
+  const ended = Promise.withResolvers<number>();
+  async function* state(): Archive['state'] {
+    let left = 100;
+    try {
+      client.socket.destroy();
+      while (edge.front.inFlight() > 0) await new Promise((resolve) => setImmediate(resolve));
+      for (; left > 0; left--) yield new Uint8Array(1000);
+    } finally {
+      ended.resolve(left);
+    }
+  }
+  await using edge = await answerWith(state());
+  using client = new RawClient(edge.port);
+  client.send([`GET ${PLACE} HTTP/1.1`, 'Host: x', '']);
+  assert.equal(await ended.promise, 100);
 });
 
 function answerWith(state: AsyncIterable<Uint8Array>) {

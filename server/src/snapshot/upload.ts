@@ -1,26 +1,81 @@
 /** A file that a client sends: taken as fast as it is used, and never held as a whole. */
-
-import { BodyAborted } from '../http/body.ts';
+import { finished, PassThrough } from 'node:stream';
+import type { Endpoint } from '@holdfast/api';
+import { sysSnapshotLoad } from '@holdfast/api/endpoints/sys-snapshot-load';
+import {
+  sysStorageRaftSnapshot,
+  sysStorageRaftSnapshotConvert,
+  sysStorageRaftSnapshotDryRun,
+  sysStorageRaftSnapshotForce,
+} from '@holdfast/api/endpoints/sys-storage-raft';
+import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpRequest } from '../http/messages.ts';
+import { readTarget } from '../http/path.ts';
 
-/** Longest pause of a client that sends a file, ms. */
-const SILENCE_MS_MAX = 60_000;
+/** Longest pause of a client that sends or takes a file, ms. */
+export const FILE_SILENCE_MS_MAX = 60_000;
 
-const PLACE = /^\/+v1\/+sys\/+storage\/+raft\/+snapshot(?:-force|-convert|-dry-run|-load)?\/*(?:\?|$)/;
+/** Canonical paths whose bodies and responses are files, and take as long as these are large. */
+export const SNAPSHOT_PATHS: ReadonlySet<string> = new Set(
+  [
+    sysStorageRaftSnapshot,
+    sysStorageRaftSnapshotForce,
+    sysStorageRaftSnapshotConvert,
+    sysStorageRaftSnapshotDryRun,
+    sysSnapshotLoad,
+  ].map(({ path }: Endpoint) => `/v1/sys/${path}`),
+);
 
 /** Whether the body of `request` is a file, for which other limits hold. */
-export function bringsSnapshot(request: HttpRequest): boolean {
-  return PLACE.test(request.url ?? '');
+export function bringsSnapshot({ url = '' }: HttpRequest): boolean {
+  try {
+    return url.includes('snapshot') && SNAPSHOT_PATHS.has(readTarget(url).path);
+  } catch {
+    // The front refuses such a path.
+    return false;
+  }
 }
 
-/** Throws BodyAborted when the client goes away or falls silent. */
-export async function* uploadOf(request: HttpRequest): AsyncGenerator<Uint8Array> {
-  request.socket.setTimeout(SILENCE_MS_MAX);
-  try {
-    for await (const chunk of request) yield chunk;
-  } catch {
-    throw new BodyAborted('client closed the connection');
-  } finally {
-    request.socket.setTimeout(0);
+/**
+ * Reading throws Refusal when the client goes away or falls silent. A reader that stops early destroys its stream, so it gets one
+ * of its own: the request must stay intact for the response.
+ */
+export class Upload implements AsyncIterable<Uint8Array>, Disposable {
+  readonly #request: HttpRequest;
+  /** The reader gets its error, if there still is one. */
+  readonly #body = new PassThrough().on('error', () => undefined);
+
+  constructor(request: HttpRequest) {
+    this.#request = request;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    const body = this.#body;
+    const awaitClient = () =>
+      setTimeout(
+        () => body.destroy(new Refusal(408, 'the snapshot is incomplete: the client stopped sending')),
+        FILE_SILENCE_MS_MAX,
+      ).unref();
+    finished(this.#request, (error) => {
+      if (error) body.destroy(badRequest('the snapshot is incomplete: the client closed the connection'));
+    });
+    if (!body.destroyed) this.#request.pipe(body);
+    let silence = awaitClient();
+    try {
+      for await (const chunk of body) {
+        // The time that the server takes for a piece is not the client's.
+        clearTimeout(silence);
+        yield chunk;
+        silence = awaitClient();
+      }
+    } finally {
+      clearTimeout(silence);
+    }
+  }
+
+  /** Ends a read that is still waiting, and leaves the rest of the body in the request. */
+  [Symbol.dispose](): void {
+    this.#request.unpipe(this.#body);
+    this.#body.destroy();
   }
 }
