@@ -187,10 +187,11 @@ export function documents<T extends object>(
       const original = await at.past.view.get(stored + from);
       if (original === undefined) return undefined;
       const value = embeds ? await withReplacements(at, stored + from, original, embeds) : original;
-      if (value !== original)
-        at.note(`The ${kind} "${from}" keeps the credential that replaced the one of the snapshot.`);
+      const remarks = [
+        ...keptUnless(value === original, 'It keeps the credential that replaced the one of the snapshot.'),
+      ];
       if (embeds && !at.later.isKnown && (await at.view.get(stored + from)) === undefined)
-        at.note(REPLACEMENTS_UNKNOWN);
+        remarks.push({ effect: 'regains', reason: REPLACEMENTS_UNKNOWN });
       const isCopy = from !== to;
       if (isCopy && !isIdentifier(to))
         throw badRequest('the new name can have letters, digits and "_", and within it also "-" and "."');
@@ -202,7 +203,8 @@ export function documents<T extends object>(
       };
       // It was parsed, so this version knows its format.
       const format = formatOfEntry(value) as DocumentFormat;
-      return planByRule(at, rules, new Map([[stored + to, jsonEntry(document, format)]]));
+      const plan = await planByRule(at, rules, new Map([[stored + to, jsonEntry(document, format)]]));
+      return plan && { ...plan, remarks };
     },
   };
 }

@@ -1,17 +1,25 @@
 /** Users from a snapshot. A password that was replaced since may have leaked, so the last one stays. */
 
-import { type Carry, documents, type Recovery } from '../../../model/logical/recovery.ts';
+import { type Carry, documents, type Recoverable, type Recovery } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
 import { USERS, type User } from './user.ts';
 
 const PASSWORD: CredentialFields<User> = { credentials: ['passwordHash'] };
 const OLD_PASSWORDS = 'A deleted user has the password of the snapshot, even if it was changed later.';
 
-const USER = documents<User>('user', USERS, 'users/', {
+const DOCUMENT = documents<User>('user', USERS, 'users/', {
   embeds: PASSWORD,
   // A user who is overwritten by a copy keeps their own password.
   changed: ({ here }) => here && { passwordHash: here.passwordHash },
 });
+
+const USER: Recoverable = {
+  ...DOCUMENT,
+  plan(at, from, to) {
+    if (!at.later.isKnown) at.note(OLD_PASSWORDS);
+    return DOCUMENT.plan(at, from, to);
+  },
+};
 
 export const carryUser: Carry = keepingReplaced(PASSWORD);
 

@@ -11,6 +11,7 @@ import {
   type Carry,
   documents,
   ifKnown,
+  keptUnless,
   type Later,
   lastStored,
   mendingFor,
@@ -46,8 +47,8 @@ const UNKNOWN = `Later revocations are unknown, so its issuers are read-only, an
 const OF_SECONDARIES = `It lacks the revocations of performance secondaries, so its issuers sign no CRL and no OCSP response. ${REMEDY}`;
 const LESS_USAGE =
   'An issuer lacks some of its usages, because revocations are unknown. Check them, then set its "usage".';
-const WAS_REPLACED =
-  'An issuer that was replaced after the snapshot lacks some of its usages. To issue with it again, set its "usage".';
+const KEEPS_USAGE =
+  'It does not get the usages of the snapshot back. Unless it was revoked, you can set its "usage".';
 const OF_COPY = 'From now on a revocation in one of the two mounts does not reach the other.';
 
 const ISSUER: Recoverable = {
@@ -65,7 +66,6 @@ const ISSUER: Recoverable = {
       at.mount.uuid !== at.past.mount.uuid && (await getRecovered(at.view))?.lacksRevocations === true;
     const merged = await withNewer(at);
     const { usage } = (findIssuer(merged, past.id) ?? past).settings;
-    if (here === undefined && usage.length < past.settings.usage.length) at.note(WAS_REPLACED);
     const safe =
       here ?? guarded(at.later, { ...past, settings: { ...past.settings, usage } }, lacksRevocations);
     if (here === undefined && (lacksRevocations || !at.later.isKnown)) at.note(LESS_USAGE);
@@ -75,6 +75,7 @@ const ISSUER: Recoverable = {
     return {
       here: here && jsonEntry([here.name, here.settings]),
       isSame: sameJson(issuer, here),
+      remarks: keptUnless(sameJson(settings.usage, past.settings.usage), KEEPS_USAGE),
       async apply() {
         const key = keyOfIssuer(now, past) ? undefined : keyOfIssuer(then, past);
         if (key !== undefined) await recoverKey(at, key, key.name);
@@ -97,7 +98,12 @@ const KEY: Recoverable = {
     const here = findKey(await getCatalog(at.view), past.id);
     if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each key once');
     const apply = () => recoverKey(at, past, from === to ? past.name : to);
-    return { here: here && jsonEntry(here), isSame: here !== undefined, apply };
+    return {
+      here: here && jsonEntry(here),
+      isSame: here !== undefined,
+      apply,
+      remarks: keptUnless(!here || here.name === past.name, 'It keeps its present name.'),
+    };
   },
 };
 

@@ -5,6 +5,7 @@ import { paceOf } from '../../../base/pace.ts';
 import {
   type Carry,
   documents,
+  keptUnless,
   lastStored,
   mendingFor,
   mustBeInPlace,
@@ -47,11 +48,11 @@ const ISSUER: Recoverable = {
       privateKey: here?.privateKey || past.privateKey,
     };
     const isDefault = lastDefault?.publicKey === past.publicKey;
-    if (then.defaultId === asked.id && lastDefault?.publicKey !== asked.publicKey)
-      at.note(
-        `The CA was replaced after the snapshot, so its issuer ${asked.id} is not the default. To sign with it again, recover it and write config/issuers.`,
-      );
     return {
+      remarks: keptUnless(
+        then.defaultId !== asked.id || lastDefault?.publicKey === asked.publicKey,
+        `The CA was replaced after the snapshot, so its issuer ${asked.id} is not the default. To sign with it again, write config/issuers.`,
+      ),
       here: here && jsonEntry(here),
       isSame: sameJson(lost, here) && (!isDefault || now.defaultId === id),
       async apply() {

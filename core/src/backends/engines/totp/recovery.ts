@@ -5,6 +5,7 @@ import {
   asLastReplaced,
   type Carry,
   documents,
+  keptUnless,
   lastStored,
   type Recoverable,
   type Recovering,
@@ -38,12 +39,17 @@ const KEY: Recoverable = {
       throw badRequest('a newer key has this name: recover it under a new one');
     const apply = async () => {
       await plan?.apply();
-      if (!at.later.isKnown) at.note(CODES_UNKNOWN);
       const key = await getKey(at.view, to);
       const spent = await spentAt(at, SPENT + from);
       if (key && spent.length > 0) putSpent(at, to, key, spent);
     };
-    return plan && { ...plan, apply };
+    return (
+      plan && {
+        ...plan,
+        apply,
+        remarks: [...(plan.remarks ?? []), ...keptUnless(at.later.isKnown, CODES_UNKNOWN)],
+      }
+    );
   },
 };
 

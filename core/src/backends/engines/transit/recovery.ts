@@ -3,6 +3,7 @@
  * with its minimums. Another key of that name stays, and gets the material as a put-back would add it.
  */
 
+import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type {
@@ -13,6 +14,7 @@ import type {
   Recovery,
   RecoveryPlan,
 } from '../../../model/logical/recovery.ts';
+import { keptUnless } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import {
@@ -44,7 +46,11 @@ const KEY: Recoverable = {
     const here = await stateIn(at.view, to);
     if (from !== to && here !== undefined && !continues(here, continued))
       throw badRequest('another key has the new name');
-    return planOf(at.view, to, continued);
+    const isAsThen = sameJson(await getKey(at.past.view, from), continued.key);
+    return {
+      ...(await planOf(at.view, to, continued)),
+      remarks: keptUnless(isAsThen, 'Its later versions and settings stay.'),
+    };
   },
 };
 

@@ -4,7 +4,8 @@
  */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
-import { relativeTo } from '../../../base/namespace.ts';
+import { sameJson } from '../../../base/json.ts';
+import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import { familyOf, type KeyClass } from '../../../model/logical/key-table.ts';
 import { type RecoveringMount, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
@@ -38,7 +39,11 @@ export async function laterChanges(run: Run, at: RecoveringMount): Promise<reado
   const table = keyTableOf(core.backends, mount);
   const changesOf = entryChanges(core, run.live, at.past.view, mount);
   const remarks: Required<Remark>[] = [];
-  const add = async ({ path, kind }: EntryChange, effect: Remark['effect'], reason: string) => {
+  const add = async (
+    { path, kind }: Pick<EntryChange, 'path' | 'kind'>,
+    effect: Remark['effect'],
+    reason: string,
+  ) => {
     if (!(await permits.forbids({ namespace, path: relativeTo(namespace, path) }, [])))
       remarks.push({ path, kind, effect, reason });
     else if (effect === 'regains')
@@ -48,6 +53,10 @@ export async function laterChanges(run: Run, at: RecoveringMount): Promise<reado
   };
   if (!later.isKnown)
     remarks.push({ path: mountRequestPath(mount), kind: 'mount', effect: 'regains', reason: ALL_RETURN });
+  if (!sameJson(at.past.mount.config, run.history.lastOf(at.past.mount).config)) {
+    const path = `${namespacePath(namespace)}sys/${mount.table}/${mount.path}tune`;
+    await add({ path, kind: 'tune' }, 'regains', IS_SET_BACK);
+  }
   for (const [key, writes] of later.writes) {
     await run.pace();
     const family = familyOf(table, key);

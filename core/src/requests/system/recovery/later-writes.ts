@@ -45,6 +45,8 @@ type Followed = {
   readonly homes: Map<string, Namespace | undefined>;
   /** UUIDs of those that have left it. */
   readonly moved: Set<string>;
+  /** As the mount table had it last. */
+  last: MountEntry;
 };
 
 export const WAL_IS_INCOMPLETE =
@@ -93,6 +95,7 @@ export class LaterWrites {
         homes: new Map([[mount.uuid, mount.namespace]]),
         writers: new Set(),
         moved: new Set(),
+        last: mount,
       });
     }
   }
@@ -115,6 +118,11 @@ export class LaterWrites {
       ...(hasAllStranded ? [] : [STRANDED_UNKNOWN]),
     ];
     return { isKnown, writes, elsewhere, notes };
+  }
+
+  /** A mount of the snapshot with its last path and settings, as far as `of` has read. */
+  lastOf(mount: MountEntry): MountEntry {
+    return this.#followed.get(followedAs(mount))?.last ?? mount;
   }
 
   /** Up to the present. False when some writes are unknown. */
@@ -225,10 +233,12 @@ export class LaterWrites {
   }
 
   #seeMounts(mounts: readonly MountEntry[]): void {
-    for (const { uuid, namespace } of mounts) {
+    for (const mount of mounts) {
+      const { uuid, namespace } = mount;
       const followed = this.#followed.get(uuidStem(uuid));
       if (followed === undefined) continue;
       const { homes, moved } = followed;
+      if (namespacePath(namespace) === namespacePath(followed.last.namespace)) followed.last = mount;
       if (!homes.has(uuid)) homes.set(uuid, namespace);
       if (sameNamespace(homes.get(uuid), namespace)) moved.delete(uuid);
       else moved.add(uuid);

@@ -194,7 +194,7 @@ test('without the WAL a used TOTP code stays used', async () => {
     assert.ok(await accepts('code/k', { code }));
     await write('keys/other', TOTP_KEY);
     await dropWal(a);
-    assert.match((await recover(past, mishap, 'keys/k')).notes.join(), /which codes were used/);
+    assert.match(JSON.stringify(await recover(past, mishap, 'keys/k')), /which codes were used/);
     assert.equal(await accepts('code/k', { code }), false, mishap);
   }
 });

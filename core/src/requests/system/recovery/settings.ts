@@ -5,6 +5,7 @@ import { sameJson } from '../../../base/json.ts';
 import type { KeyClass, KeyFamily } from '../../../model/logical/key-table.ts';
 import { type Collection, type PutBack, RelatedRows } from '../../../model/logical/lost-writes.ts';
 import {
+  keptUnless,
   lastStored,
   mendingFor,
   mustBeInPlace,
@@ -105,7 +106,7 @@ async function planEntry(
   for (const needed of rule.needs ?? [])
     if (!needed.endsWith('/')) related.set(needed, await at.past.view.get(needed));
   const plan = await rule.plan(mendingFor(at, rows, related), rows);
-  const remarks = sameEntry(past, value) ? [] : [{ effect: 'kept', reason: KEEPS_CREDENTIAL } as const];
+  const remarks = keptUnless(sameEntry(past, value), KEEPS_CREDENTIAL);
   // The absence of a cluster's setting is a choice too, such as CORS turned off.
   const isChosen = at.mount.type === 'system' && rule.kind === 'config';
   return (

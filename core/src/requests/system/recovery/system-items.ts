@@ -5,6 +5,7 @@ import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
   documents,
+  keptUnless,
   mustBeInPlace,
   type Recoverable,
   type Recovery,
@@ -64,7 +65,7 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
       return {
         here: jsonEntry(tunedOf(here)),
         isSame: sameJson(tunedOf(then), tunedOf(here)),
-        remarks: sameJson(fixedOf(then), fixedOf(here)) ? [] : [{ effect: 'kept', reason: MOUNT_KEEPS }],
+        remarks: keptUnless(sameJson(fixedOf(then), fixedOf(here)), MOUNT_KEEPS),
         apply: () =>
           storeMount(tx, { ...here, description: then.description, config }, writingOf(mountDeps(core))),
       };

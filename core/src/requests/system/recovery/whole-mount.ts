@@ -103,8 +103,9 @@ export function mountTask(
       busy.add(stem);
       try {
         const prepared = await prepare(run, past, target);
+        const later = await run.history.of(follows, target);
         await checkRights(run, prepared, permits);
-        const remarks = await recoverMount(run, prepared, await run.history.of(follows, target), permits);
+        const remarks = await recoverMount(run, prepared, later, permits);
         return { result: 'create', remarks };
       } finally {
         busy.delete(stem);
@@ -172,7 +173,13 @@ async function checkRights(run: Run, { mounts, original }: Prepared, needed: Tas
   if (await permits.forbids(mountPermit(now.namespace, now), enablingBodies(now)))
     throw deniedByPolicy('a policy of this token forbids enabling such a mount');
   const operations = now.type === 'kv' ? READING : USING;
-  await refuseEscape(run, permits, mountRequestPath(original ?? past), mountRequestPath(now), operations);
+  await refuseEscape(
+    run,
+    permits,
+    mountRequestPath(original ?? run.history.lastOf(past)),
+    mountRequestPath(now),
+    operations,
+  );
 }
 
 /** The shortest requests that would enable a mount with these settings. */

@@ -8,6 +8,7 @@ import { createScope } from '../../../../base/scope.ts';
 import {
   type Carry,
   documents,
+  keptUnless,
   lastStored,
   mustBeInPlace,
   planByRule,
@@ -48,7 +49,7 @@ const KEY: Recoverable = {
       here: jsonEntry(here),
       isSame: sameJson(key, here),
       apply: () => putNamedKey(tx, to, { ...key, nextRotation }),
-      remarks: sameJson(pairs, here.pairs) ? [] : [{ effect: 'kept', reason: 'Its later key pairs stay.' }],
+      remarks: keptUnless(sameJson(pairs, here.pairs), 'Its later key pairs stay.'),
     };
   },
 };
@@ -68,7 +69,7 @@ const CLIENT: Recoverable = {
     return (
       plan && {
         ...plan,
-        remarks: isReplaced ? [{ effect: 'kept', reason: 'Its later ID and secret stay.' }] : [],
+        remarks: keptUnless(!isReplaced, 'Its later ID and secret stay.'),
       }
     );
   },
