@@ -335,6 +335,24 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "The backup {{ $labels.name }} or its restore test is failing: see 'holdfast operator dr backup status'"
+      - alert: HoldfastBackupWindowShrunk
+        expr: holdfast_backup_window_shrunk == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "The backup {{ $labels.name }} has lost part of its recovery window: see 'holdfast operator dr backup status'"
+      - alert: HoldfastBackupNotShared
+        expr: holdfast_backup_window_nodes_without_access > 0 unless holdfast_backup_destination_unknown == 1
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $value }} nodes cannot read the backup {{ $labels.name }}: an election or a failover would lose its recovery window"
+      - alert: HoldfastBackupNeedsOldKeys
+        expr: holdfast_backup_window_needs_old_keys == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "The backup {{ $labels.name }} lacks the last rekey: keep the old key shares, and run 'holdfast operator dr backup run'"
       - alert: HoldfastBackupProofStale
         expr: holdfast_backup_proof_overdue == 1
         for: 15m

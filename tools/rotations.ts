@@ -166,6 +166,7 @@ export const ROTATIONS: readonly Rotation[] = [
       server('process/metrics', 'process/prometheus'),
       support('nodes/prometheus', 'nodes/vault-metrics'),
     ],
+    'backup-window': [core('backup/', 'cluster/election/membership'), server('backup/')],
     failover: [core('cluster/election/', 'cluster/lease/'), server('http/forward')],
     guide: [replication('dr/commands/', 'sync/'), support('guide-steps')],
     'raft-copy': [core('cluster/raft/'), server('raft/')],

@@ -19,6 +19,43 @@ export type BackupGap = {
 /** `incomplete`: the newest writes that were stored cannot be restored. `unknown`: the destination was not read. */
 export type DestinationState = 'ok' | 'empty' | 'incomplete' | 'unknown';
 
+export type WindowLossCause = 'election' | 'failover' | 'destination-changed' | 'damage' | 'missing-files';
+
+/** `missing`: the node reads the destination, but the files are not there. `unknown`: it has not reported. */
+export type NodeAccess = {
+  readonly node: string;
+  readonly access: 'ok' | 'missing' | 'unreadable' | 'unknown';
+};
+
+/** What follows the address of a node, in the CLI and the Web UI. */
+export const NODE_ACCESS_TEXT: Readonly<Record<NodeAccess['access'], string>> = {
+  ok: 'finds the files',
+  missing: 'does not find the files',
+  unreadable: 'cannot read the destination; see its log',
+  unknown: 'has not reported; its access is unknown',
+};
+
+export type WindowWarning = {
+  readonly kind: 'shrunk' | 'nodes' | 'keys';
+  readonly message: string;
+  readonly remedy: string;
+};
+
+/** How far back a backup reaches. Each of the three times may also be '' for not at all, or 'unknown'. */
+export type RecoveryWindow = {
+  /** On the active node. */
+  readonly from: string;
+  /** Whichever node of this cluster becomes active. */
+  readonly from_any_node: string;
+  /** On a new server, with the current key shares. */
+  readonly from_current_keys: string;
+  /** The times that should be restorable, and are not. */
+  readonly lost: readonly (BackupWindow & { readonly cause: WindowLossCause })[];
+  /** The standby nodes; on a DR secondary, all nodes. */
+  readonly nodes: readonly NodeAccess[];
+  readonly warnings: readonly WindowWarning[];
+};
+
 export type BackupTask = 'full' | 'increment' | 'verify';
 
 /** The outcome of a restore into a scratch server. */
@@ -53,6 +90,9 @@ export type BackupRow = {
   readonly bytes: number;
   readonly windows: readonly BackupWindow[];
   readonly gaps: readonly BackupGap[];
+  /** Whether incremental backups are enabled. Servers before 0.4.0 send neither this field nor the next. */
+  readonly incremental?: boolean;
+  readonly recovery_window?: RecoveryWindow;
   /** Why expired files stay, when the destination denies deletes. */
   readonly retention_warning: string;
   /** The oldest of `tasks`. */

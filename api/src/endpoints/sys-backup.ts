@@ -116,11 +116,13 @@ export const sysBackupStatus = declare({
   backend: 'sys',
   path: 'replication/dr/backup/status',
   synopsis: 'Shows the status of backups and restore tests.',
-  description: `The active cluster reads each destination to build the response. A DR secondary takes no backups and
-reads no destination: with a DR operation token it shows the restore tests of its primary.
+  description: `The active cluster reads each destination to build the response. A DR secondary takes no backups:
+with a DR operation token it shows the restore tests of its primary, and whether its own nodes can read the files.
 
 Each item of "backups" has the "name", the recovery point "last_backup", the last passed restore test "last_verified",
-"last_error", the task that is "running" or null, and the recovery "windows" and their "gaps".`,
+"last_error", the task that is "running" or null, and the recovery "windows" and their "gaps". Its "recovery_window"
+has the earliest restorable time in "from", "from_any_node" and "from_current_keys", the "lost" times, the access of the
+other "nodes", and "warnings".`,
   fields: {},
   operations: {
     read: {
@@ -145,6 +147,12 @@ export const sysBackupRun = declare({
       type: 'bool',
       default: false,
       description: 'Takes a full backup instead of an incremental backup.',
+    },
+    accept_window: {
+      type: 'bool',
+      default: false,
+      description:
+        'Accepts the present recovery window, which ends the warning about times that it has lost.',
     },
   },
   operations: { update: { summary: 'Start a backup.', ...SUDO_CONTROL } },
@@ -208,7 +216,7 @@ export const sysBackupLoad = declare({
   path: 'replication/dr/backup/load',
   synopsis: 'Loads a point in time beside the live data, to read or recover single items.',
   description: `Returns immediately. sys/storage/raft/snapshot-load shows the progress. The time may be later than the last
-incremental backup. The name is optional when the cluster has one backup.`,
+incremental backup. Without a name, the server chooses a backup that covers the time.`,
   fields: {
     name: SOURCE.name,
     ...DESTINATION,

@@ -20,7 +20,7 @@ import { writeIncrement, writeState } from '../storage/archive/write.ts';
 import type { Head } from '../storage/ledger/ledger.ts';
 import { archiveOf } from './archive-of.ts';
 import { Catalog } from './catalog.ts';
-import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
+import { type BackupDeps, DeleteDenied, type Destination, edgeOf, type StoredFile } from './deps.ts';
 import {
   type BackupFile,
   type FileFacts,
@@ -54,6 +54,8 @@ export class Archiver {
   readonly #deps: BackupDeps;
   readonly #settings: Settings;
   readonly #signal: Signal;
+  /** Whether the recovery window has lost a time. */
+  readonly #isLost: (time: number) => boolean;
   /** Increments and looks take turns, in the order of their heads. */
   readonly #turn = new Mutex();
   /** The look that waits for its turn. All who ask meanwhile share it. */
@@ -65,7 +67,8 @@ export class Archiver {
   /** The largest size seen of each file. A file never changes, but one that is being copied back grows. */
   #sizes = new Map<string, number>();
 
-  constructor(deps: BackupDeps, settings: Settings, signal: Signal) {
+  constructor(deps: BackupDeps, settings: Settings, signal: Signal, isLost: (time: number) => boolean) {
+    this.#isLost = isLost;
     this.#deps = deps;
     this.#settings = settings;
     this.#signal = signal;
@@ -83,6 +86,18 @@ export class Archiver {
   /** Marks a listed file as damaged when it has shrunk. */
   judged(file: BackupFile): BackupFile {
     return file.bytes < (this.#sizes.get(file.name) ?? 0) ? { ...file, isDamaged: true } : file;
+  }
+
+  /** The files that have shrunk, with their former sizes. */
+  truncated(): readonly StoredFile[] {
+    return this.catalog.files
+      .filter(({ isDamaged }) => isDamaged)
+      .map(({ name }) => ({ name, bytes: this.#sizes.get(name) ?? 0 }));
+  }
+
+  /** Takes what `truncated` gave before a restart or an election. */
+  expectSizes(files: readonly StoredFile[]): void {
+    for (const { name, bytes } of files) this.#sizes.set(name, bytes);
   }
 
   async destination(): Promise<Destination> {
@@ -260,6 +275,12 @@ export class Archiver {
   }
 
   async #tipIn(catalog: Catalog): Promise<BackupFile | undefined> {
+    // Files that were copied back end before the next full backup. While the WAL reaches them, it fills the time between.
+    const ends = this.isIncremental ? catalog.spans().slice(0, -1) : [];
+    for (const { to } of ends.filter((span) => this.#isLost(span.to + 1))) {
+      const file = catalog.files.findLast((one) => one.time === to && catalog.isRestorable(one));
+      if (file !== undefined && (await this.#isInLog(file.to))) return file;
+    }
     for (const file of catalog.files.toReversed()) {
       if (catalog.isRestorable(file) && (await this.#isInLog(file.to))) return file;
     }

@@ -1,6 +1,6 @@
 /** The backups of this cluster: their settings, a schedule for each while it is active, and restores from them. */
 
-import type { BackupFiles, BackupRestored, BackupStatus } from '@holdfast/api/backup';
+import type { BackupFiles, BackupRestored, BackupStatus, RecoveryWindow } from '@holdfast/api/backup';
 import type { Check } from '@holdfast/api/failover';
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { utf8 } from '../base/bytes.ts';
@@ -10,15 +10,17 @@ import { Mutex } from '../base/mutex.ts';
 import { statusAfterCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
+import type { BackupAccess } from '../model/ha/nodes.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
 import { type Deleted, existedAt } from '../model/mounts/recently-deleted.ts';
 import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
-import { go, warn } from '../replication/operations/readiness/check.ts';
+import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { incompleteText } from '../replication/skeleton/stranded/set.ts';
 import type { Follower } from '../replication/sync/retention.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type Archiver, keptFilesText } from './archiver.ts';
+import { rankBackups, withAnyBackup, withCause } from './choice.ts';
 import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
@@ -26,7 +28,16 @@ import { healFromBackup } from './heal.ts';
 import { deletionsMeant, type LoadPlan, NOT_BACKED_UP, planBefore } from './loaded/before-deletion.ts';
 import { LoadedSnapshots } from './loaded/snapshots.ts';
 import { backupSource, OF_OTHER_CLUSTER } from './loaded/sources.ts';
-import { ORDERS_PREFIX, PROOFS_PREFIX, readBackups, SETTINGS_PREFIX, type StoredBackup } from './rows.ts';
+import { parseMoment } from './moment.ts';
+import { AccessProbes, accessOfNodes, destinationId } from './node-access.ts';
+import {
+  ORDERS_PREFIX,
+  PROOFS_PREFIX,
+  readBackups,
+  SETTINGS_PREFIX,
+  type StoredBackup,
+  WINDOWS_PREFIX,
+} from './rows.ts';
 import { Schedule } from './schedule.ts';
 import {
   DEFAULTS,
@@ -50,10 +61,12 @@ import {
   type SourceOrder,
 } from './source.ts';
 import { readWalSince, type WalReader } from './wal-since.ts';
+import { shownWindow, windowCheck, windowGauges } from './window-report.ts';
 
 const BACKUPS_MAX = 32;
 /** A standby keeps the records of one increment and of this time, in which its primary may have been storing it. */
 const STANDBY_MARGIN_MS = 60_000;
+const WINDOW_GAUGES = /^holdfast\.backup\.window_/;
 
 const FILES_UNCHECKED = 'A dry run reads no files, so it has not checked them for damage.';
 const KEYS_FORCED =
@@ -69,6 +82,8 @@ export class Backups {
   readonly #schedules = new Map<string, Schedule>();
   readonly #changing = new Mutex();
   #isActive = false;
+  /** Only on a node that takes no backups itself. */
+  #probes: AccessProbes | undefined;
   #stopping: Promise<unknown> = Promise.resolve();
   #restoring: BackupStatus['restoring'] = null;
   /** Earlier heads of a standby, oldest first. */
@@ -82,6 +97,7 @@ export class Backups {
   /** A damaged row of a backup must not keep the cluster from serving. The status fails with the same reason. */
   async start(): Promise<void> {
     this.#isActive = true;
+    this.#stopProbes();
     try {
       for (const backup of await this.#stored()) this.#begin(backup);
     } catch (error) {
@@ -96,6 +112,7 @@ export class Backups {
   /** Returns at once: a change of role waits for no destination. */
   stop(): void {
     this.#isActive = false;
+    this.#stopProbes();
     this.#heads = [];
     const unloading = this.loaded.unloadAll();
     this.#stopping = this.#stopping.then(() => unloading);
@@ -141,11 +158,15 @@ export class Backups {
           atDestination(this.#deps, settings, (destination) => tryOut(destination, probe), statusAfterCheck),
       );
       const proofs = before !== undefined && shareFiles(before.settings, settings) ? before.proofs : {};
-      await this.#deps.barrier.transact(async (tx) => {
+      const restoredAt = await this.#deps.barrier.transact(async (tx) => {
         putJson(tx, SETTINGS_PREFIX + name, settings);
         putJson(tx, PROOFS_PREFIX + name, proofs);
+        // Releases before 0.4.0 leave this row behind when they delete a backup.
+        if (before === undefined) tx.delete(WINDOWS_PREFIX + name);
+        return lastRestoreTime(tx);
       });
-      this.#begin({ name, settings, proofs, isFullOrdered: before?.isFullOrdered === true });
+      const isFullOrdered = before?.isFullOrdered === true;
+      this.#begin({ name, settings, proofs, isFullOrdered, window: before?.window, restoredAt });
       return [...warningsOf(settings), ...ofEndpoint, ...warnings];
     });
   }
@@ -164,6 +185,7 @@ export class Backups {
       await this.#deps.barrier.transact(async (tx) => {
         tx.delete(SETTINGS_PREFIX + name);
         tx.delete(PROOFS_PREFIX + name);
+        tx.delete(WINDOWS_PREFIX + name);
         tx.delete(ORDERS_PREFIX + name);
       });
       this.#end(name);
@@ -172,8 +194,14 @@ export class Backups {
 
   async status(): Promise<BackupStatus> {
     await Promise.all([...this.#schedules.values()].map((schedule) => schedule.refresh()));
-    const backups = (await this.#stored()).map((backup) =>
-      (this.#schedules.get(backup.name) ?? new Schedule(this.#deps, backup)).row(),
+    for (const { window } of this.#schedules.values()) await window.firstReports();
+    await this.#probing()?.probeNow();
+    const backups = (await this.#stored()).map(
+      (backup) =>
+        this.#schedules.get(backup.name)?.row() ?? {
+          ...new Schedule(this.#deps, backup).row(),
+          recovery_window: this.#windowOfSecondary(backup),
+        },
     );
     return {
       last_backup: newestOf(backups.map((row) => row.last_backup)),
@@ -186,13 +214,32 @@ export class Backups {
 
   /** For the readiness of this cluster, from the last look at each destination. */
   checks(): readonly Check[] {
-    const remedy = 'Run "holdfast operator dr backup status".';
-    return [...this.#schedules].map(([name, schedule]) => {
-      const problem = schedule.problem();
-      return problem === ''
-        ? go('backup', name, 'The backup is complete at the destination.')
-        : warn('backup', name, problem, remedy);
+    if (this.#isActive)
+      return [...this.#schedules].map(([name, one]) => windowCheck(name, one.window.shown(), one.problem()));
+    const { env } = this.#deps;
+    const own = this.access() ?? {};
+    const probed = this.#probes?.backups.filter(({ settings }) => destinationId(env, settings) in own) ?? [];
+    // No schedule runs on a DR secondary, so its gauges follow its readiness.
+    env.metrics.withdraw(WINDOW_GAUGES);
+    return probed.map((backup) => {
+      const window = this.#windowOfSecondary(backup);
+      for (const [gauge, value] of Object.entries(windowGauges(window, env.clock.now())))
+        env.metrics.gauge(gauge, value, { name: backup.name });
+      return windowCheck(backup.name, window, '');
     });
+  }
+
+  /** For the heartbeat of this node. */
+  access(): BackupAccess | undefined {
+    return this.#deps.edge && (this.#probing()?.report() ?? {});
+  }
+
+  /** Backs up a rekey or a root key rotation, and gives the names of the backups that are not known to have it. */
+  async lackingNewKeys(isRekey: boolean): Promise<readonly string[]> {
+    const lacking = [...this.#schedules].map(async ([name, schedule]) =>
+      (await schedule.storeNewKeys(isRekey).catch(() => false)) ? [] : [name],
+    );
+    return (await Promise.all(lacking)).flat();
   }
 
   /** Repairs damaged entries from the configured backups. Returns how many. */
@@ -237,7 +284,11 @@ export class Backups {
     if (order.time) await this.#catchUp(archiver, archiver?.looked === undefined);
     const stored = archiver?.stored;
     const source = await this.#open(settings);
-    const plan = await planRestore(deps, source, order, stored);
+    const plan = await withCause(
+      this.#scheduleOf(settings),
+      parseMoment(order.time),
+      planRestore(deps, source, order, stored),
+    );
     const restored_to = rfc3339(plan.restoredTo);
     let answer: BackupRestored = {
       restored_to,
@@ -276,15 +327,19 @@ export class Backups {
 
   /** Starts to load a point in time. */
   async load(order: LoadOrder): Promise<LoadedSnapshotStatus> {
-    const [only, other] = this.#schedules.keys();
-    const isPlaced = order.path_prefix || order.aws_s3_bucket;
-    const name = order.name || (isPlaced || other !== undefined ? undefined : only);
-    const settings = this.#settingsOf({ ...order, name, lineage: undefined });
-    const archiver = this.#archiverOf(settings);
     const deletions = await deletionsMeant(this.#deps, order);
     const time = deletions[0] ? rfc3339(existedAt(deletions[0])) : order.time;
-    if (time) await this.#catchUp(archiver, true);
-    return this.#load(settings, { ...order, name, time }, false, deletions);
+    const moment = parseMoment(time);
+    const loadFrom = async (name: string | undefined) => {
+      const settings = this.#settingsOf({ ...order, name, lineage: undefined });
+      const schedule = this.#scheduleOf(settings);
+      if (time) await this.#catchUp(schedule?.archiver, true);
+      return withCause(schedule, moment, this.#load(settings, { ...order, name, time }, false, deletions));
+    };
+    if (order.name || order.path_prefix || order.aws_s3_bucket) return loadFrom(order.name);
+    const names = rankBackups(this.#schedules, moment);
+    // Without a time or a file the newest state is wanted, and an older one must not stand in for it.
+    return withAnyBackup(time || order.file ? names : names.slice(0, 1), loadFrom);
   }
 
   /** Starts to load one file. The URL only names it: no other address is ever called. */
@@ -359,19 +414,53 @@ export class Backups {
   }
 
   #archiverOf(settings: Settings): Archiver | undefined {
-    return [...this.#schedules.values()].find((each) => shareFiles(each.settings, settings))?.archiver;
+    return this.#scheduleOf(settings)?.archiver;
+  }
+
+  #scheduleOf(settings: Settings): Schedule | undefined {
+    return [...this.#schedules.values()].find((each) => shareFiles(each.settings, settings));
+  }
+
+  #probing(): AccessProbes | undefined {
+    if (this.#isActive || this.#deps.edge === undefined || this.#deps.barrier.sealed()) return undefined;
+    this.#probes ??= new AccessProbes(this.#deps);
+    return this.#probes;
+  }
+
+  #stopProbes(): void {
+    if (this.#probes === undefined) return;
+    this.#probes.stop();
+    this.#probes = undefined;
+    this.#deps.env.metrics.withdraw(WINDOW_GAUGES);
+  }
+
+  /** A DR secondary knows only whether its nodes find the files. Its primary reports the rest. */
+  #windowOfSecondary({ settings }: StoredBackup): RecoveryWindow {
+    const deps = this.#deps;
+    const id = destinationId(deps.env, settings);
+    const own = { node: deps.config.apiAddress, access: this.access()?.[id] ?? 'unknown' };
+    return shownWindow({
+      spans: undefined,
+      losses: [],
+      nodes: [own, ...accessOfNodes(deps, id)],
+      keysFrom: 0,
+    });
   }
 
   async #open(settings: Settings): Promise<Source> {
     const source = await openSource(this.#deps, settings);
-    const archiver = this.#archiverOf(settings);
-    return { ...source, files: source.files.map((file) => archiver?.judged(file) ?? file) };
+    const schedule = this.#scheduleOf(settings);
+    const files = source.files.map((file) => schedule?.archiver.judged(file) ?? file);
+    return { ...source, files, onRead: schedule?.onRead };
   }
 
   #settingsOf(order: SourceOrder): Settings {
     if (order.name) return mergeSettings(this.schedule(order.name).settings, order);
     if (order.path_prefix || order.aws_s3_bucket) return mergeSettings(DEFAULTS, order);
-    throw badRequest('give the name of a backup, or its destination in path_prefix or aws_s3_bucket');
+    const names = [...this.#schedules.keys()].join(', ') || 'none';
+    throw badRequest(
+      `give the name of a backup, or its destination in path_prefix or aws_s3_bucket; this cluster has: ${names}`,
+    );
   }
 
   #stored(): Promise<readonly StoredBackup[]> {

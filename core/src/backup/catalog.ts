@@ -25,7 +25,14 @@ export type RestorePlan = {
   readonly bypasses?: { readonly point: Point; readonly gap: Gap };
 };
 
+/** Times in ms, with both ends included. */
+export type Span = { readonly from: number; readonly to: number };
+
 const WINDOWS_TOLD_MAX = 5;
+
+export function shownSpan({ from, to }: Span): BackupWindow {
+  return { from: rfc3339(from), to: rfc3339(to) };
+}
 
 export class Catalog {
   readonly files: BackupFile[] = [];
@@ -69,14 +76,13 @@ export class Catalog {
     return this.#since.has(point);
   }
 
-  /** Oldest first. `tip` was still the head of the cluster at its time, though no file says so yet. */
-  windows(tip?: Tip): readonly BackupWindow[] {
-    return this.#spans(tip).map(({ from, to }) => ({ from: rfc3339(from), to: rfc3339(to) }));
+  windows(): readonly BackupWindow[] {
+    return this.spans().map(shownSpan);
   }
 
   /** The times that only files which cannot be restored cover, oldest first. */
   gaps(): readonly Gap[] {
-    const spans = this.#spans();
+    const spans = this.spans();
     const gaps = new Map<number | undefined, Gap>();
     for (const file of this.#byTime((each) => !this.isRestorable(each))) {
       const end = spans.findLast(({ from }) => from < file.time)?.to;
@@ -89,7 +95,7 @@ export class Catalog {
   /** The gap that cuts off the newest file. */
   openGap(): Gap | undefined {
     const gap = this.gaps().at(-1);
-    return gap !== undefined && gap.last.time > (this.#spans().at(-1)?.to ?? 0) ? gap : undefined;
+    return gap !== undefined && gap.last.time > (this.spans().at(-1)?.to ?? 0) ? gap : undefined;
   }
 
   /** The full backups, newest first; with `tip` only those from which increments lead to it. */
@@ -125,10 +131,19 @@ export class Catalog {
     }
     const gap = this.gaps().find(({ before, last }) => (before?.time ?? 0) < moment && moment <= last.time);
     if (gap !== undefined) throw gapRefusal(gap);
-    const windows = this.windows().slice(-WINDOWS_TOLD_MAX);
+    const spans = this.spans();
+    const earlier = spans.filter(({ to }) => to < moment).length;
+    const nearest = Math.max(0, Math.min(earlier - 2, spans.length - WINDOWS_TOLD_MAX));
+    const windows = spans.slice(nearest, nearest + WINDOWS_TOLD_MAX).map(shownSpan);
+    const others = spans.length > windows.length ? ', among other times' : '';
+    const inside =
+      earlier === 0
+        ? 'before the oldest full backup'
+        : 'between two backups, and no incremental backup has it';
+    const cause = earlier === spans.length ? 'after the newest backup' : inside;
     const covered = windows.map(({ from, to }) => (from === to ? from : `${from} to ${to}`)).join(', ');
     throw badRequest(
-      `no backup covers ${rfc3339(moment)}. The backups cover ${covered}. Omit the time to restore the latest state`,
+      `no backup covers ${rfc3339(moment)}. The backups cover ${covered}${others}. The time is ${cause}`,
     );
   }
 
@@ -199,7 +214,8 @@ export class Catalog {
     return { to, time: file.time };
   }
 
-  #spans(tip?: Tip): readonly { readonly from: number; readonly to: number }[] {
+  /** Oldest first. `tip` was still the head of the cluster at its time, though no file says so yet. */
+  spans(tip?: Tip): readonly Span[] {
     const joined: { from: number; to: number }[] = [];
     for (const [from, until] of [...this.#until].sort(([a], [b]) => a - b)) {
       const to = tip !== undefined && this.#since.get(tip.to) === from ? Math.max(until, tip.time) : until;

@@ -3,6 +3,7 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
+import type { Member } from '../model/ha/nodes.ts';
 import type { Request } from '../model/logical/request.ts';
 import type { ReplicationControl } from '../replication/control.ts';
 import type { OwnSeal } from '../replication/skeleton/own-seal.ts';
@@ -81,12 +82,14 @@ export type BackupDeps = {
   readonly replication: ReplicationControl;
   readonly config: {
     readonly version: string;
+    readonly apiAddress: string;
     readonly clusterAddress: string;
     readonly raftNodeId?: string;
     readonly isIsolatedCopy?: boolean;
   };
   readonly identity: () => { readonly clusterId: string; readonly clusterName: string } | undefined;
   readonly edge: BackupEdge | undefined;
+  readonly otherNodes: () => readonly Member[];
   readonly createCopy: (ledger: Ledger, isolation: Isolation) => Promise<Copy>;
 };
 

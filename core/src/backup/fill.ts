@@ -16,7 +16,11 @@ import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, wayBefore } from './gap.ts';
 
+/** Is told of each file that was read, with the reason if it was refused. */
+export type ReadListener = (file: BackupFile, reason?: string) => void;
+
 type PlanSource = {
+  readonly onRead?: ReadListener | undefined;
   readonly destination: Destination;
   readonly plan: RestorePlan;
   /** Takes files under a root key that was retired at their date, as a wrong clock or a former primary leaves them. */
@@ -77,10 +81,12 @@ export async function readPlan(
     try {
       const result = checked(deps, file, rotation, await edgeOf(deps).unpack(fetched(file)).read(take));
       good = file;
+      source.onRead?.(file);
       keys.add(result.taken);
       return result;
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (error.status === 400) source.onRead?.(file, error.message);
       throw new Refusal(
         error.status,
         `${file.name}: ${error.message}${wayBefore(error.status === 400 ? good : undefined)}`,

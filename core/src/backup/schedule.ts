@@ -15,13 +15,18 @@ import { rfc3339 } from '../base/time.ts';
 import type { Json } from '../model/logical/request.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
 import { Archiver, type Progress } from './archiver.ts';
-import { Catalog } from './catalog.ts';
+import { Catalog, shownSpan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';
+import type { ReadListener } from './fill.ts';
 import { shownGap } from './gap.ts';
+import { UNLOADED } from './loaded/rows.ts';
 import { shownMoment } from './moment.ts';
 import { ORDERS_PREFIX, PROOFS_PREFIX, type Proofs, type StoredBackup } from './rows.ts';
 import { type Settings, urlOf } from './settings.ts';
+import { TOO_LARGE } from './spool.ts';
 import { planOfProof, prove } from './verify.ts';
+import { WindowMonitor } from './window-monitor.ts';
+import { windowGauges } from './window-report.ts';
 
 /** Between two looks at the clock. The first comes this long after a promotion, which has better things to do. */
 const TICK_MS = 500;
@@ -39,6 +44,9 @@ const LOOK_PAUSE_MS_PER_FILE = 30;
 const LOOK_MS_MAX = 10_000;
 /** Clients poll the status during a long task. They get the last listing during that pause, but for this long at most. */
 const POLLED_LOOK_MS_MAX = 5000;
+/** The holders of new key shares wait this long for a backup, and get a warning after that. */
+const NEW_KEYS_MS_MAX = 5000;
+const NEW_KEYS_POLL_MS = 20;
 
 const GAUGES_OF_ALERTS = ['failing', 'proof_overdue', 'destination_unknown'];
 const NOTHING_KNOWN = { catalog: new Catalog(), lastFull: undefined };
@@ -54,6 +62,7 @@ type Attempt = {
 export class Schedule {
   readonly settings: Settings;
   readonly archiver: Archiver;
+  readonly window: WindowMonitor;
   readonly #deps: BackupDeps;
   readonly #name: string;
   readonly #log: Log;
@@ -72,10 +81,15 @@ export class Schedule {
   #lookMs = 0;
   /** Whether the history has the present shortfall of the destination. */
   #isShortfallNoted = false;
+  /** The WAL of a secondary begins with its sync. It can continue the files only once they reach that point. */
+  #hasNewSecondary = false;
+  #secondaries: readonly string[] = [];
 
-  constructor(deps: BackupDeps, { name, settings, proofs, isFullOrdered }: StoredBackup) {
+  constructor(deps: BackupDeps, backup: StoredBackup) {
+    const { name, settings, proofs, isFullOrdered } = backup;
     this.settings = settings;
-    this.archiver = new Archiver(deps, settings, this.#scope.signal);
+    this.archiver = new Archiver(deps, settings, this.#scope.signal, (time) => this.#isLost(time));
+    this.window = new WindowMonitor(deps, backup, this.archiver, this.#scope.signal);
     this.#deps = deps;
     this.#name = name;
     this.#begun = deps.env.clock.now();
@@ -86,6 +100,8 @@ export class Schedule {
   }
 
   start(): void {
+    this.#secondaries = this.#streamingSecondaries();
+    this.#inScope(() => this.window.readKeys());
     this.#inScope(async () => {
       for (;;) {
         await this.#deps.env.timers.sleep(TICK_MS, this.#scope.signal);
@@ -100,7 +116,7 @@ export class Schedule {
     // An alert must not go on for a backup that has ended here.
     for (const gauge of GAUGES_OF_ALERTS)
       this.#deps.env.metrics.gauge(`holdfast.backup.${gauge}`, 0, { name: this.#name });
-    this.#deps.env.metrics.withdraw(/^holdfast\.backup\.(last_|bytes)/, { name: this.#name });
+    this.#deps.env.metrics.withdraw(/^holdfast\.backup\.(last_|bytes|window_)/, { name: this.#name });
     return this.#scope.end();
   }
 
@@ -118,6 +134,34 @@ export class Schedule {
     if (archiver.tip === undefined || this.#last.full?.failures) this.#beginFullIfDue();
     else this.#beginIncrement();
   }
+
+  /** Refusal 503 while the window is unknown. */
+  async acceptWindow(): Promise<void> {
+    this.#mustHaveRoom();
+    await this.#look();
+    if (this.#destinationState() === 'unknown') throw new Refusal(503, this.#destinationError());
+    await this.window.accept();
+  }
+
+  /** Backs up a rekey or a root key rotation that has just been committed. Whether the destination has it. */
+  async storeNewKeys(isRekey: boolean): Promise<boolean> {
+    const { env, barrier } = this.#deps;
+    const { index } = barrier.ledger.head();
+    const deadline = env.clock.monotonic() + NEW_KEYS_MS_MAX;
+    if (isRekey) await this.window.readKeys(index);
+    // A full backup would push an older one out of the retention.
+    if (!this.archiver.isIncremental) return false;
+    await this.runNow(false);
+    while (!this.window.holds(index) && this.#running.size > 0 && env.clock.monotonic() < deadline)
+      await env.timers.sleep(NEW_KEYS_POLL_MS, this.#scope.signal);
+    return this.window.holds(index);
+  }
+
+  readonly onRead: ReadListener = (file, reason) => {
+    // A load also ends for these reasons, which say nothing about the file.
+    if (reason === UNLOADED || reason === TOO_LARGE) return;
+    if (this.window.noteRead(file, reason === undefined)) void this.#reviewWindow();
+  };
 
   /** Reads the destination, so that `row` tells what it holds now. A failure shows there. */
   async refresh(): Promise<void> {
@@ -141,7 +185,7 @@ export class Schedule {
   }
 
   row(): BackupRow {
-    const { tip, looked, retentionWarning } = this.archiver;
+    const { looked, retentionWarning } = this.archiver;
     const state = this.#destinationState();
     const { catalog, lastFull } = state === 'unknown' ? NOTHING_KNOWN : this.archiver;
     const [first] = this.#running;
@@ -156,7 +200,9 @@ export class Schedule {
       last_error: this.#error(),
       files: catalog.files.length,
       bytes: catalog.bytes,
-      windows: catalog.windows(tip),
+      windows: this.window.spans().map(shownSpan),
+      incremental: this.archiver.isIncremental,
+      recovery_window: this.window.shown(),
       gaps: catalog.gaps().map(shownGap),
       retention_warning: retentionWarning,
       running:
@@ -212,6 +258,9 @@ export class Schedule {
       this.#inScope(() => this.#look());
     }
     this.#noteShortfall();
+    const secondaries = this.#streamingSecondaries();
+    this.#hasNewSecondary ||= secondaries.some((id) => !this.#secondaries.includes(id));
+    this.#secondaries = secondaries;
     if (archiver.tip) {
       const due = this.#nextIncrement(this.#past(archiver.tip.time));
       if (this.#isDue('increment', due, increment_interval)) this.#beginIncrement();
@@ -222,9 +271,15 @@ export class Schedule {
     if (this.#isDue('full', this.#nextFull(), interval)) this.#beginFullIfDue();
   }
 
+  #streamingSecondaries(): readonly string[] {
+    return this.#deps.replication.guard.following().map(({ clusterId }) => clusterId);
+  }
+
   async #look(): Promise<void> {
     const { clock, timers } = this.#deps.env;
     const { archiver } = this;
+    // A rekey may also arrive by replication or put-back. If this read fails, the next look repeats it.
+    await this.window.readKeys().catch(() => undefined);
     const begun = clock.monotonic();
     const waiting = createScope(this.#scope.signal);
     const late = timers.sleep(LOOK_MS_MAX, waiting.signal).then(() => {
@@ -244,7 +299,18 @@ export class Schedule {
         : RETRY_MS_MIN;
     this.#nextLook = { from: clock.now(), pauseMs };
     this.#noteShortfall();
+    void this.#reviewWindow();
     if (!this.#scope.signal.aborted) this.#gauge();
+  }
+
+  /** Backups must go on while the storage takes no writes. The record stays in memory then, and the next review stores it. */
+  #reviewWindow(): Promise<void> {
+    this.window.review();
+    return this.window.save().catch((error: unknown) => {
+      const fields = { name: this.#name, reason: messageOf(error) };
+      if (!this.#scope.signal.aborted)
+        this.#log.write('warn', 'could not store the recovery window; retrying', fields);
+    });
   }
 
   #lookEveryMs(): number {
@@ -296,7 +362,10 @@ export class Schedule {
 
   /** After a rekey, the new key shares open no file until the next one. A full backup would push an older one out of the retention. */
   #nextIncrement(last: number): number {
-    if (this.#isIncrementOwed()) return 0;
+    // A full backup that runs settles the requests that came before it.
+    const isOrdered = this.#ordered.increment > 0 && ![...this.#running].some(({ task }) => task === 'full');
+    if (isOrdered || this.archiver.shortfall !== '' || this.#hasNewSecondary || this.#isLost(last + 1))
+      return 0;
     const { barrier } = this.#deps;
     const rotated = barrier.sealed() ? 0 : (barrier.rootKeyInfo().time ?? 0);
     const due = last + this.settings.increment_interval;
@@ -315,11 +384,16 @@ export class Schedule {
     return isAhead(time, this.#deps.env.clock.now()) ? 0 : time;
   }
 
+  #isLost(time: number): boolean {
+    return this.window.lossAt(time) !== undefined;
+  }
+
   #isIncrementOwed(): boolean {
     return this.#ordered.increment > 0 || this.archiver.shortfall !== '';
   }
 
   #beginIncrement(): void {
+    this.#hasNewSecondary = false;
     this.#begin('increment', async (progress) => {
       if (!this.#isIncrementOwed()) return this.archiver.increment(false, progress);
       await this.#storeOwedIncrement(progress);
@@ -344,6 +418,7 @@ export class Schedule {
       const isDue = () => this.#deps.env.clock.now() >= this.#nextFull();
       await archiver.look();
       this.#noteShortfall();
+      void this.#reviewWindow();
       if (!isDue() && this.#isIncrementOwed()) await this.#storeOwedIncrement(progress);
       if (isDue()) await this.#takeFull(progress);
       // A retention that fails stays in the status until it works.
@@ -365,6 +440,8 @@ export class Schedule {
     // The destination works again, and the next increment need not wait.
     delete this.#last.increment;
     if (full > 0) await this.#storeOrder();
+    // The other nodes must stop looking for a file before it is deleted.
+    await this.#reviewWindow();
     await this.archiver.prune();
   }
 
@@ -387,7 +464,12 @@ export class Schedule {
   async #verify(moment: number | undefined, progress: Progress): Promise<void> {
     const { env, replication } = this.#deps;
     const { signal } = this.#scope;
-    const { proof, isDamaged } = await prove(this.#deps, this.archiver, { moment, signal, progress });
+    const { proof, isDamaged } = await prove(this.#deps, this.archiver, {
+      moment,
+      signal,
+      progress,
+      onRead: this.onRead,
+    });
     // Once: a destination that damages every file must not push the older ones out of the retention.
     if (isDamaged && moment === undefined) this.#damaged ??= this.archiver.lastFull?.name;
     const isOwed = moment === undefined ? !proof.passed : this.#proofs.isOwed === true;
@@ -429,6 +511,7 @@ export class Schedule {
     const { env, replication } = this.#deps;
     const failures = error === '' ? 0 : (this.#last[task]?.failures ?? 0) + 1;
     this.#last[task] = { started, ended: env.clock.now(), error, failures };
+    void this.#reviewWindow();
     if (error === '') return;
     const said = task === 'verify' ? 'a restore test failed' : 'a backup failed; retrying';
     this.#log.write('error', said, { name: this.#name, task, reason: error });
@@ -471,6 +554,8 @@ export class Schedule {
     gauge('holdfast.backup.last_verified_time', Math.floor((this.#proofs.verified ?? 0) / 1000));
     gauge('holdfast.backup.proof_overdue', Number(this.#isProofOverdue()));
     gauge('holdfast.backup.destination_unknown', Number(isUnknown));
+    const ofWindow = windowGauges(this.window.shown(), this.#deps.env.clock.now());
+    for (const [name, value] of Object.entries(ofWindow)) gauge(name, value);
     if (this.archiver.looked === undefined) return;
     gauge('holdfast.backup.last_backup_time', Math.floor((this.#lastBackup() ?? 0) / 1000));
     gauge('holdfast.backup.bytes', isUnknown ? 0 : this.archiver.catalog.bytes);

@@ -11,6 +11,7 @@ import { rfc3339 } from '../base/time.ts';
 import { Catalog, type RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { type BackupFile, indexOf, lineageOf, listFiles, type Tip } from './file-name.ts';
+import type { ReadListener } from './fill.ts';
 import { missingText, shownGap, wayBefore } from './gap.ts';
 import { parseMoment } from './moment.ts';
 import { type Settings, urlOf } from './settings.ts';
@@ -25,6 +26,7 @@ export type Source = {
   readonly destination: Destination;
   /** Of every lineage, oldest first. */
   readonly files: readonly BackupFile[];
+  readonly onRead?: ReadListener | undefined;
 };
 
 /** Runs `work` for a request. A Refusal tells the operator what the destination said. */

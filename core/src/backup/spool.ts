@@ -21,6 +21,8 @@ import type { ScratchFile } from './deps.ts';
 const BLOCK_BYTES = 8 * 1024;
 const APPEND_BYTES = 1024 * 1024;
 const INDEX_CHARACTERS_MAX = 512 * 1024 * 1024;
+
+export const TOO_LARGE = 'the snapshot is too large';
 const SHARED = utf8('shared/');
 const LOCAL = utf8('local/');
 
@@ -162,7 +164,7 @@ export class Spool {
 
   #addKey(key: string): void {
     this.#indexCharacters += key.length;
-    if (this.#indexCharacters > INDEX_CHARACTERS_MAX) throw badRequest('the snapshot is too large');
+    if (this.#indexCharacters > INDEX_CHARACTERS_MAX) throw badRequest(TOO_LARGE);
     this.#firstKeys.push(key);
   }
 

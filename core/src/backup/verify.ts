@@ -13,8 +13,15 @@ import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { Archiver, Progress } from './archiver.ts';
 import type { RestorePlan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';
-import { fill } from './fill.ts';
+import { fill, type ReadListener } from './fill.ts';
 import { mustServe, withScratch } from './scratch.ts';
+
+type RestoreTest = {
+  readonly moment: number | undefined;
+  readonly signal: Signal;
+  readonly progress: Progress;
+  readonly onRead: ReadListener;
+};
 
 /** The rest of the work is to read the rows back from the disk. */
 const SHARE_OF_RESTORE = 0.85;
@@ -31,7 +38,7 @@ export async function planOfProof(archiver: Archiver, moment: number | undefined
 export async function prove(
   deps: BackupDeps,
   archiver: Archiver,
-  { moment, signal, progress }: { moment: number | undefined; signal: Signal; progress: Progress },
+  { moment, signal, progress, onRead }: RestoreTest,
 ): Promise<{ readonly proof: BackupProof; readonly isDamaged: boolean }> {
   const { env, barrier } = deps;
   const begun = env.clock.monotonic();
@@ -43,7 +50,7 @@ export async function prove(
   try {
     const plan = await planOfProof(archiver, moment);
     found = { ...found, restored_to: rfc3339(plan.restoredTo), files: 1 + plan.increments.length };
-    const source = { destination: await archiver.destination(), plan };
+    const source = { destination: await archiver.destination(), plan, onRead };
     const throttle = throttleOf(env, barrier.ledger, signal);
     await withScratch(deps, { bytes: plan.bytes, signal, throttle }, async ({ ledger, open }) => {
       const { taken } = await fill(deps, source, ledger, (bytes) =>

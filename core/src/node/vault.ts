@@ -4,6 +4,7 @@ import { createLockout } from '../backends/auth/lockout/lockout.ts';
 import { Backups } from '../backup/backups.ts';
 import type { BackupDeps, BackupEdge } from '../backup/deps.ts';
 import { Drills } from '../backup/drill/drills.ts';
+import { guardBackups } from '../backup/rekey-guard.ts';
 import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Memory } from '../base/memory.ts';
@@ -166,6 +167,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     config,
     identity,
     edge: deps.backupEdge,
+    otherNodes: () => ha.otherNodes?.() ?? [],
     createCopy: (copy, isolation) =>
       createVault({ ...isolation, ledger: copy, config, handlers: deps.handlers, loadRegex: deps.loadRegex }),
   };
@@ -192,7 +194,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     ledger,
     seal,
     sealed: () => barrier.sealed() || conversions?.isPending() === true,
-    rekeyGuard: replication.rekeyGuard,
+    rekeyGuard: guardBackups(replication.rekeyGuard, backups),
     makeRootToken: (text) => barrier.transact((tx) => createRootToken(tx, tokenDeps(core), text)),
     storeOperationToken: (token) => replication.storeOperationToken(token),
   });

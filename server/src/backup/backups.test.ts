@@ -167,13 +167,14 @@ test('the schedule takes full backups, increments and proofs by itself', async (
     async () => (await a.row()).last_verified !== '' && !(await a.row()).running,
   );
   const first = (await a.row()).last_verified;
+  const before = world.files('.inc').length;
   await put(a, 1);
   world.pass(60_000);
-  await until('an increment', async () => world.files('.inc').length > 0);
+  await until('an increment', async () => world.files('.inc').length > before);
   assert.equal(world.files('.snap').length, 1);
   world.pass(DAY_MS);
   await until('the next proof', async () => (await a.row()).last_verified !== first);
-  assert.equal((await a.row()).proof?.files, 2, 'it reads the increment');
+  assert.equal((await a.row()).proof?.files, before + 2, 'it reads the increment');
   await until('the next full backup', async () => world.files('.snap').length === 2);
 });
 
@@ -232,6 +233,8 @@ test('after an outage of the destination, or the loss of a file, the log closes 
   const a = await world.start('a');
   const folder = join(world.folder, 'mounted');
   await a.configure({ path_prefix: folder });
+  await a.task('run');
+  // This backs up the record of the recovery window, which follows a full backup.
   await a.task('run');
   const needs = a.ledger.head().index + 1;
   renameSync(folder, `${folder}.away`);

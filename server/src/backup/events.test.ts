@@ -22,6 +22,9 @@ test('subscribers learn of a backup, its restore test and its failure', async (t
   await a.task('verify');
   for (const name of world.files('.snap')) writeFileSync(join(world.folder, name), 'damaged');
   await a.task('verify');
-  await until('the failure is sent', async () => seen.size >= 3);
-  assert.deepEqual([...seen], ['backup/completed main', 'backup/verified main', 'backup/failed main']);
+  await until('the failure is sent', async () => seen.size >= 4);
+  assert.deepEqual(
+    [...seen],
+    ['backup/completed main', 'backup/verified main', 'backup/window-shrunk main', 'backup/failed main'],
+  );
 });

@@ -1,4 +1,4 @@
-/** The rules of automatic failover with their real durations, which promtool evaluates over given series. */
+/** The rules of automatic failover and of the recovery window with their real durations, which promtool evaluates over given series. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,11 +10,14 @@ import { needPrometheus } from '../../../tools/need.ts';
 
 /** An alert, its metric, one sample a minute (`_` is none), the minutes at which it fires, and some at which it does not. */
 const CASES = [
-  ['AutoFailover', 'dr_seconds_since_auto_failover', '_ _ 0+60x70', [2, 61], [1, 62]],
-  ['AutoFailover', 'dr_seconds_since_auto_failover', '-1 -1 4 64', [2], [1]],
-  ['AutoFailoverNotArmed', 'dr_auto_failover_armed', '-1x14 0x14 1', [25], [14, 24, 30]],
-  ['WitnessUnreachable', 'dr_witness_reachable', '-1x4 0 1 0 0 0 1', [9], [4, 5, 8, 10]],
-  ['HookFailing', 'hook_failing', '_ 1 1 0', [2], [1, 3]],
+  ['AutoFailover', 'vault_replication_dr_seconds_since_auto_failover', '_ _ 0+60x70', [2, 61], [1, 62]],
+  ['AutoFailover', 'vault_replication_dr_seconds_since_auto_failover', '-1 -1 4 64', [2], [1]],
+  ['AutoFailoverNotArmed', 'vault_replication_dr_auto_failover_armed', '-1x14 0x14 1', [25], [14, 24, 30]],
+  ['WitnessUnreachable', 'vault_replication_dr_witness_reachable', '-1x4 0 1 0 0 0 1', [9], [4, 5, 8, 10]],
+  ['HookFailing', 'vault_replication_hook_failing', '_ 1 1 0', [2], [1, 3]],
+  ['BackupWindowShrunk', 'holdfast_backup_window_shrunk', '0 1x6 0', [6], [5, 8]],
+  ['BackupNotShared', 'holdfast_backup_window_nodes_without_access', '0 2x16 0', [16], [15, 18]],
+  ['BackupNeedsOldKeys', 'holdfast_backup_window_needs_old_keys', '0 1x6 0', [6], [5, 8]],
 ] as const;
 
 test('an automatic failover alerts with its first sample, and the other rules once their cause has lasted', (t) => {
@@ -28,7 +31,7 @@ test('an automatic failover alerts with its first sample, and the other rules on
     });
     return {
       interval: '1m',
-      input_series: [{ series: `vault_replication_${metric}{instance="b"}`, values }],
+      input_series: [{ series: `${metric}{instance="b"}`, values }],
       promql_expr_test: [...firing.map(expect(1)), ...quiet.map(expect(0))],
     };
   });

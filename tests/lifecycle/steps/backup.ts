@@ -1,6 +1,8 @@
-/** Takes a full or incremental backup, and sometimes runs a restore test. The schedule stays on during later steps. */
+/** Takes a full or incremental backup, sometimes runs a restore test, and checks the recovery window. The schedule stays on during later steps. */
+import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { BackupFiles, BackupStatus } from '@holdfast/api/backup';
 import { type Deployment, DR } from '../deployment.ts';
 import type { Server } from '../server.ts';
 import type { Step } from '../step.ts';
@@ -17,6 +19,7 @@ export const backup: Step = {
     await command('run', `-full=${random.chance(0.3)}`);
     if (random.chance(0.3)) await command('verify');
     const { files } = (await server.must('POST', `${DR}/backup/files`, destination)).data;
+    await checkWindow(server, files);
     deployment.backup = deployment.saved(files.at(-1).name);
   },
 };
@@ -32,4 +35,19 @@ export async function scheduleBackups(deployment: Deployment, server: Server): P
 
 export function destinationOf({ folder }: Deployment): { storage_type: string; path_prefix: string } {
   return { storage_type: 'local', path_prefix: join(folder, 'backups') };
+}
+
+/**
+ * All nodes share the directory and no file expires, so the window begins with the first backup, whatever steps came since.
+ * It may have a gap: a secondary that is promoted right after its sync lacks the WAL that continues the files.
+ */
+async function checkWindow(server: Server, files: BackupFiles['files']): Promise<void> {
+  const { backups }: BackupStatus = (await server.must('GET', `${DR}/backup/status`)).data;
+  const window = backups.find(({ name }) => name === 'nightly')?.recovery_window;
+  assert.ok(window);
+  assert.equal(window.from, files.find(({ lineage }) => lineage === files.at(-1)?.lineage)?.time);
+  const earlier = window.lost.filter(({ from }) => Date.parse(from) < Date.parse(window.from));
+  assert.deepEqual(earlier, [], 'the recovery window has lost its beginning');
+  const warnings = window.warnings.filter(({ kind }) => kind !== 'shrunk');
+  assert.deepEqual(warnings, [], 'a node or the current key shares cannot use the backup');
 }

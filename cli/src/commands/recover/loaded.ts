@@ -25,7 +25,7 @@ export const backupFlags = flags({
     nonEmpty: true,
     usage: `Use the backups as of this time. ${TIME_USAGE}`,
   },
-  backup: { kind: 'string', usage: 'Name of the backup to load, if several are configured.' },
+  backup: { kind: 'string', usage: 'Name of the backup to load. The default is one that covers the time.' },
 });
 
 export const sourceFlags = flags({

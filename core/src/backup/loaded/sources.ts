@@ -43,7 +43,7 @@ export function uploadSource({ barrier }: BackupDeps, file: ArchiveFile, bytes: 
 
 export function backupSource(
   deps: BackupDeps,
-  { destination }: Source,
+  { destination, onRead }: Source,
   plan: LoadPlan,
 ): Omit<LoadSource, 'shown' | 'isExclusive'> {
   return {
@@ -58,7 +58,7 @@ export function backupSource(
       );
       const { taken } = await readPlan(
         deps,
-        { destination, plan },
+        { destination, plan, onRead },
         { full: (state) => intake.full(state), increments },
         progress,
       );

@@ -66,7 +66,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
     database,
     consensus,
     handover,
-    membership: new Membership(env, leaser, deps.info, handover),
+    membership: new Membership(env, leaser, deps.info, handover, () => vault().core.backups.access()),
     exclusiveUse: deps.alone ? new ExclusiveUse(env.clock, env.log.named('core')) : undefined,
     failures: new FailureLog(env, database),
     timer: new PollTimer(env),

@@ -2,7 +2,7 @@
 
 import type { Clock, Env, Log } from '../../base/env.ts';
 import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
-import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
+import type { BackupAccess, Member, NodeInfo } from '../../model/ha/nodes.ts';
 import { FEATURES } from '../../storage/ledger/features.ts';
 import type { Leaser } from '../lease/lease.ts';
 import type { KeyHandover } from './key-handover.ts';
@@ -17,6 +17,7 @@ export class Membership {
   readonly #readGrants: ReadGrants;
   readonly #sealNotices: SealNotices;
   readonly #handover: KeyHandover;
+  readonly #backupAccess: () => BackupAccess | undefined;
   /** As of this node's last heartbeat, and as of the last read for any purpose. */
   #members: readonly Member[] = [];
   #lastRead: readonly Member[] = [];
@@ -26,7 +27,14 @@ export class Membership {
   /** The latest period, on the monotonic clock, in which some node was known to serve without a gap. */
   #served = { since: Number.NEGATIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
 
-  constructor(env: Env, leaser: Leaser, self: NodeInfo, handover: KeyHandover) {
+  constructor(
+    env: Env,
+    leaser: Leaser,
+    self: NodeInfo,
+    handover: KeyHandover,
+    backupAccess: () => BackupAccess | undefined,
+  ) {
+    this.#backupAccess = backupAccess;
     this.#handover = handover;
     this.self = self;
     this.#leaser = leaser;
@@ -40,11 +48,13 @@ export class Membership {
   async heartbeat(sealed: boolean, reads: ReadsRole | undefined, disarm?: Disarm): Promise<void> {
     if (sealed) this.#handover.forget();
     const keyTicket = this.#handover.ticket();
+    const backups = sealed ? undefined : this.#backupAccess();
     await this.#leaser.echo({
       ...this.self,
       sealed,
       features: FEATURES,
       ...(keyTicket !== undefined && { keyTicket }),
+      ...(backups !== undefined && { backups }),
       ...this.#readGrants.fields(reads, this.#members),
       ...this.#sealNotices.fields(disarm),
     });

@@ -1,4 +1,5 @@
 /** What the nodes of an HA cluster tell each other. */
+import type { NodeAccess } from '@holdfast/api/backup';
 
 /** What a node advertises to the other nodes. */
 export type NodeInfo = {
@@ -15,6 +16,9 @@ export type ConversionReport = {
   readonly detail: string;
 };
 
+/** Whether a node finds the backup files, by the ID of their destination (`backup/node-access.ts`). */
+export type BackupAccess = Readonly<Record<string, NodeAccess['access']>>;
+
 /** A node's heartbeat. Nodes of earlier versions report neither `sealed` nor the `features` that they support. */
 export type Echo = NodeInfo & {
   readonly sealed?: boolean;
@@ -22,6 +26,7 @@ export type Echo = NodeInfo & {
   readonly conversion?: ConversionReport;
   /** Of an unsealed node: asks for the next root key (`cluster/election/key-handover.ts`). */
   readonly keyTicket?: string;
+  readonly backups?: BackupAccess;
   readonly servesReads?: true;
   /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
   readonly readsAsked?: { readonly id: string; readonly time: number };

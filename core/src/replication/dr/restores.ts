@@ -22,6 +22,12 @@ export function restoreNote(ledger: Reading, now: number): Entry {
   return { key: `${OWN_NOTES}${TIME_MAX - Math.floor(now)}@${ledger.epochs().at(-1)?.id}`, value: EMPTY };
 }
 
+/** When this cluster last restored a backup or snapshot; 0 for never. */
+export async function lastRestoreTime(tx: ReadTx): Promise<number> {
+  const [newest] = await tx.scan(OWN_NOTES, 1);
+  return newest === undefined ? 0 : TIME_MAX - Number.parseInt(newest.slice(OWN_NOTES.length), 10);
+}
+
 /** Says that another cluster may serve with the same data, so this one must not take over the performance role in it. */
 export const COPY_NOTE: Entry = { key: `${COPY_NOTES}note`, value: EMPTY };
 

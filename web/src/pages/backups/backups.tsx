@@ -1,5 +1,12 @@
 import type { Endpoint } from '@holdfast/api';
-import type { BackupProof, BackupRow, BackupTask, DestinationState } from '@holdfast/api/backup';
+import {
+  type BackupProof,
+  type BackupRow,
+  type BackupTask,
+  type DestinationState,
+  NODE_ACCESS_TEXT,
+  type RecoveryWindow,
+} from '@holdfast/api/backup';
 import { sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
@@ -25,7 +32,7 @@ import { Figures } from '../replication/figures.tsx';
 import { BackupCommands } from './commands.tsx';
 import { FirstBackup } from './first-backup.tsx';
 import { BACKUP_PATH, useBackups } from './use-backups.ts';
-import { backupWords, windowsText } from './words.ts';
+import { backupWords, reachText, WINDOW_WARNINGS, windowsText } from './words.ts';
 
 const TASKS: Readonly<Record<BackupTask, string>> = {
   full: 'Taking a full backup',
@@ -107,6 +114,11 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           {proof.error}
         </Notice>
       )}
+      {row.recovery_window?.warnings.map(({ kind, message, remedy }) => (
+        <Notice key={kind} tone="warning" title={`${WINDOW_WARNINGS[kind]}.`}>
+          {message} {remedy}
+        </Notice>
+      ))}
       {row.gaps.map(({ next_file, from, to }) => (
         <Notice key={next_file} tone="warning" title="The backup has a gap.">
           The writes {from && `after ${utcText(from)} `}up to {utcText(to)} cannot be restored. The first file
@@ -131,6 +143,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
         rows={[
           { term: 'Destination', value: <code>{row.url}</code> },
           { term: 'Recovery window', value: isUnknown ? 'unknown' : windowsText(row.windows) },
+          ...(row.recovery_window ? windowRows(row.recovery_window) : []),
           { term: 'Next full backup', value: utcText(row.next_full) },
           ...(proof?.passed ? [{ term: 'Restore test', value: proofText(proof) }] : []),
         ]}
@@ -165,6 +178,23 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
       )}
     </Card>
   );
+}
+
+function windowRows({ from, from_any_node, from_current_keys, nodes }: RecoveryWindow) {
+  const access = nodes.map(({ node, access }) => (
+    <div key={node}>
+      <code>{node}</code> {NODE_ACCESS_TEXT[access]}
+    </div>
+  ));
+  const ofNodes = [
+    { term: 'After an election', value: reachText(from_any_node) },
+    { term: 'Standby nodes', value: <div>{access}</div> },
+  ];
+  const ofKeys = {
+    term: 'On a new server, with the current key shares',
+    value: reachText(from_current_keys),
+  };
+  return [...(nodes.length > 0 ? ofNodes : []), ...(from_current_keys === from ? [] : [ofKeys])];
 }
 
 function proofText({ entries, duration_ms, root }: BackupProof): string {

@@ -1,9 +1,15 @@
-import type { BackupRow, BackupWindow, DestinationState } from '@holdfast/api/backup';
+import type { BackupRow, BackupWindow, DestinationState, WindowWarning } from '@holdfast/api/backup';
 import type { Words } from '../../cluster/words.ts';
 import { utcText } from '../../components/time.ts';
 
 /** A proof that is older says little about the files of today, ms. */
 const PROOF_AGE_MS_MAX: number = 8 * 86_400_000;
+
+export const WINDOW_WARNINGS: Readonly<Record<WindowWarning['kind'], string>> = {
+  shrunk: 'Recovery window shrank',
+  nodes: 'Not readable on every node',
+  keys: 'Needs the old key shares',
+};
 
 /** The worst that can be said of any of `rows`. */
 export function backupWords(rows: readonly BackupRow[], now: number): Words {
@@ -14,10 +20,18 @@ export function backupWords(rows: readonly BackupRow[], now: number): Words {
   if (rows.some(({ proof }) => proof?.passed === false))
     return { text: 'Restore test failed', tone: 'danger' };
   if (rows.some((row) => row.last_error !== '')) return { text: 'Failing', tone: 'danger' };
+  const [warning] = rows.flatMap((row) => row.recovery_window?.warnings ?? []);
+  if (warning !== undefined) return { text: WINDOW_WARNINGS[warning.kind], tone: 'warning' };
   if (has('empty')) return { text: 'No backup yet', tone: 'warning' };
   if (rows.some((row) => row.last_verified === '')) return { text: 'Not verified yet', tone: 'warning' };
   const isOld = rows.some((row) => now - Date.parse(row.last_verified) > PROOF_AGE_MS_MAX);
   return isOld ? { text: 'Restore test overdue', tone: 'warning' } : { text: 'Verified', tone: 'success' };
+}
+
+/** One of the start times of a recovery window. */
+export function reachText(from: string): string {
+  if (from === '') return 'Nothing can be recovered';
+  return from === 'unknown' ? from : `From ${utcText(from)}`;
 }
 
 export function windowsText(windows: readonly BackupWindow[]): string {

@@ -39,7 +39,7 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
   const [text, setText] = useState('');
   const [id, setId] = useState('');
   const backups = status.data?.backups ?? [];
-  const backup = backups.find((row) => row.name === name) ?? backups[0];
+  const backup = backups.length === 1 ? backups[0] : backups.find((row) => row.name === name);
   const now = serverNow();
   const time = typedTime(text, now)?.time;
   const load = async (point: LoadPoint, path?: string): Promise<void> => {
@@ -54,7 +54,7 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
   };
   return (
     <>
-      {status.data !== undefined && backup === undefined && (
+      {status.data?.backups.length === 0 && (
         <Notice tone="warning" title="No backup is configured.">
           <p>
             <Link href={inNamespace('/backups/create', '')}>Schedule backups</Link> to recover from any later
@@ -73,7 +73,10 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
             label="Backup"
             value={backup?.name ?? ''}
             onChange={setName}
-            options={backups.map((row) => ({ value: row.name, label: row.name }))}
+            options={[
+              { value: '', label: 'Any that covers the time' },
+              ...backups.map((row) => ({ value: row.name, label: row.name })),
+            ]}
           />
         )}
         <TextField

@@ -46,11 +46,13 @@ export function statusOf(client: Client): Promise<BackupStatus> {
   );
 }
 
-/** The name in `args`, or that of the only backup. */
-export async function nameIn(call: BaseCall, client: Client, args = call.args): Promise<string> {
+/** The name in `args`, or that of the only backup, or of one that covers `time`. */
+export async function nameIn(call: BaseCall, client: Client, time = '', args = call.args): Promise<string> {
   const given = atMostOne(args, '0-1');
   if (given !== '') return given;
-  const names = (await statusOf(client.forPreflight())).backups.map(({ name }) => name);
+  const { backups } = await statusOf(client.forPreflight());
+  const names = backups.map(({ name }) => name);
+  if (names.length > 1 && time !== '') return nameCovering(call, backups, time);
   if (names.length > 1) throw new Failure(1, `Specify a backup: ${names.join(', ')}`);
   if (names[0] === undefined) throw new Failure(2, noBackups(call));
   return names[0];
@@ -80,10 +82,10 @@ export async function parted(
 }
 
 /** The fields that say which files are meant. */
-export async function sourceIn(call: BaseCall, client: Client, from: string): Promise<Struct> {
+export async function sourceIn(call: BaseCall, client: Client, from: string, time = ''): Promise<Struct> {
   const { names, fields } = await parted(call, from);
   if (names.length === 0 && (fields['path_prefix'] || fields['aws_s3_bucket'])) return fields;
-  return { name: await nameIn(call, client, names), ...fields };
+  return { name: await nameIn(call, client, time, names), ...fields };
 }
 
 /** The row of a backup once none of `tasks` is left. */
@@ -103,6 +105,26 @@ export async function whenDone(
     return running ? `${DOING[running.task]}: ${running.percent}%` : undefined;
   });
   return row;
+}
+
+function nameCovering({ terminal }: BaseCall, backups: readonly BackupRow[], time: string): string {
+  const moment = Date.parse(time);
+  const covers = ({ windows }: BackupRow) =>
+    windows.some(({ from, to }) => Date.parse(from) <= moment && moment <= Date.parse(to));
+  // The server first backs up the writes since the last incremental backup.
+  const willCover = ({ incremental, last_error, last_backup }: BackupRow) =>
+    incremental === true && last_error === '' && Date.parse(last_backup) < moment;
+  const chosen = backups.find(covers) ?? backups.find(willCover);
+  if (chosen === undefined) {
+    const lines = backups.map(({ name, windows, last_error, recovery_window }) => {
+      const covered = windows.map(({ from, to }) => (from === to ? from : `${from} to ${to}`)).join(', ');
+      const loss = recovery_window?.warnings.find(({ kind }) => kind === 'shrunk')?.message;
+      return `${name}: ${[covered, last_error, loss].filter(Boolean).join('. ') || 'no files'}`;
+    });
+    throw new Failure(1, [`No backup covers ${time}. The recovery windows are:`, ...lines].join('\n  '));
+  }
+  if (terminal.format === 'table') terminal.warn(`Using the backup "${chosen.name}".`);
+  return chosen.name;
 }
 
 /** The keys of a bucket come from the variables of the AWS command line, so that they stand in no argument. */

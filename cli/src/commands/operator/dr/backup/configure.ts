@@ -13,7 +13,8 @@ export const backupConfigure = command({
 Usage: {program} operator dr backup configure [options] NAME [K=V...]
 
   Tests the destination, then saves and prints the configuration. The first
-  full backup starts immediately.
+  full backup starts immediately. A directory must be shared by all nodes,
+  also those of DR secondaries. "backup status" warns if it is not.
 
       $ {program} operator dr backup configure -to=/var/backups/holdfast nightly
       $ {program} operator dr backup configure nightly retain=30

@@ -28,6 +28,8 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       $ {program} operator dr backup restore -dry-run -time=2026-03-01T03:12:08Z
       $ {program} operator dr backup restore -time=2026-03-01T03:12:08Z
 
+  With -time and without NAME, it uses a backup that covers the time.
+
   If a file is missing or corrupt, the restore fails and reports the gap. Use
   -time or -file to restore to a point before the gap.
 
@@ -61,13 +63,14 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     const client = await call.connect();
     // An older server refuses a parameter that it does not know.
     const ofKeys = call.flags['keep-keys'] && { keep_keys: true };
+    const at = timeField(time);
     const order = {
-      time: timeField(time),
+      time: at,
       file,
       force,
       dry_run,
       ...ofKeys,
-      ...(await sourceIn(call, client, from)),
+      ...(await sourceIn(call, client, from, at)),
     };
     const patient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },

@@ -20,13 +20,20 @@ Usage: {program} operator dr backup run [options] [NAME]
       $ {program} operator dr backup run
       $ {program} operator dr backup run -full nightly
 `,
-  flags: flags({ full: { kind: 'bool', usage: 'Take a full backup instead of an incremental backup.' } }),
+  flags: flags({
+    full: { kind: 'bool', usage: 'Take a full backup instead of an incremental backup.' },
+    'accept-window': {
+      kind: 'bool',
+      usage: 'Accept the present recovery window, and end the warning that it has shrunk.',
+    },
+  }),
   output: ['format'],
   async run(call) {
     const client = await call.connect();
     const path = `backup/run/${await nameIn(call, client)}`;
     const begun = await askDr<BackupRow>(client, 'Error starting the backup', path, {
       full: call.flags.full,
+      ...(call.flags['accept-window'] && { accept_window: true }),
     });
     const row = await whenDone(call, client, begun, ['full', 'increment']);
     if (call.terminal.format !== 'table') printTree(call.terminal, row);
@@ -39,6 +46,8 @@ Usage: {program} operator dr backup run [options] [NAME]
     if (!(Date.parse(reached) >= Date.parse(begun.running?.started ?? reached))) {
       throw new Failure(2, 'The backup was interrupted. Run it again.');
     }
+    for (const { message, remedy } of row.recovery_window?.warnings ?? [])
+      call.terminal.warn(`WARNING: ${message} ${remedy}`);
     if (row.retention_warning) call.terminal.warn(`WARNING: ${row.retention_warning}`);
     if (call.terminal.format === 'table')
       call.terminal.output(`Success! ${row.url} has every write up to ${row.last_backup}.`);

@@ -1,6 +1,6 @@
 /** `operator dr backup status`: shows how recent the backups and their proofs are. */
 
-import type { BackupRow } from '@holdfast/api/backup';
+import { type BackupRow, NODE_ACCESS_TEXT, type RecoveryWindow } from '@holdfast/api/backup';
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { printTree } from '../../../../output/print.ts';
@@ -20,7 +20,13 @@ Usage: {program} operator dr backup status [options]
   backup or restore test failed.
 
   Run it on the primary. "Complete until" is the recovery point of the backup
-  (RPO), and "Last restore test" is the last one that passed.
+  (RPO), and "Last restore test" is the last one that passed. "Recoverable
+  from" is the start of the recovery window. A WARNING, which does not change
+  the exit code, shows a window that has shrunk, nodes that cannot read the
+  files, or a rekey that is not backed up.
+
+  On a DR secondary, with -dr-token, it shows whether the nodes of that
+  cluster can read the files.
 
       $ {program} operator dr backup status
 `,
@@ -36,6 +42,16 @@ Usage: {program} operator dr backup status [options]
   },
 });
 
+function windowRows({ from, from_any_node, from_current_keys, nodes, warnings }: RecoveryWindow): string[][] {
+  return [
+    ['Recoverable from', from || 'none'],
+    ...(nodes.length > 0 ? [['On any node, from', from_any_node || 'none']] : []),
+    ...(from_current_keys === from ? [] : [['Current keys from', from_current_keys || 'none']]),
+    ...nodes.map(({ node, access }) => ['Node', `${node} ${NODE_ACCESS_TEXT[access]}`]),
+    ...warnings.map(({ message, remedy }) => ['WARNING', `${message} ${remedy}`]),
+  ];
+}
+
 function rowText(row: BackupRow): string {
   const { running, proof } = row;
   const isUnknown = row.destination_state === 'unknown';
@@ -49,6 +65,7 @@ function rowText(row: BackupRow): string {
     ['Last restore test', row.last_verified || 'never'],
     ['Files', held(row.files === 0 ? '' : `${row.files} (${byteSize(row.bytes)})`, 'none')],
     ...row.windows.map(({ from, to }) => ['Restores', from === to ? from : `${from} to ${to}`]),
+    ...(row.recovery_window ? windowRows(row.recovery_window) : []),
     // A server of 0.1.0 sends neither.
     ...(row.gaps ?? []).map(({ message }) => ['Gap', message]),
     ...(row.retention_warning ? [['Retention', row.retention_warning]] : []),

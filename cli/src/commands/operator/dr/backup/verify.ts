@@ -25,10 +25,9 @@ Usage: {program} operator dr backup verify [options] [NAME]
   output: ['format'],
   async run(call) {
     const client = await call.connect();
-    const path = `backup/verify/${await nameIn(call, client)}`;
-    const begun = await askDr<BackupRow>(client, 'Error starting the restore test', path, {
-      time: timeField(call.flags.time),
-    });
+    const time = timeField(call.flags.time);
+    const path = `backup/verify/${await nameIn(call, client, time)}`;
+    const begun = await askDr<BackupRow>(client, 'Error starting the restore test', path, { time });
     const { proof } = await whenDone(call, client, begun, ['verify']);
     if (proof === null || proof.time === begun.proof?.time)
       throw new Failure(2, 'The restore test was interrupted. Run it again.');

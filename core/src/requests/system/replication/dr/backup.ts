@@ -9,6 +9,7 @@ import {
   sysBackupStatus,
   sysBackupVerify,
 } from '@holdfast/api/endpoints/sys-backup';
+import { withCause } from '../../../../backup/choice.ts';
 import { parseMoment } from '../../../../backup/moment.ts';
 import { DEFAULTS } from '../../../../backup/settings.ts';
 import { systemRoute } from '../../../kernel/core.ts';
@@ -36,6 +37,7 @@ export const backupRoutes = [
   systemRoute(sysBackupRun, {
     update: async ({ core, fields }) => {
       const schedule = core.backups.schedule(fields.name);
+      if (fields.accept_window) await schedule.acceptWindow();
       await schedule.runNow(fields.full);
       return { data: schedule.row() };
     },
@@ -46,7 +48,8 @@ export const backupRoutes = [
   systemRoute(sysBackupVerify, {
     update: async ({ core, fields }) => {
       const schedule = core.backups.schedule(fields.name);
-      await schedule.verifyNow(parseMoment(fields.time));
+      const moment = parseMoment(fields.time);
+      await withCause(schedule, moment, schedule.verifyNow(moment));
       return { data: schedule.row() };
     },
   }),

@@ -1,0 +1,66 @@
+/** Chooses the backup for a load that names none, and explains a time that a backup has lost. */
+import { badRequest, Refusal } from '../base/refusal.ts';
+import type { Schedule } from './schedule.ts';
+import { includes } from './window.ts';
+import { lossRemedy, lossText } from './window-report.ts';
+
+/** Tries the backups in turn. The Refusal has the reason of each. */
+export async function withAnyBackup<T>(
+  names: readonly string[],
+  attempt: (name: string) => Promise<T>,
+): Promise<T> {
+  const refusals = new Map<string, Refusal>();
+  for (const name of names) {
+    try {
+      return await attempt(name);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      refusals.set(name, error);
+    }
+  }
+  const [first, ...others] = refusals.values();
+  if (first === undefined) {
+    throw badRequest(
+      'give the name of a backup, or its destination in path_prefix or aws_s3_bucket: this cluster has no backup configured',
+    );
+  }
+  if (others.every(({ message }) => message === first.message)) throw first;
+  throw new Refusal(
+    Math.max(first.status, ...others.map(({ status }) => status)),
+    [...refusals].map(([name, { message }]) => `${message} (backup "${name}")`),
+  );
+}
+
+/** Adds the cause and its remedy to the refusal of a time that was in the recovery window. */
+export async function withCause<T>(
+  schedule: Schedule | undefined,
+  moment: number | undefined,
+  work: Promise<T>,
+): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.status !== 400 || moment === undefined) throw error;
+    await schedule?.refresh();
+    const loss = schedule?.window.lossAt(moment);
+    throw loss ? badRequest(`${error.message}. ${lossText(loss)} ${lossRemedy(loss)}`) : error;
+  }
+}
+
+/** The names, the most promising first: by what the last listing covered, then a directory before a bucket. */
+export function rankBackups(
+  schedules: ReadonlyMap<string, Schedule>,
+  moment: number | undefined,
+): readonly string[] {
+  return [...schedules]
+    .map(([name, { window, settings }]) => {
+      const spans = window.spans();
+      const isRemote = Number(settings.storage_type !== 'local');
+      if (moment === undefined) return { name, isRemote, merit: spans.at(-1)?.to ?? 0 };
+      // A later time than the last file is backed up first.
+      const canCatchUp = window.holds(0) && window.lossAt(moment) === undefined;
+      return { name, isRemote, merit: spans.some((span) => includes(span, moment)) ? 2 : Number(canCatchUp) };
+    })
+    .sort((a, b) => b.merit - a.merit || a.isRemote - b.isRemote)
+    .map(({ name }) => name);
+}

@@ -1,0 +1,24 @@
+/** Key holders destroy the old shares after a rekey without a warning, so a backup that lacks the rekey must cause one. */
+import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
+import type { Backups } from './backups.ts';
+
+const RUN = '"holdfast operator dr backup run"';
+
+export function guardBackups(ofReplication: RekeyGuard, backups: Backups): RekeyGuard {
+  return {
+    ...ofReplication,
+    async confirm(only) {
+      const warnings = await Promise.all([ofReplication.confirm(only), backUpKeys(backups, only)]);
+      return warnings.flat();
+    },
+  };
+}
+
+/** Backs up a rekey or a root key rotation that has just been committed. Gives a warning for each backup that lacks it. */
+export async function backUpKeys(backups: Backups, only?: 'rotation'): Promise<readonly string[]> {
+  return (await backups.lackingNewKeys(only === undefined)).map((name) =>
+    only === undefined
+      ? `The backup "${name}" does not have this rekey, so on a new server only the old key shares open it. Keep them until ${RUN} succeeds.`
+      : `The backup "${name}" does not have this root key rotation, so a server that is rebuilt from it has the former root key. Run ${RUN}.`,
+  );
+}
