@@ -54,7 +54,8 @@ test('no credential, key or revocation is recovered without regard to later writ
   );
   assert.deepEqual(
     unfollowed.map(({ keys }) => keys),
-    [],
+    // A recovered namespace takes only the settings of these, and generates new key pairs.
+    ['shared/identity/oidc/key/'],
   );
 });
 

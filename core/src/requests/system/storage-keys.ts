@@ -1,10 +1,8 @@
 /** The storage keys of `sys/`: every replicated entry that belongs to no other mount. */
 
-import { tokenKeys } from '../../backends/auth/token/storage-keys.ts';
 import { CUBBYHOLE_ROWS } from '../../backends/engines/cubbyhole/storage-keys.ts';
-import { identityKeys } from '../../backends/engines/identity/storage-keys.ts';
 import type { Backend } from '../../model/logical/backend.ts';
-import { familyOf, type KeyTable, keyTable } from '../../model/logical/key-table.ts';
+import { type KeyTable, keyTable } from '../../model/logical/key-table.ts';
 import { backendAt } from '../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 
@@ -126,9 +124,4 @@ export function keyTableOf(
   mount: Pick<MountEntry, 'table' | 'type'>,
 ): KeyTable | undefined {
   return mount.type === 'system' ? systemKeys : backendAt(backends, mount)?.keys;
-}
-
-/** The table that is responsible for a whole logical key. */
-export function builtinTableOf(key: string): KeyTable {
-  return [identityKeys, tokenKeys].find((table) => familyOf(table, key) !== undefined) ?? systemKeys;
 }

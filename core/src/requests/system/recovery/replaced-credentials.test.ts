@@ -35,10 +35,14 @@ async function mounted(mount: string, world = new RecoveryWorld()) {
       const answer = await world.settle(a.send('update', `${mount}/${path}`, body));
       return answer.status < 300 && answer.at('data.valid') !== false;
     },
-    async recover(past: Loaded, mishap: (typeof MISHAPS)[number] = 'mount disabled', item = '') {
-      if (mishap !== 'mount disabled') await remove(item);
-      if (mishap !== 'item deleted') await world.remove(a, entry);
-      return past.recover(mishap === 'item deleted' ? `${mount}/${item}` : entry);
+    async recover(
+      past: Loaded,
+      mishap: (typeof MISHAPS)[number] | 'item changed' = 'mount disabled',
+      item = '',
+    ) {
+      if (mishap.includes('deleted')) await remove(item);
+      if (mishap.includes('disabled')) await world.remove(a, entry);
+      return past.recover(mishap.includes('disabled') ? entry : `${mount}/${item}`);
     },
   };
 }
@@ -248,70 +252,72 @@ test('an SSH mount keeps its later default issuer, and has no deleted issuer and
   assert.equal(await accepts('verify', { otp }), false);
 });
 
-test('a replaced JWT validation key stays replaced', async () => {
-  const { world, write, read, accepts, snapshot, recover } = await mounted('auth/jwt');
-  const trust = async (default_role: string) => {
-    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-    await write('config', {
-      default_role,
-      jwt_validation_pubkeys: [publicKey.export({ type: 'spki', format: 'pem' })],
-    });
-    const now = Math.floor(world.env.clock.now() / 1000);
-    const signed = [{ alg: 'EdDSA' }, { sub: 'me', iat: now, exp: now + 600 }]
-      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-      .join('.');
-    return { jwt: `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}` };
-  };
-  const leaked = await trust('r');
-  await write('role/r', { role_type: 'jwt', user_claim: 'sub', bound_subject: 'me' });
-  const past = await snapshot();
-  const next = await trust('other');
-  await recover(past);
-  assert.deepEqual([await accepts('login', leaked), await accepts('login', next)], [false, true]);
-  assert.equal((await read('config')).at('data.default_role'), 'r');
-});
+for (const mishap of ['item changed', 'mount disabled'] as const) {
+  test(`a replaced JWT validation key stays replaced: ${mishap}`, async () => {
+    const { world, write, read, accepts, snapshot, recover } = await mounted('auth/jwt');
+    const trust = async (default_role: string) => {
+      const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+      await write('config', {
+        default_role,
+        jwt_validation_pubkeys: [publicKey.export({ type: 'spki', format: 'pem' })],
+      });
+      const now = Math.floor(world.env.clock.now() / 1000);
+      const signed = [{ alg: 'EdDSA' }, { sub: 'me', iat: now, exp: now + 600 }]
+        .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+        .join('.');
+      return { jwt: `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}` };
+    };
+    const leaked = await trust('r');
+    await write('role/r', { role_type: 'jwt', user_claim: 'sub', bound_subject: 'me' });
+    const past = await snapshot();
+    const next = await trust('other');
+    await recover(past, mishap, 'config');
+    assert.deepEqual([await accepts('login', leaked), await accepts('login', next)], [false, true]);
+    assert.equal((await read('config')).at('data.default_role'), 'r');
+  });
 
-test('a replaced Kubernetes reviewer token stays with its host, and one that was only dropped returns', async () => {
-  const { a, write, snapshot, recover } = await mounted('auth/kubernetes');
-  const tokenOf = (sub: string) =>
-    [{ alg: 'RS256' }, { sub }, {}]
-      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-      .join('.');
-  const configure = (name: string, token_reviewer_jwt = tokenOf(name)) =>
-    write('config', {
-      kubernetes_host: `https://${name}.test`,
-      token_reviewer_jwt,
-      disable_local_ca_jwt: true,
-    });
-  await configure('first');
-  const past = await snapshot();
-  for (const name of ['first', 'second']) {
-    await configure(name);
-    await configure('mistake', '');
-    await recover(past);
-    const stored = await a.vault.core.store.read(async (tx) => {
-      const { mount } = (await findMount(tx, 'auth/kubernetes/')) ?? assert.fail();
-      return getJson<Json>(tx, `${mountPrefix(mount)}config`);
-    });
-    assert.deepEqual([stored?.['host'], stored?.['reviewerJwt']], [`https://${name}.test`, tokenOf(name)]);
-  }
-});
+  test(`a replaced Kubernetes reviewer token stays with its host, and one that was only dropped returns: ${mishap}`, async () => {
+    const { a, write, snapshot, recover } = await mounted('auth/kubernetes');
+    const tokenOf = (sub: string) =>
+      [{ alg: 'RS256' }, { sub }, {}]
+        .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+        .join('.');
+    const configure = (name: string, token_reviewer_jwt = tokenOf(name)) =>
+      write('config', {
+        kubernetes_host: `https://${name}.test`,
+        token_reviewer_jwt,
+        disable_local_ca_jwt: true,
+      });
+    await configure('first');
+    const past = await snapshot();
+    for (const name of ['first', 'second']) {
+      await configure(name);
+      await configure('mistake', '');
+      await recover(past, mishap, 'config');
+      const stored = await a.vault.core.store.read(async (tx) => {
+        const { mount } = (await findMount(tx, 'auth/kubernetes/')) ?? assert.fail();
+        return getJson<Json>(tx, `${mountPrefix(mount)}config`);
+      });
+      assert.deepEqual([stored?.['host'], stored?.['reviewerJwt']], [`https://${name}.test`, tokenOf(name)]);
+    }
+  });
 
-test('a replaced bind password stays, and never goes to a former address', async () => {
-  const [world, directory] = [new RecoveryWorld(), new MemoryDirectory()];
-  world.outside = { ...world.accounts, directories: directory };
-  const { write, read, accepts, snapshot, recover } = await mounted('auth/ldap', world);
-  await write('config', { ...CONFIG, token_ttl: 60 });
-  const past = await snapshot();
-  directory.put(ADMIN, { userpassword: ['second'] });
-  await write('config', { bindpass: 'second', token_ttl: 90 });
-  await recover(past);
-  assert.ok(await accepts('config/rotate-root', {}));
-  assert.equal((await read('config')).at('data.token_ttl'), 60);
-  await write('config', { url: 'ldap://next.test', bindpass: 'third' });
-  await recover(past);
-  assert.equal((await read('config')).at('data.url'), 'ldap://next.test');
-});
+  test(`a replaced bind password stays, and never goes to a former address: ${mishap}`, async () => {
+    const [world, directory] = [new RecoveryWorld(), new MemoryDirectory()];
+    world.outside = { ...world.accounts, directories: directory };
+    const { write, read, accepts, snapshot, recover } = await mounted('auth/ldap', world);
+    await write('config', { ...CONFIG, token_ttl: 60 });
+    const past = await snapshot();
+    directory.put(ADMIN, { userpassword: ['second'] });
+    await write('config', { bindpass: 'second', token_ttl: 90 });
+    await recover(past, mishap, 'config');
+    assert.ok(await accepts('config/rotate-root', {}));
+    assert.equal((await read('config')).at('data.token_ttl'), 60);
+    await write('config', { url: 'ldap://next.test', bindpass: 'third' });
+    await recover(past, mishap, 'config');
+    assert.equal((await read('config')).at('data.url'), 'ldap://next.test');
+  });
+}
 
 test('an AWS auth method keeps its later denied tags, nonces, certificates, external IDs and access key', async () => {
   const { a, write, read, snapshot, recover } = await mounted('auth/aws');

@@ -1,6 +1,8 @@
 /** Fails a test whose server writes a storage key that no key table declares. */
 
+import { tokenKeys } from '../../../backends/auth/token/storage-keys.ts';
 import { BACKENDS } from '../../../backends/backends.ts';
+import { identityKeys } from '../../../backends/engines/identity/storage-keys.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
@@ -8,7 +10,7 @@ import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
 import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import { builtinTableOf, keyTableOf } from '../storage-keys.ts';
+import { keyTableOf, systemKeys } from '../storage-keys.ts';
 
 const KEYS_MAX = 100_000;
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.*)$/s;
@@ -60,4 +62,9 @@ function failTest(key: string): void {
   void Promise.reject(
     new Error(`the storage key "${key}" needs a row in the storage-keys.ts of its backend`),
   );
+}
+
+/** The table that is responsible for a whole logical key. */
+function builtinTableOf(key: string): KeyTable {
+  return [identityKeys, tokenKeys].find((table) => familyOf(table, key) !== undefined) ?? systemKeys;
 }
