@@ -110,4 +110,5 @@ test('a namespace is locked, unlocked and deleted', async () => {
   await site.must('PUT', 'sys/namespaces/api-lock/unlock/a/b', { unlock_key: '(not set)' });
   await refused('namespace delete a', /containing child namespaces/);
   assert.equal(await must('namespace delete b', IN_A), 'Success! Namespace deleted at: b/');
+  await refused('namespace delete b', /WARNING!.*nothing was deleted/s, IN_A, 0);
 });

@@ -17,6 +17,7 @@ import {
   answerOf,
   type Exchange,
   exchange,
+  headerWarnings,
   type TransportSettings,
   transfer,
   upgrade,
@@ -37,6 +38,8 @@ export type ClientSettings = {
   readonly followRedirects: boolean;
   /** Name to put into generated commands. */
   readonly program: string;
+  /** Shows the warnings that arrive in a header, whichever command has sent the request. */
+  readonly warn?: (warnings: readonly string[]) => void;
 };
 
 export type Query = Readonly<Record<string, string | readonly string[]>>;
@@ -105,6 +108,7 @@ export class Client {
       url = this.redirected(url, answer.location);
       answer = await exchange(this.settings.transport, { ...prepared, url });
     }
+    this.settings.warn?.(answer.warnings);
     const healthOfStandby = (answer.status === 429 || answer.status === 473) && path === 'sys/health';
     if ((answer.status >= 200 && answer.status < 400) || healthOfStandby) return answer;
     throw new ApiError(method, url, answer.status, answer.body, answer.retryAfter, this.namespace);
@@ -172,6 +176,7 @@ export class Client {
       url = this.redirected(url, location);
       response = await transfer(transport, { ...prepared, url }, file?.open());
     }
+    this.settings.warn?.(headerWarnings(response));
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
     throw new ApiError(method, url, status, (await answerOf(response)).body, undefined, this.namespace);

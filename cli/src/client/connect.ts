@@ -1,4 +1,5 @@
 /** The client that the flags and the environment of a command describe. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pastedText } from '@holdfast/api/text';
 import { messageOf, parseBool } from '@holdfast/api/values';
@@ -9,6 +10,7 @@ import { durationText, parseDuration } from '../flags/duration.ts';
 import type { FlagValues } from '../flags/flag.ts';
 import { DEFAULT_ADDRESS, type httpFlags, NOT_SET } from '../flags/standard-flags.ts';
 import type { Host } from '../host.ts';
+import { printWarnings } from '../output/print.ts';
 import type { Terminal } from '../terminal.ts';
 import { tokenStore } from '../token-store.ts';
 import { parseAddresses } from './address.ts';
@@ -81,6 +83,7 @@ export async function connectWithoutToken(
     generate: flags['output-curl-string'] ? 'curl' : flags['output-policy'] ? 'policy' : undefined,
     followRedirects: !flags['disable-redirects'],
     program,
+    warn: (warnings) => printWarnings(terminal, { warnings }),
   });
   if (addresses.length === 1) return client;
   (await import('./failover/one-server.ts')).checkCommand(addresses, command, given);

@@ -2,9 +2,11 @@
  * One HTTP exchange over TCP, TLS or a unix socket. Knows nothing of Vault but what its own client does about
  * retries: server errors (not 501), 408, 429 and 412, when the caller asked for retries at all.
  */
+
 import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isPassingStatus, jittered } from '@holdfast/api/retry';
+import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { DialError } from '@holdfast/server/outside/dial';
 import { parseProxy, proxyFor, type Variables } from '@holdfast/server/outside/proxy';
 import { connectionPool, openRequest, openWebSocket } from '@holdfast/server/outside/request';
@@ -33,6 +35,8 @@ export type Answer = {
   readonly retryAfter: string | undefined;
   /** The API address of the node that did what was asked, where it says so. */
   readonly node: string | undefined;
+  /** Those of a response without a body. */
+  readonly warnings: readonly string[];
   readonly body: string;
 };
 
@@ -202,6 +206,11 @@ async function collect(response: IncomingMessage): Promise<Answer> {
     location: response.headers.location,
     retryAfter: response.headers['retry-after'],
     node: response.headersDistinct['x-holdfast-node']?.[0],
+    warnings: headerWarnings(response),
     body: Buffer.concat(chunks).toString('utf8'),
   };
+}
+
+export function headerWarnings(response: IncomingMessage): readonly string[] {
+  return parseWarnings(response.headersDistinct[WARNINGS_HEADER]?.[0]);
 }

@@ -65,7 +65,7 @@ export function printList(terminal: Terminal, secret: Secret): ExitCode {
   return 0;
 }
 
-export function printWarnings(terminal: Terminal, secret: Secret): void {
+export function printWarnings(terminal: Terminal, secret: Pick<Secret, 'warnings'>): void {
   if (secret.warnings.length === 0) return;
   terminal.warn('WARNING! The following warnings were returned from Vault:\n');
   for (const warning of secret.warnings) {

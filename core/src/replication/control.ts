@@ -12,6 +12,7 @@ import type { AccessQuestion } from '../model/policy/acl.ts';
 import type { Tx } from '../storage/barrier/store.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
+import type { Activations } from './activations.ts';
 import type { ConvertedOptions, Restored, RestoreOptions } from './dr/commands/restore.ts';
 import type { Forwarding } from './dr/forwarding.ts';
 import type { KeyGuard } from './dr/keys/key-guard.ts';
@@ -55,6 +56,7 @@ export interface ReplicationControl {
   /** Key material that the secondaries have not confirmed. */
   readonly keys: KeyGuard;
   readonly rekeyGuard: RekeyGuard;
+  readonly activations: Activations;
   readonly lostRekey: LostRekeyControl;
   /** The warm standby of a Vault or OpenBao cluster. */
   readonly source: {

@@ -1,6 +1,7 @@
 /** DR and performance replication of one cluster, wired. DESIGN.md tells how the parts fit. */
 
 import { createScope, type Scope } from '../base/scope.ts';
+import { Activations } from './activations.ts';
 import type { DrMode, ReplicationControl, ReplicationLifecycle } from './control.ts';
 import { authorizeDrRequest } from './dr/authorize.ts';
 import { demote } from './dr/commands/demote.ts';
@@ -80,7 +81,12 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const { barrier, env } = deps;
   const { status, readiness, locator } = operations;
   const restorer = new Restorer(dr, restoreHooks(performance.roles.deps));
+  const activations = new Activations(deps, {
+    dr: (tx, options) => secondaryToken(dr, tx, options),
+    performance: (tx, options) => performance.secondaryToken(tx, options),
+  });
   return {
+    activations,
     performance,
     versionGate,
     performanceMonitor: operations.monitor,
@@ -102,7 +108,10 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       details: () => sourceDetails(accessOf(dr), dr.source.view().source),
       submitKey: (share, from) => submitSourceKey(dr, share, from),
     },
-    rekeyGuard: guardRekey(performance.roles, createRekeyGuard(dr)),
+    rekeyGuard: {
+      ...guardRekey(performance.roles, createRekeyGuard(dr)),
+      keepActivations: () => activations.keep(),
+    },
     async observe() {
       await dr.store.load();
       await performance.roles.load();

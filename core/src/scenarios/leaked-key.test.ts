@@ -2,12 +2,15 @@
  * What the old key shares, the old root key, an old snapshot and the storage of a revoked secondary are worth after a rekey. Each
  * test has a control without the rekey, in which the same steps succeed.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, EMPTY, fromHex, toHex, utf8 } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { decodeRecord as decodeWitness, encodeRecord } from '../replication/dr/witness/record.ts';
+import { type ActivationPayload, sealActivation } from '../replication/link/enroll/activation.ts';
+import { parsePublicKey } from '../replication/link/enroll/public-key.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { LOG_PREFIX } from '../storage/archive/archive.ts';
 import { messagesIn } from '../storage/archive/message.ts';
@@ -185,12 +188,15 @@ for (const isRekeyed of [true, false]) {
   });
 
   for (const kind of [DR, PERFORMANCE]) {
-    test(`${when} an unused activation token of ${kind} enrols nobody`, async () => {
+    test(`${when} the stored certificate of an unused activation token of ${kind} enrols nobody`, async () => {
       const sites = new Regions();
       const [a, b] = [await sites.add('a'), await sites.add('b')];
       await sites.settle(a.write(`${kind}/primary/enable`));
-      const token = (await a.write(`${kind}/primary/secondary-token`, { id: 'b' })).text('wrap_info.token');
+      const issued = (await a.write(`${kind}/primary/secondary-token`, { id: 'b' })).text('wrap_info.token');
+      const stored = (await a.write('sys/wrapping/unwrap', { token: issued })).at('data');
       await respond(sites, a, isRekeyed);
+      const key = (await b.write(`${kind}/secondary/generate-public-key`)).text('data.secondary_public_key');
+      const token = sealActivation(sites.env.crypto, parsePublicKey(key), stored as ActivationPayload);
       const answer = await sites.settle(b.send('update', `${kind}/secondary/enable`, { token }));
       assert.match(`${answer.status} ${answer.text('errors')}`, isRekeyed ? /^400 .*expired/ : /^200/);
     });

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
+import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { BACKENDS } from '../backends/backends.ts';
 import { accountServer, accountsBackend } from '../backends/engines/testing/accounts.ts';
 import type { BackupEdge } from '../backup/deps.ts';
@@ -38,6 +39,8 @@ export const PERFORMANCE = 'sys/replication/performance';
 export type Answer = {
   readonly status: number;
   readonly json: Json;
+  /** Those of a 204, joined by spaces. */
+  readonly headerWarnings: string;
   readonly durability: string | undefined;
   readonly headers: Readonly<Record<string, string>>;
   /** The member of the body at a dotted path. */
@@ -234,6 +237,7 @@ export class Site {
       status: answer.status,
       headers: answer.headers,
       json,
+      headerWarnings: parseWarnings(answer.headers[WARNINGS_HEADER]).join(' '),
       durability: answer.headers[DURABILITY_HEADER],
       at,
       text: (dotted) => String(at(dotted)),

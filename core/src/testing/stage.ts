@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
+import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
@@ -121,7 +122,12 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
       }),
     );
     const bytes = text(answer.body);
-    return { status: answer.status, json: (bytes === '' ? {} : JSON.parse(bytes)) as Json };
+    const warnings = parseWarnings(answer.headers[WARNINGS_HEADER]);
+    return {
+      status: answer.status,
+      json: (bytes === '' ? {} : JSON.parse(bytes)) as Json,
+      ...(warnings.length > 0 && { warnings }),
+    };
   };
   const call = (operation: OperationName, path: string, body: Json = {}, wrapTtlMs?: number) =>
     callAs(token, operation, path, body, wrapTtlMs);

@@ -1,6 +1,8 @@
 /** Calls of declared endpoints from the browser. The token of the session goes as a header, never in the URL. */
+
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
+import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { namespaceHeader, namespaceStore } from '../session/namespace.ts';
 import { currentToken, forgetSession } from '../session/session.ts';
 import { endpointPath, endpointRequest, type FieldValues, type HttpRequest } from './endpoint-request.ts';
@@ -52,8 +54,9 @@ export async function call(
 
 /** As `call`, for a path that a user typed. */
 export async function callPath(request: HttpRequest, options: CallOptions = {}): Promise<Answer> {
-  const { status, body } = await exchange(request, options, (response) => response.text());
-  return parseAnswer(status, body);
+  const { status, headers, body } = await exchange(request, options, (response) => response.text());
+  const answer = parseAnswer(status, body);
+  return { ...answer, warnings: [...answer.warnings, ...parseWarnings(headers.get(WARNINGS_HEADER))] };
 }
 
 /** Reads a file of any size. Throws as `call` does, also when the transfer breaks off. */
@@ -83,7 +86,7 @@ async function exchange<T>(
   request: Omit<HttpRequest, 'body'> & { readonly body: string | Blob | undefined },
   options: CallOptions,
   read: (response: Response) => Promise<T>,
-): Promise<{ readonly status: number; readonly body: T }> {
+): Promise<{ readonly status: number; readonly headers: Headers; readonly body: T }> {
   const token = options.token === undefined ? currentToken() : options.token;
   const timeout = options.patient ? undefined : AbortSignal.timeout(ANSWER_MS_MAX);
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
@@ -106,7 +109,7 @@ async function exchange<T>(
       ...(request.body !== undefined && { body: request.body }),
     });
     status = response.status;
-    if (status < 400) return { status, body: await read(response) };
+    if (status < 400) return { status, headers: response.headers, body: await read(response) };
     text = await response.text();
   } catch (cause) {
     if (options.signal?.aborted) throw cause;

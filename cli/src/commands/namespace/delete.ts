@@ -1,4 +1,5 @@
 /** `namespace delete PATH`. */
+import { parseSecret } from '../../client/secret.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';
 import { printSecret } from '../../output/print.ts';
@@ -19,10 +20,14 @@ Usage: {program} namespace delete [options] PATH
   async run(call) {
     const name = childName(call.args);
     const client = await call.connect();
-    const secret = await orFail('Error deleting namespace', client.delete(`sys/namespaces/${name}`));
-    // A warning: the name is unknown, or the deletion continues in the background.
+    const answer = await orFail(
+      'Error deleting namespace',
+      client.request('DELETE', `sys/namespaces/${name}`),
+    );
+    const secret = parseSecret(answer.body);
+    // A body says that the deletion continues in the background, and a warning without one that the name is unknown.
     if (secret !== undefined) return printSecret(call.terminal, secret);
-    call.terminal.output(`Success! Namespace deleted at: ${name}/`);
+    if (answer.warnings.length === 0) call.terminal.output(`Success! Namespace deleted at: ${name}/`);
     return 0;
   },
 });

@@ -119,7 +119,7 @@ const SMALL_LETTERS_MAX = 4096;
 
 /** The parts of a line that may be large. */
 function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: boolean): readonly unknown[] {
-  const answer = [envelope?.['data'], envelope?.['warnings'], response?.bare, errors];
+  const answer = [envelope?.['data'], envelope?.['warnings'] ?? response?.warnings, response?.bare, errors];
   return withHead ? [request.body, request.query, answer] : answer;
 }
 

@@ -293,7 +293,7 @@ function shownHeaders(request: Request, style: LineStyle): string {
 function* responseMember(record: AuditRecord, style: LineStyle): Steps<string> {
   const { response, mount, request } = record;
   const envelope = record.envelope ?? {};
-  const { auth, warnings } = envelope;
+  const { auth, warnings = response?.warnings } = envelope;
   const errors = record.errors ?? [];
   const data = errors.length > 0 ? { error: errors.join('; ') } : responseData(response, envelope);
   const elided = style.elideListResponses && request.operation === 'list' ? elide(data) : data;

@@ -60,9 +60,9 @@ const PHASES: readonly Phase[] = [
 /** Asks for a walk over all index rows, and gives the response to that request. */
 export async function startTidy(
   tx: Tx,
-): Promise<{ readonly status?: 202; readonly warnings: readonly string[] }> {
-  if (tx.namespace !== undefined) return { warnings: [ROOT_ONLY] };
-  if (await tidyPending(tx)) return { warnings: [RUNNING] };
+): Promise<{ readonly status: 200 | 202; readonly warnings: readonly string[] }> {
+  if (tx.namespace !== undefined) return { status: 200, warnings: [ROOT_ONLY] };
+  if (await tidyPending(tx)) return { status: 200, warnings: [RUNNING] };
   putJson(tx, TIDY_KEY, { phase: 0, after: undefined, removed: 0 } satisfies Tidy);
   return { status: 202, warnings: [TIDY_STARTED] };
 }

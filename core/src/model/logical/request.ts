@@ -183,6 +183,7 @@ export type Response = {
   readonly leaseDurationSeconds?: number;
   readonly leaseId?: string;
   readonly renewable?: boolean;
+  /** They are not content, and never change the status. Those of a 204 go into a header. */
   readonly warnings?: readonly string[];
   /** The answer must be wrapped whether the client asked or not. */
   readonly wrap?: { readonly ttlMs: number; readonly format: 'token' | 'jwt' };
@@ -216,7 +217,17 @@ export function chrootField({ listener: { chroot } }: Request): Json {
   return chroot === undefined ? {} : { chroot_namespace: chroot };
 }
 
-/** The answer to a write that returns nothing but its warnings. */
+/** The answer to a write that returns nothing: 204, with the warnings in a header and in the log. */
 export function warned(warnings: readonly string[]): Response {
-  return warnings.length > 0 ? { data: null, warnings } : NO_CONTENT;
+  return warnings.length > 0 ? { ...NO_CONTENT, warnings } : NO_CONTENT;
+}
+
+/**
+ * As `warned`, but 200 with a body if there is one of the `released` warnings, for which a release has answered so.
+ * Clients compare the status, so a new warning always belongs in `others`.
+ */
+export function warnedWith200(released: readonly string[], others: readonly string[] = []): Response {
+  return released.length > 0
+    ? { status: 200, data: null, warnings: [...released, ...others] }
+    : warned(others);
 }

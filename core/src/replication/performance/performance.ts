@@ -103,12 +103,12 @@ export class Performance {
   }
 
   /** As `awaitFilterCover`. */
-  async confirmFilters(ids: readonly string[]): Promise<void> {
+  async confirmFilters(ids: readonly string[]): Promise<readonly string[]> {
     const role = this.roles.latest();
     if (role?.kind === 'secondary' && role.row.former !== undefined)
       throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed('the secondaries of this demoted primary'));
-    if (role?.kind === 'primary')
-      await Promise.all(ids.map((id) => awaitFilterCover(this.roles.deps, role, id)));
+    if (role?.kind !== 'primary') return [];
+    return (await Promise.all(ids.map((id) => awaitFilterCover(this.roles.deps, role, id)))).flat();
   }
 
   async status(): Promise<PerformanceStatus> {

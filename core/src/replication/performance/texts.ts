@@ -35,6 +35,8 @@ export const PERFORMANCE_TEXT = {
     'This copy may lack the latest paths filters. Replication to each former secondary is paused until you write or delete its filter here.',
   filterUnconfirmed: (missing: string) =>
     `the change is in effect on this cluster, but a failover could lose its paths filter, which these have not confirmed: ${missing}. Reconnect or revoke them, or connect the filtered secondary, then write the filter again`,
+  futureFilterUnconfirmed: (id: string, missing: string) =>
+    `These clusters have not confirmed the paths filter: ${missing}. If one of them is promoted first, write the filter there before you activate "${id}".`,
   decideFilter:
     'Read the filter on the primary, then write it to keep or change it, or delete it to replicate every mount.',
   filtersMayBeLost:

@@ -7,7 +7,7 @@ import { withSubject } from '../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
 import { isReset } from '../../model/logical/patch.ts';
 import { reaching, type World } from '../../model/logical/reach.ts';
-import { type Json, NO_CONTENT, type Response } from '../../model/logical/request.ts';
+import { type Json, NO_CONTENT, type Response, warned } from '../../model/logical/request.ts';
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
 import { EVERY_MOUNT } from '../../model/mounts/orders.ts';
@@ -127,7 +127,7 @@ async function askDeletion(call: Call) {
 /** The mark comes first, so that nothing new is issued meanwhile. */
 async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world: World): Promise<Response> {
   const { core, id } = order;
-  if (id === undefined) return { warnings: [UNKNOWN] };
+  if (id === undefined) return warned([UNKNOWN]);
   await world.writeAll(async (tx) => {
     const entry = await namespaceById(tx, id);
     if (entry === undefined) return;
@@ -149,7 +149,7 @@ async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world
     if (result === 'done') return NO_CONTENT;
     if (result === 'waits') break;
   }
-  return { warnings: [STILL_DELETING] };
+  return { status: 200, warnings: [STILL_DELETING] };
 }
 
 const remove = reaching({

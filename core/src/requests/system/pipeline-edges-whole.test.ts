@@ -127,8 +127,7 @@ test('an answer without content is 204, of a read or of an empty LIST a 404 with
   assert.deepEqual(await got('list', 'engine/none/'), [404, []]);
   assert.deepEqual(await got('list', 'engine/some/'), [200, { keys: ['a'] }]);
   assert.deepEqual(await got('update', 'engine/nothing'), [204, '']);
-  const warned = await ask('update', 'engine/warned');
-  assert.deepEqual([warned.status, warned.body.warnings], [200, ['careful']]);
+  assert.deepEqual(await got('update', 'engine/warned'), [204, '']);
 });
 
 test('a failure of the program tells the client nothing', async () => {

@@ -19,7 +19,11 @@ test('an ACL policy is written, listed, read and deleted; its name is folded wit
   const write = (name: string, policy: string) =>
     call(policiesAclNameRoute, 'update', { path: { name }, body: { policy } });
   assert.deepEqual(await write('team', RULES), { status: 204 });
-  assert.deepEqual(await write('Team', RULES), { warnings: ['policy name was converted to team'] });
+  assert.deepEqual(await write('Team', RULES), {
+    status: 200,
+    data: null,
+    warnings: ['policy name was converted to team'],
+  });
   assert.deepEqual(await call(policiesAclRoute, 'list'), { data: { keys: ['default', 'team', 'root'] } });
   const read = { data: { name: 'team', policy: RULES } };
   assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'TEAM' } }), read);
@@ -57,6 +61,8 @@ test('the old path shows rules and takes rules with a warning', async () => {
   const { call } = handlerWorld();
   const warnings = ["'rules' is deprecated, please use 'policy' instead"];
   assert.deepEqual(await call(policyNameRoute, 'update', { path: { name: 'p' }, body: { rules: RULES } }), {
+    status: 200,
+    data: null,
     warnings,
   });
   assert.deepEqual(await call(policyNameRoute, 'read', { path: { name: 'p' } }), {

@@ -115,6 +115,8 @@ export type RekeyVerified = {
 
 /** The other clusters of a replication set, as a rekey sees them. Its results are warnings. With `only`, the shares stay. */
 export interface RekeyGuard {
+  /** After a rekey has replaced the root key: keeps the unused activation tokens valid. */
+  keepActivations?(): Promise<void>;
   /** Refusal 400 on a cluster that does not own its key shares. */
   mustAllow?(): void;
   /**

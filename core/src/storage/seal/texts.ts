@@ -36,6 +36,8 @@ export const SEAL_TEXT = {
   rotationDuringMigration:
     'cannot replace the root key while a seal migration is pending: finish the migration first',
   changingRole: 'this node is changing its role or its data, so no key was replaced; try again',
+  activationsEnded:
+    'Unused activation tokens may no longer be valid. Revoke their IDs, and create new tokens.',
   unknownReach: 'The root key was replaced. It is not known whether the secondaries have the new one.',
   slowKeyService: 'the key service did not respond in time',
   needsQuorum:

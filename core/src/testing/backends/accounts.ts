@@ -1,4 +1,5 @@
 /** A vault with one mount that manages accounts elsewhere, and its successors after a crash or a failover. */
+
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import type { Outside } from '../../base/outside.ts';
@@ -7,13 +8,13 @@ import type { Json } from '../../model/logical/request.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { type Staged, stage } from '../stage.ts';
 
-/** `write`, `read` and `refusal` count paths from `mount`. */
+/** `write`, `read` and `refusal` count paths from `mount`. The warnings of a 204 are returned as if they were in a body. */
 export async function clusterWith(mount: string, outside: Partial<Outside>, options: Staged) {
   const staged = await stage({ ...options, outside: { ...nobodyOutside, ...outside } });
-  const must = async (operation: OperationName, path: string, body?: Json) => {
-    const { status, json } = await staged.call(operation, path, body);
+  const must = async (operation: OperationName, path: string, body?: Json): Promise<Json> => {
+    const { status, json, warnings } = await staged.call(operation, path, body);
     assert.ok(status < 300, `${path}: ${JSON.stringify(json)}`);
-    return json;
+    return warnings === undefined ? json : { ...json, warnings };
   };
   return {
     ...staged,

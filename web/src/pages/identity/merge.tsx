@@ -1,8 +1,10 @@
 /** Making one entity of two: the same person or machine was met by two ways. */
+
 import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
+import { saidStore } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { CheckboxField, SelectField } from '../../components/field.tsx';
@@ -44,7 +46,7 @@ export function MergeAction({
         why={whyNot(REQUEST, 'update') ?? (others.length === 0 ? 'There is no other entity.' : undefined)}
         blocked={from === undefined ? 'Choose the entity to merge.' : undefined}
         act={async () => {
-          await call(identityEntityMerge, 'update', {
+          const { warnings } = await call(identityEntityMerge, 'update', {
             from_entity_ids: [fromId],
             to_entity_id: id,
             force,
@@ -52,6 +54,7 @@ export function MergeAction({
               conflicting_alias_ids_to_keep: conflicts.map(([mine]) => kept[mine.accessor] ?? mine.id),
             }),
           });
+          saidStore.set(warnings);
           setFrom('');
           setKept({});
           setForce(false);

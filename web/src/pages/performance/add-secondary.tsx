@@ -5,7 +5,7 @@ import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
-import { refresh } from '../../cluster/watch.ts';
+import { refresh, saidStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Form } from '../../components/form.tsx';
 import { Loading } from '../../components/page.tsx';
@@ -113,7 +113,7 @@ function TokenForm({
 /** A token without its filter would replicate every mount, so it is never shown. */
 async function filterOrRevoke(id: string, { mode, paths }: FilterChoice): Promise<void> {
   try {
-    await call(PATHS_FILTER, 'update', { id, mode, paths });
+    saidStore.set((await call(PATHS_FILTER, 'update', { id, mode, paths })).warnings);
   } catch (cause) {
     const outcome = await call(TYPES.performance.revokeSecondary, 'update', { id }).then(
       () => 'The token was revoked.',

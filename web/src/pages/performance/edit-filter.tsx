@@ -1,8 +1,10 @@
 /** Changes the mount filter of a secondary. Nothing is saved before the dry run of the change was shown. */
+
 import { type FilterDryRun, removalWarnings, type ShownFilter } from '@holdfast/api/paths-filter';
 import { useState } from 'react';
 import { type Answer, call } from '../../api/call.ts';
 import { dataOf, useAnswer } from '../../api/use-answer.ts';
+import { saidStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/dialog.tsx';
 import { Form } from '../../components/form.tsx';
@@ -66,7 +68,7 @@ function FilterForm({ id, stored }: { readonly id: string; readonly stored: Show
         title={`Change the filter of ${id}?`}
         confirm="Save filter"
         act={async () => {
-          await send(false);
+          saidStore.set((await send(false)).warnings);
           go(SECONDARIES);
         }}
       >

@@ -4,7 +4,7 @@ import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { roleName } from '../role-name.ts';
 import { NO_OPTIONS, shownOptions, withOptions } from './options.ts';
 import { deleteRole, getRole, newIdentity, putRole, ROLES, type Role } from './role.ts';
@@ -50,7 +50,7 @@ async function update({ view, fields, env, maxLeaseTtlMs }: Call): Promise<Respo
   };
   const role: Role = { ...known, ...options, roleId: roleId ?? known.roleId };
   await putRole(view, env, role, before);
-  return warnings.length === 0 ? NO_CONTENT : { warnings };
+  return warnedWith200(warnings);
 }
 
 async function remove(call: Call): Promise<Response> {

@@ -6,7 +6,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { AwsAccess } from '../../../model/logical/aws-client.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
-import { type Response, warned } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import {
@@ -130,15 +130,15 @@ async function update(call: Call): Promise<Response> {
   const keys = changedKeys(fields, root.keys);
   const secrets = (await exists(call)) ? keptCredentials(fields.secret_key, keys) : [];
   putJson(view, CLIENT_CONFIG, config);
-  return warned([
-    ...announceAddress(call, { secrets, before: destinationsOf(before), after: destinationsOf(config) }),
-    ...setRootKey(view, root, keys, env.clock.now()),
-  ]);
+  return warnedWith200(
+    setRootKey(view, root, keys, env.clock.now()),
+    announceAddress(call, { secrets, before: destinationsOf(before), after: destinationsOf(config) }),
+  );
 }
 
 async function remove({ view, env }: Call): Promise<Response> {
   view.delete(CLIENT_CONFIG);
-  return warned(setRootKey(view, await getRootKey(view), NO_ROOT_KEY.keys, env.clock.now()));
+  return warnedWith200(setRootKey(view, await getRootKey(view), NO_ROOT_KEY.keys, env.clock.now()));
 }
 
 function destinationsOf({ ec2Endpoint, iamEndpoint, stsEndpoint }: ClientConfig) {

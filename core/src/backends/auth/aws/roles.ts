@@ -6,7 +6,7 @@ import { seconds } from '../../../base/time.ts';
 import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownOldNames } from '../old-token-fields.ts';
 import { shownTokenFields } from '../token-parameters.ts';
 import { accountIn, describePrincipal, explained } from './account.ts';
@@ -92,7 +92,7 @@ async function store(call: Call, { arns, ids }: Resolved): Promise<Response> {
     throw new Refusal(503, 'the role was changed during this request; try again');
   putRole(call.view, call.fields.role, unresolved ? { ...role, boundPrincipalIds: ids } : role);
   const warnings = warningsOf(role, call.maxLeaseTtlMs);
-  return warnings.length === 0 ? NO_CONTENT : { warnings };
+  return warnedWith200(warnings);
 }
 
 function warningsOf(role: Role, maxLeaseTtlMs: number): readonly string[] {

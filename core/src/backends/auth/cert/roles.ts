@@ -6,7 +6,7 @@ import { allowsClients } from '../../../base/x509/chain.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
@@ -80,7 +80,7 @@ async function update({ view, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Call):
   const role = roleOf(name, (await getRole(view, name)) ?? NEW_ROLE, fields);
   putRole(view, name, role);
   const warnings = lateTimes(role.token, defaultLeaseTtlMs, maxLeaseTtlMs);
-  return warnings.length === 0 ? NO_CONTENT : { warnings };
+  return warnedWith200(warnings);
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {

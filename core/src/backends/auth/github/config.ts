@@ -82,7 +82,7 @@ async function store({ view, given }: Call, config: Config): Promise<Response> {
   const repeatsId = given.has('organization_id') && before?.organizationId === config.organizationId;
   if (!repeatsId || isSameOrganization(before, config)) return NO_CONTENT;
   const warning = `organization_id is still that of "${before.organization}", and logins check only the ID; write organization_id=0 to look it up again`;
-  return { warnings: [warning] };
+  return { status: 200, warnings: [warning] };
 }
 
 /** The stored configuration with the given fields. Its `organizationId` is 0 when it must be looked up. Refusal 400. */

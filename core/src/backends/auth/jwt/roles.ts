@@ -4,7 +4,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { NO_LEEWAYS } from '../jose/registered-claims.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
@@ -63,7 +63,7 @@ async function update({ view, fields, maxLeaseTtlMs }: Call): Promise<Response> 
       'verbose_oidc_logging has been enabled for this role. This is not recommended in production since sensitive information may be present in OIDC responses.',
     );
   }
-  return warnings.length === 0 ? NO_CONTENT : { warnings };
+  return warnedWith200(warnings);
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {

@@ -134,7 +134,7 @@ test('in a pod the server takes the authorities and the token that Kubernetes ga
   const bare = { kubernetes_host: '10.0.0.1:6443' };
   assert.match((await write('config', bare)).errors[0] ?? '', /^kubernetes_ca_cert is missing/);
   pod.files = { caPem: '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n', token: 'own\n' };
-  assert.equal((await write('config', bare)).status, 200);
+  assert.equal((await write('config', bare)).status, 204);
   assert.equal((await login(await tokenOf('app'))).status, 200);
   assert.equal(api.asked.at(-1)?.bearer, 'own');
   await write('config', { ...bare, disable_local_ca_jwt: true });

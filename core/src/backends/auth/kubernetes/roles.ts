@@ -4,7 +4,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import { NO_PARAMETERS, shownTokenFields } from '../token-parameters.ts';
@@ -61,7 +61,7 @@ async function update({ view, fields, maxLeaseTtlMs }: Call): Promise<Response> 
   if (selectsAll(role.namespaceSelector)) {
     warnings.push('"bound_service_account_namespace_selector" names no label, so it admits every namespace');
   }
-  return warnings.length === 0 ? NO_CONTENT : { warnings };
+  return warnedWith200(warnings);
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {

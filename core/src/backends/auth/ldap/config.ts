@@ -5,7 +5,7 @@ import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { rotationWarnings } from '../../accounts/warnings.ts';
@@ -81,7 +81,7 @@ async function store(call: Call): Promise<Response> {
   const { userfilter, userattr } = config.settings;
   const filter = userfilter.toLowerCase();
   const considersAttribute = filter === '' || filter.includes('.userattr') || filter.includes(userattr);
-  return warned(considersAttribute ? warnings : [ALIASES_MAY_COLLIDE, ...warnings]);
+  return warnedWith200(considersAttribute ? [] : [ALIASES_MAY_COLLIDE], warnings);
 }
 
 /** What the change does to people who log in today. */

@@ -38,7 +38,9 @@ async function revokeAccessor(call: Context<typeof tokenRevokeAccessor>): Promis
   const entry =
     (await lookupByAccessor(call.tx, depsOf(call), accessor)) ??
     (await outOfSight(call, await tokenIdOfAccessor(call.tx, accessor)));
-  return entry === undefined ? { warnings: ['No token found with this accessor'] } : revoked(call, entry);
+  return entry === undefined
+    ? { status: 200, warnings: ['No token found with this accessor'] }
+    : revoked(call, entry);
 }
 
 async function revokeAlone(call: Context<typeof tokenRevokeOrphan>): Promise<Response> {

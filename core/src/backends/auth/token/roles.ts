@@ -7,7 +7,7 @@ import { seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { listResponse, pageOf } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import { deleteRole, getRole, listRoles, NEW_ROLE, putRole, type TokenRole } from './role.ts';
 
@@ -78,7 +78,7 @@ async function write(call: Call): Promise<Response> {
   checkRole(after);
   await putRole(tx, after);
   const warnings = [...times.warnings, ...maxTtlWarning(after.explicitMaxTtlMs, call.maxLeaseTtlMs)];
-  return warnings.length > 0 ? { warnings } : NO_CONTENT;
+  return warnedWith200(warnings);
 }
 
 async function remove(call: Call): Promise<Response> {

@@ -54,7 +54,7 @@ export function aroundPassword(password: string): string | undefined {
 /** The answer to who set a password. */
 export function passwordKept(password: string | undefined): Response {
   const around = aroundPassword(password ?? '');
-  return around === undefined ? NO_CONTENT : { warnings: [around] };
+  return around === undefined ? NO_CONTENT : { status: 200, warnings: [around] };
 }
 
 const BCRYPT = /^\$2[aby]?\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;

@@ -295,7 +295,7 @@ test('what stands around a password belongs to it, and its giver is told', async
     ['"secret"', 'is enclosed in quotes'],
   ] as const) {
     const warning = `The given password ${told}, which counts as part of it.`;
-    assert.deepEqual(await write('ann', { password }), { warnings: [warning] });
+    assert.deepEqual(await write('ann', { password }), { status: 200, warnings: [warning] });
     await login('ann', password);
     await write('ann', { password: 'secret' });
     await assert.rejects(

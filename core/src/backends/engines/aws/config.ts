@@ -5,7 +5,7 @@ import { isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
-import { type Response, warned } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
 import { changedKeys, keptCredentials, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
@@ -38,16 +38,16 @@ async function update(call: Call): Promise<Response> {
     warnings.push('The engine cannot call AWS until both access_key and secret_key are set.');
   else if (keys.accessKeyId !== root.keys.accessKeyId && keys.secretAccessKey === root.keys.secretAccessKey)
     warnings.push('access_key has changed, but secret_key is still that of the previous key.');
-  if (account !== undefined) {
-    const secrets = keptCredentials(fields.secret_key, keys);
-    warnings.push(
-      ...announceAddress(call, { secrets, before: destinationsOf(old), after: destinationsOf(settings) }),
-    );
-  }
+  const secrets = account === undefined ? [] : keptCredentials(fields.secret_key, keys);
+  const moved = announceAddress(call, {
+    secrets,
+    before: destinationsOf(old),
+    after: destinationsOf(settings),
+  });
   putJson(view, SETTINGS, settings);
   warnings.push(...setRootKey(view, root, keys, env.clock.now()));
   if (isScheduled(settings) || isScheduled(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
-  return warned(warnings);
+  return warnedWith200(warnings, moved);
 }
 
 function destinationsOf({ iamEndpoint, stsEndpoint, stsFallbacks }: Settings) {

@@ -5,7 +5,7 @@ import { badRequest, errorList, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import { checkName, checkSize } from './entry.ts';
 import { prepareSearch } from './lost-users.ts';
@@ -54,7 +54,7 @@ async function update(call: Call): Promise<Response> {
   putRole(view, name, role);
   if (role.types.includes('iam_user'))
     await prepareSearch(view, env, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs });
-  return warned(
+  return warnedWith200(
     [legacy && LEGACY_WARNING, mfaMistakeOf(role, role.types[0])].filter((text) => text !== undefined),
   );
 }

@@ -6,7 +6,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
-import { type Response, warned } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { getPlan, setPlan } from '../../accounts/agenda.ts';
 import { explained, refusedAs } from '../../accounts/aws-iam.ts';
@@ -180,7 +180,7 @@ export const staticRoutes = [
     delete: reaching({
       ask: async ({ fields }: Call) => fields.name,
       reach: (name, world) => exclusively(world, `static/${name}`, () => remove(name, world)),
-      handle: async (_call, warnings) => warned(warnings),
+      handle: async (_call, warnings) => warnedWith200(warnings),
     }),
   }),
   route(awsStaticCreds, { read: readCreds }),

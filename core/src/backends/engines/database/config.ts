@@ -15,7 +15,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { announceAddress, newAddressWarnings, tryAddress } from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
@@ -86,9 +86,6 @@ async function changed(call: Call) {
       connection.schedule.periodMs > 0 || connection.schedule.cron !== '',
     )),
     ...(await missingPolicyWarnings(call)),
-    ...(isKept && old?.details.username && old.details.username !== connection.details.username
-      ? ['username has changed, but password is still that of the previous user.']
-      : []),
   ];
   const move = await addressChange(view, old, connection, isKept);
   return {
@@ -96,6 +93,8 @@ async function changed(call: Call) {
     password,
     isNewPassword: password !== stored?.current,
     warnings,
+    isOtherUser:
+      isKept && Boolean(old?.details.username) && old?.details.username !== connection.details.username,
     move,
     path: call.request.path,
   };
@@ -210,7 +209,7 @@ async function tryLogin(world: World, connection: Connection, password: string):
 
 async function store(call: Call): Promise<Response> {
   const { view, env } = call;
-  const { connection, password, isNewPassword, warnings, move } = await changed(call);
+  const { connection, password, isNewPassword, warnings, isOtherUser, move } = await changed(call);
   const { name } = connection;
   await ensureSeed(view, env.entropy);
   putConnection(view, connection);
@@ -225,8 +224,8 @@ async function store(call: Call): Promise<Response> {
   }
   await setPlan(view, `root/${name}`, AT_ONCE);
   await setPlan(view, `search/${name}`, AT_ONCE);
-  return warned([
-    ...warnings,
+  return warnedWith200(warnings, [
+    ...(isOtherUser ? ['username has changed, but password is still that of the previous user.'] : []),
     ...(isTried(connection) ? newAddressWarnings(move) : announceAddress(call, move)),
   ]);
 }
@@ -260,7 +259,7 @@ async function remove({ view, fields }: Call): Promise<Response> {
   const connection = await getConnection(view, fields.name);
   if (connection === undefined) return NO_CONTENT;
   await retireConnection(view, connection);
-  return warned(await excludedRoleWarnings(view, { ...connection, allowedRoles: [] }));
+  return warnedWith200(await excludedRoleWarnings(view, { ...connection, allowedRoles: [] }));
 }
 
 export const configRoutes = [

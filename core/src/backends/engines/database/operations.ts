@@ -11,7 +11,7 @@ import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { AT_ONCE, agendaOf, getPlan, setPlan } from '../../accounts/agenda.ts';
 import { getFindings } from '../../accounts/lost-users.ts';
@@ -145,7 +145,7 @@ export const operationRoutes = [
       async handle({ view, fields }) {
         await setPlan(view, `root/${fields.name}`, AT_ONCE);
         const warnings = await sharedRootWarnings(view, await needConnection(view, fields.name));
-        return warned(warnings);
+        return warnedWith200(warnings);
       },
     }),
   }),

@@ -5,7 +5,7 @@ import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
 import { seconds } from '../../accounts/schedule.ts';
@@ -56,7 +56,7 @@ async function update({ view, fields, env }: Call): Promise<Response> {
       : []),
   ];
   putJson(view, ROLES + name, role);
-  return warned(warnings);
+  return warnedWith200(warnings);
 }
 
 async function read({ view, fields }: Call): Promise<Response> {

@@ -8,7 +8,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
@@ -134,8 +134,9 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
 
 function written({ fields }: Call, warnings: readonly string[] = []): Response {
   const statements = unpacked(fields.rotation_statements ?? []);
-  return warned(
-    statements.length === 0 || setsPassword(statements) ? warnings : [SETS_NO_PASSWORD, ...warnings],
+  return warnedWith200(
+    statements.length === 0 || setsPassword(statements) ? [] : [SETS_NO_PASSWORD],
+    warnings,
   );
 }
 

@@ -9,7 +9,7 @@ import { deleteEntity, type Entity, getEntity, saveEntity } from '../../../model
 import { inheritMemberships } from '../../../model/identity/group.ts';
 import { inheritSecrets } from '../../../model/identity/mfa/secrets.ts';
 import { type Context, route, withSubject } from '../../../model/logical/context.ts';
-import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { warned } from '../../../model/logical/request.ts';
 import { SHARED_SUBJECT, type Subject } from '../../../model/logical/subject.ts';
 import { isInSet } from '../../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
@@ -23,12 +23,7 @@ const mergeRoute = route(identityEntityMerge, {
     const to = await getEntity(tx, toId);
     if (to === undefined) throw badRequest('entity id to merge to is invalid');
     const warnings = await merge(tx, env, to, [...new Set(fromIds)], kept ?? [], fields.force === true);
-    // Released clients expect 204, which has no body.
-    for (const warning of warnings)
-      tx.afterCommit(() =>
-        env.log.write('warn', 'identity: entities were merged', { entity: toId, warning }),
-      );
-    return NO_CONTENT;
+    return warned(warnings);
   },
 });
 

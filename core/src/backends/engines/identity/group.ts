@@ -23,7 +23,7 @@ import {
 import { GROUPS } from '../../../model/identity/keys.ts';
 import { allEnforcements } from '../../../model/identity/mfa/enforcements.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { listed } from './listed.ts';
 import { checkedMetadata } from './metadata.ts';
@@ -108,7 +108,9 @@ async function save({ tx, env, caller }: Call, before: Group | undefined, given:
   };
   await saveGroup(tx, group, before, paceOf(env));
   const response = before === undefined ? { data: { id: group.id, name: group.name } } : NO_CONTENT;
-  return (await hasIdleMembers(tx, group)) ? { ...response, warnings: [IDLE_MEMBERS] } : response;
+  return (await hasIdleMembers(tx, group))
+    ? { ...response, status: 200, warnings: [IDLE_MEMBERS] }
+    : response;
 }
 
 function groupType(given: string | undefined, before: Group | undefined): Group['type'] {
@@ -127,16 +129,7 @@ async function remove(env: Env, tx: Tx, group: Group | undefined): Promise<Respo
   const ids = new Set([group.id, ...(await groupsAbove(tx, [group.id]))]);
   const lifted = (await allEnforcements(tx)).filter(({ groupIds }) => groupIds.some((id) => ids.has(id)));
   await deleteGroup(tx, group, paceOf(env));
-  // Released clients expect 204, which has no body.
-  for (const { name } of lifted) {
-    const fields = { group: group.id, enforcement: name };
-    tx.afterCommit(() =>
-      env.log.write(
-        'warn',
-        'identity: a login enforcement no longer requires MFA through a deleted group',
-        fields,
-      ),
-    );
-  }
-  return NO_CONTENT;
+  return warned(
+    lifted.map(({ name }) => `The login enforcement "${name}" no longer requires MFA through this group.`),
+  );
 }

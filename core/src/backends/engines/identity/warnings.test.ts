@@ -36,9 +36,9 @@ test('a merge logs lost policies, and a disabled user who gets in again', async 
   assert.match(JSON.stringify(sites.env.log.lines), /carry over: own\..*work again/);
 });
 
-test('the deletion of a group logs the MFA that its members no longer need', async () => {
+test('the deletion of a group names the MFA that its members no longer need', async () => {
   const inner = await create('group');
   await enforce('admins', { identity_group_ids: await create('group', { member_group_ids: inner }) });
-  assert.equal((await site.send('delete', `identity/group/id/${inner}`)).status, 204);
-  assert.match(JSON.stringify(sites.env.log.lines), /"admins"/);
+  const { status, headerWarnings } = await site.send('delete', `identity/group/id/${inner}`);
+  assert.match(`${status} ${headerWarnings}`, /^204 .*"admins"/);
 });

@@ -188,6 +188,7 @@ async function removeAll(call: Place): Promise<Response> {
   await removeIssuers(call, issuers);
   await removeKeys(call, keys);
   return {
+    status: 200,
     warnings: [
       'DELETE /root deletes all keys and issuers; prefer the new DELETE /key/:key_ref and DELETE /issuer/:issuer_ref for finer granularity, unless removal of all keys and issuers is desired.',
     ],

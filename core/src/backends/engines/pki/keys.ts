@@ -11,7 +11,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { traditionalKey } from '../../../base/x509/key-facts.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
-import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import {
   changeCatalog,
   findKey,
@@ -83,12 +83,11 @@ async function remove(call: Call<typeof pkiKey>): Promise<Response> {
   const user = catalog.issuers.find(({ keyHash }) => isHeld(key) && keyHash === key.keyHash);
   if (user !== undefined) throw badRequest(`Failed to Delete Key.  Key in Use by Issuer: ${user.id}`);
   await removeKeys(call, [key]);
-  return {
-    warnings: warningsOf(
-      key.id === catalog.defaultKey &&
-        `Deleted key ${key.id} (via key_ref ${call.fields.key_ref}); this was configured as the default key. Operations without an explicit key will not work until a new default is configured.`,
-    ),
-  };
+  const warnings = warningsOf(
+    key.id === catalog.defaultKey &&
+      `Deleted key ${key.id} (via key_ref ${call.fields.key_ref}); this was configured as the default key. Operations without an explicit key will not work until a new default is configured.`,
+  );
+  return warnings.length === 0 ? {} : warnedWith200(warnings);
 }
 
 async function generate(call: Call<typeof pkiGenerateKey>, path: string): Promise<KeyPlan> {

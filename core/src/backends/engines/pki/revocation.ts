@@ -54,6 +54,7 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
     const now = env.clock.now();
     if (certificate.notAfter < now + EXPIRED_WITHIN_MS)
       return {
+        status: 200,
         warnings: [`certificate with serial ${withColons(serial)} already expired; refusing to add to CRL`],
       };
     revocation = await revocationOf(place, certificate, now);

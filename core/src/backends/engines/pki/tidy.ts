@@ -53,7 +53,7 @@ async function begin(call: Call<typeof pkiTidy>): Promise<Response> {
   };
   checkBuffers(settings);
   if ((await getRun(call.view))?.state === 'Running')
-    return { warnings: ['Tidy operation already in progress.'] };
+    return { status: 200, warnings: ['Tidy operation already in progress.'] };
   beginRun(call, settings);
   wakeTidy(call);
   return {
@@ -69,7 +69,7 @@ async function begin(call: Call<typeof pkiTidy>): Promise<Response> {
 async function cancel(call: Call<typeof pkiTidyCancel>): Promise<Response> {
   const run = await getRun(call.view);
   if (run?.state !== 'Running')
-    return { warnings: ['Tidy operation cannot be cancelled as none is currently running.'] };
+    return { status: 200, warnings: ['Tidy operation cannot be cancelled as none is currently running.'] };
   putRun(call.view, { ...run, state: 'Cancelled', time: call.env.clock.now() });
   return { data: await status(call) };
 }

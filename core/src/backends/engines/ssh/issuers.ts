@@ -71,7 +71,7 @@ async function remove({ view, fields }: Context<typeof sshIssuer>): Promise<Resp
   const gone = findIssuer(issuers, fields.issuer_ref);
   putIssuers(view, { ...issuers, all: issuers.all.filter((issuer) => issuer !== gone) });
   if (gone?.id !== issuers.defaultId) return NO_CONTENT;
-  return { warnings: ['This was the default issuer. Choose another one at config/issuers.'] };
+  return { status: 200, warnings: ['This was the default issuer. Choose another one at config/issuers.'] };
 }
 
 async function choose({ view, fields }: Context<typeof sshConfigIssuers>): Promise<Response> {

@@ -27,6 +27,8 @@ export type EnrolledSecondary = {
   readonly packageKey?: string | undefined;
   /** `rotationOf` when the activation token was issued. */
   readonly tokenRotation?: string | undefined;
+  /** The rotation of the last rekey that its unused, wrapped token has survived. Unwrapping then issues a new certificate. */
+  readonly reissueAfter?: string | undefined;
   /** The root key rotation after which `pin` and `packageKey` were renewed. */
   readonly rotation?: string | undefined;
   /** The pin under which it knows its primary. Absent until the first rotation after its enrolment. */
@@ -64,7 +66,7 @@ export function isSameEnrolment(
   return (one?.firstPin ?? one?.pin) === (other?.firstPin ?? other?.pin);
 }
 
-/** A rotation ends an unused activation token, because the old keys decrypt it from a snapshot or the WAL. */
+/** A rotation ends the certificate of an unused activation token, because the old keys decrypt it from a snapshot or the WAL. */
 export function isExpired(row: EnrolledSecondary, now: number, rotation: string | undefined): boolean {
   return row.usedBy === undefined && (now > row.expires || row.tokenRotation !== rotation);
 }

@@ -18,6 +18,7 @@ import { addMember } from '../filters/gap.ts';
 import { pauseWarnings } from '../filters/paused-links.ts';
 import { unreplicatedWarning } from '../primary/dr-cover.ts';
 import type { PerformancePrimaryRole } from '../primary/primary-role.ts';
+import { noteRevoked } from '../primary/revoked-ids.ts';
 import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
   ENROLMENT,
@@ -113,6 +114,7 @@ async function unusedFilters(tx: Tx): Promise<readonly string[]> {
 export async function revokeSecondary(roles: PerformanceRoleMachine, tx: Tx, id: string): Promise<Response> {
   const primary = primaryOf(roles);
   checkSecondaryId(id);
+  if ((await SECONDARIES.find(tx, id))?.usedBy !== undefined) await noteRevoked(tx, id);
   const isFormer = (await FORMER_SECONDARIES.find(tx, id)) !== undefined;
   if (isFormer) await FORMER_SECONDARIES.remove(tx, id);
   if (!isFormer || (await SECONDARIES.find(tx, id)) !== undefined) await SECONDARIES.remove(tx, id);

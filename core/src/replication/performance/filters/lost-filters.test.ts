@@ -73,7 +73,7 @@ test('a filter that a DR failover has lost stays in effect until an operator dec
   await spare.write(`eu/${LATER}`, { value: 'eu' });
   await regions.inStep(spare, b);
   assert.deepEqual([await mounted(b), wasSent(LATER)], [['kv/'], false]);
-  assert.match(written.text('warnings'), /No DR secondary is connected/);
+  assert.match(`${written.status} ${written.headerWarnings}`, /^204 No DR secondary is connected/);
   assert.match(warnings, /paths filters/);
   assert.deepEqual([await undecided(spare), await undecided(b)], [['b'], ['b']]);
   assert.deepEqual((await spare.read(`${FILTER}/b`)).at('data.undecided.previous'), deny());
@@ -155,7 +155,7 @@ test('a failover pauses the link of an activation token that was unused', async 
   const { regions, a, b } = await withFilter();
   await regions.activationToken(a, 'new');
   const spare = await cutOffSpare(regions, a);
-  assert.equal((await regions.settle(a.send('update', `${FILTER}/new`, deny('eu/')))).status, 504);
+  assert.equal((await regions.settle(a.send('update', `${FILTER}/new`, deny('eu/')))).status, 204);
   await failOver(regions, a, spare, b);
   assert.deepEqual(await statusOf(spare, 'paused_secondaries'), ['new']);
 });

@@ -276,24 +276,31 @@ test('a filter write succeeds while either its secondary or the DR secondary is 
 });
 
 for (const by of ['failover', 'promotion'] as const) {
-  test(`the filter of a future secondary is acknowledged only when a ${by} keeps it`, async () => {
+  test(`the filter of a future secondary has a warning unless a ${by} keeps it, and that secondary keeps it too`, async () => {
     const { regions, a, b } = await withFilter();
     const next = by === 'failover' ? await addDrSecondary(regions, a, 'spare') : b;
-    const write = async (id: string) =>
-      (await regions.settle(a.send('update', `${FILTER}/${id}`, DENY_EU))).status;
-    assert.equal(await write('added'), 204);
+    const write = async (id: string) => {
+      const { status, headerWarnings } = await regions.settle(a.send('update', `${FILTER}/${id}`, DENY_EU));
+      return `${status} ${headerWarnings}`;
+    };
+    assert.equal(await write('added'), '204 ');
     regions.network.cut(a.address, next.address);
-    const refused = await regions.settle(a.send('update', `${FILTER}/new`, DENY_EU));
     assert.match(
-      refused.text('errors'),
-      by === 'failover' ? /confirmed: DR secondary "spare"\./ : /confirmed: performance secondary "b"\./,
+      await write('new'),
+      by === 'failover'
+        ? /^204 .*filter: DR secondary "spare"\./
+        : /^204 .*filter: performance secondary "b"\./,
     );
-    await regions.activationToken(a, 'new');
-    assert.equal(await write('new'), 504);
+    const added = await regions.add('new');
+    await regions.join(a, added);
     await regions.settle(a.vault.close());
     await regions.settle(
       by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
     );
     assert.deepEqual((await next.read(`${FILTER}/added`)).at('data.paths'), DENY_EU.paths);
+    await activate(regions, next, added, 'update-primary', 'new');
+    const paths = async () => (await next.read(`${FILTER}/new`)).text('data.paths');
+    await regions.until('the new primary has the filter', async () => (await paths()) === 'eu/');
+    assert.equal((await added.read('sys/mounts')).at('data.eu/'), undefined);
   });
 }

@@ -18,7 +18,10 @@ export function awaitKeys(pass: Pass): Promise<void> | undefined {
   if (pass.target.mount.type === 'system') {
     const filters = revisedIn(touched.written);
     if (filters.length > 0)
-      return core.replication.performance.confirmFilters(filters).then(() => cover(pass, touched));
+      return core.replication.performance.confirmFilters(filters).then((warnings) => {
+        for (const warning of warnings) warnKeepingStatus(pass, warning);
+        return cover(pass, touched);
+      });
   }
   return core.replication.keys.isIdle ? undefined : cover(pass, touched);
 }
@@ -70,7 +73,14 @@ function onlyDescribes({ request, target, core }: Pass): boolean {
   );
 }
 
-/** The answer is composed already. One without content gets a body, as for every other warning. */
+function warnKeepingStatus(pass: Pass, warning: string): void {
+  const { response } = pass;
+  if (response?.status === 204)
+    pass.response = { ...response, warnings: [...(response.warnings ?? []), warning] };
+  else warn(pass, warning);
+}
+
+/** The answer is composed already. One without content gets a body, as it has in every release. */
 function warn(pass: Pass, warning: string): void {
   const { response, request, target } = pass;
   if (response === undefined || response.bare !== undefined || response.raw !== undefined) return;
@@ -83,7 +93,7 @@ function warn(pass: Pass, warning: string): void {
       leaseId: '',
       leaseSeconds: 0,
       renewable: false,
-      warnings: [],
+      warnings: response.warnings ?? [],
       mountType: target.mount.type,
     });
   const before = Array.isArray(whole['warnings']) ? whole['warnings'] : [];

@@ -96,7 +96,10 @@ export async function writeIdentity(pass: Pass): Promise<void> {
 }
 
 /** The body of the answer to a forwarded request. */
-export function forwardedAnswer({ response, envelope, durability, identityChanged }: Pass): Json {
+export function forwardedAnswer(
+  { envelope, durability, identityChanged }: Pass,
+  response: Pass['response'],
+): Json {
   assert(response !== undefined, 'the handler has answered');
   const composed = envelope?.['warnings'];
   return writeAnswer({

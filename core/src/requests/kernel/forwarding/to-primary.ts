@@ -55,7 +55,15 @@ export async function forward(pass: Pass, stepAside: StepAside): Promise<void> {
   const { response, identity } = readAnswer(result.body);
   const late = result.isApplied ? [] : [TEXT.notArrived];
   const warnings = [...(response.warnings ?? []), ...late];
-  pass.forwarding = { kind: 'answered', response: { ...response, warnings }, index: result.index };
+  // The primary has moved the warnings of a 204 into a header. Any others belong in a body.
+  const withBody = warnings.length > 0 &&
+    !response.raw &&
+    (response.status ?? 204) === 204 && { status: 200 };
+  pass.forwarding = {
+    kind: 'answered',
+    response: { ...response, warnings, ...withBody },
+    index: result.index,
+  };
   if (result.isApplied) pass.identityChanged = identity;
   else {
     noteOwnWrite(core, request, target.mount, result.hasArrived);

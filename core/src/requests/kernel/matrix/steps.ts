@@ -352,10 +352,13 @@ function compose(pass: Pass): void {
   const response = pass.response;
   if (response === undefined) throw new AssertionError('nothing to answer');
   if ((response.bare ?? response.raw ?? response.refusal) !== undefined) return;
+  // Only the kernel's warnings about the request can turn a 204 into a 200, never those of a handler.
+  const ofHandler = new Set(response.warnings);
+  const ofKernel = pass.warnings.filter((warning) => !ofHandler.has(warning));
   if (response.status === 204) {
-    // Clients repeat the path's name and send fields of other versions, and Vault still answers 204. Other warnings get a body.
+    // Clients repeat the path's name and send fields of other versions, and Vault still answers 204.
     const routine = pass.validated?.isMisspelt === false ? pass.validated.warnings : [];
-    if (pass.warnings.every((warning) => routine.includes(warning))) return;
+    if (ofKernel.every((warning) => routine.includes(warning))) return;
     pass.response = { ...response, status: 200 };
   }
   if (response.envelope !== undefined) {
@@ -365,7 +368,8 @@ function compose(pass: Pass): void {
   }
   const keys = response.data?.['keys'];
   if (operation === 'list' && Array.isArray(keys) && keys.length === 0) throw new Refusal(404, []);
-  const bodiless = response.data === undefined && pass.auth === undefined && pass.warnings.length === 0;
+  const hasContent = response.data !== undefined || (pass.auth ?? response.mfaRequirement) !== undefined;
+  const bodiless = !hasContent && (response.status === undefined ? ofKernel : pass.warnings).length === 0;
   if (bodiless && operation === 'read') throw new Refusal(404, []);
   if (bodiless) {
     pass.response = { ...response, status: response.status ?? 204 };

@@ -15,6 +15,7 @@ import { forwardedAnswer } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { withNamespaceWarning } from '../namespaces/ignored.ts';
 import { ForSuccessor } from '../routing/admission.ts';
+import { withHeaderWarnings } from './header-warnings.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
 const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
@@ -23,9 +24,10 @@ const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retr
 export const STATUS_PATHS: ReadonlySet<string> = new Set(['sys/health', 'sys/leader', 'sys/seal-status']);
 
 export async function answerOf(pass: Pass): Promise<HttpAnswer> {
-  const { core, response, envelope, durability } = pass;
+  const { core, envelope, durability } = pass;
+  const response = withHeaderWarnings(pass);
   if (pass.request.forwarded !== undefined) {
-    const body = await inTurns(jsonBytes(forwardedAnswer(pass)), paceOf(core.env));
+    const body = await inTurns(jsonBytes(forwardedAnswer(pass, response)), paceOf(core.env));
     return { status: 200, headers: JSON_HEADERS, body };
   }
   const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };

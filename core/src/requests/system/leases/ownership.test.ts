@@ -34,7 +34,7 @@ test('a revocation that misses a live lease or token is refused, and one of an e
   assert.equal(world.accounts.size, 0);
   assert.equal((await site.send('delete', 'sys/namespaces/red')).status, 204);
   assert.equal((await post('sys/leases/revoke', { lease_id: ofRed })).status, 204);
-  assert.match((await site.send('delete', 'sys/namespaces/red')).text('warnings'), /nothing was deleted/);
+  assert.match((await site.send('delete', 'sys/namespaces/red')).headerWarnings, /nothing was deleted/);
 });
 
 test('a mount changes its namespace only after its secrets are revoked, also those of a former path', async () => {
@@ -107,7 +107,7 @@ for (const parent of ['', 'org/']) {
     assert.equal(await pay.keys('sys/leases/lookup'), undefined);
     regions.accounts.behave = () => 'obeys';
     assert.match(
-      (await regions.settle(b.write(`${parent}sys/leases/revoke-prefix/pay/db`))).text('warnings'),
+      (await regions.settle(b.write(`${parent}sys/leases/revoke-prefix/pay/db`))).headerWarnings,
       /only others/,
     );
     assert.equal(regions.accounts.accounts.size, 0);

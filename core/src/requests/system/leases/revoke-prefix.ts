@@ -68,7 +68,7 @@ async function handle({ tx, core, fields }: Call, prefix: string, force: boolean
   const child = await servedChildAt(tx, fields.prefix);
   if (child === undefined) return goesOn ? { status: 202 } : NO_CONTENT;
   const warning = `The leases of the namespace "${child.path}" were not revoked, only others that are stored below its path`;
-  return { ...(goesOn && { status: 202 }), warnings: [warning] };
+  return { status: goesOn ? 202 : 204, warnings: [warning] };
 }
 
 export function revokeBelow({ force }: { readonly force: boolean }) {

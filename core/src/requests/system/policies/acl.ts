@@ -5,7 +5,7 @@ import { fromBase64Lines } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { stopwatch } from '../../../base/stopwatch.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { deletePolicy, getPolicy, listPolicies, putPolicy } from '../../../model/policy/policies.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { refuseAmbiguous } from '../../kernel/validation/strict-parsing.ts';
@@ -56,5 +56,5 @@ export function policyText(given: string | undefined): string {
 /** 204, or 200 with what the client should know. */
 export function written(given: string, name: string, warnings: readonly string[]): Response {
   const all = given === name ? warnings : [`policy name was converted to ${name}`, ...warnings];
-  return all.length === 0 ? NO_CONTENT : { warnings: all };
+  return warnedWith200(all);
 }

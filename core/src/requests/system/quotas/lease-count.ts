@@ -3,7 +3,7 @@
 import { sysQuotasLeaseCount, sysQuotasLeaseCounts } from '@holdfast/api/endpoints/sys-quotas';
 import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { getQuota, listQuotas, quotaNames } from '../../../model/mounts/quotas.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import {
@@ -51,7 +51,7 @@ async function update(call: Call): Promise<Response> {
     ...(await scopeOf(core, tx, TYPE, fields)),
     maxLeases,
   });
-  return { ...NO_CONTENT, warnings };
+  return warnedWith200(warnings);
 }
 
 export const quotasLeaseCountRoute = withSubject(

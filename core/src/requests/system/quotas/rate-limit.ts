@@ -3,7 +3,7 @@
 import { sysQuotasRateLimit, sysQuotasRateLimits } from '@holdfast/api/endpoints/sys-quotas';
 import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { type Grouping, getQuota, quotaNames, type RateLimit } from '../../../model/mounts/quotas.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -62,9 +62,9 @@ async function update(call: Call): Promise<Response> {
     blockMs,
     ...grouping,
   });
-  if (omitted === undefined) return { ...NO_CONTENT, warnings };
+  if (omitted === undefined) return warnedWith200(warnings);
   return {
-    ...NO_CONTENT,
+    status: 200,
     warnings: [...warnings, `A write replaces the whole quota, so it is no longer limited to ${omitted}.`],
   };
 }

@@ -3,7 +3,7 @@
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { type Json, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import {
   LOCAL_SUBJECT,
   type Subject,
@@ -140,7 +140,7 @@ export async function writeQuota<T extends QuotaType>(
 export async function deleteQuota(tx: Tx, type: QuotaType, name: string): Promise<Response> {
   const quota = await getQuota(tx, type, name);
   if (quota !== undefined) tx.delete(quotaKey(type, quota));
-  return { ...NO_CONTENT, warnings: await namesakeWarnings(tx, type, name) };
+  return warnedWith200(await namesakeWarnings(tx, type, name));
 }
 
 /** What a read of the quota cannot show in Vault's fields. */

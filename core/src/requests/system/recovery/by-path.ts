@@ -87,7 +87,7 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
     };
     const plan = await planItem(await recoveringOf(run, tx, order.mounts, later), order);
     if (!plan.isSame) await plan.apply();
-    return warnings.size === 0 ? NO_CONTENT : { warnings: [...warnings] };
+    return warnings.size === 0 ? NO_CONTENT : { status: 200, warnings: [...warnings] };
   });
 }
 

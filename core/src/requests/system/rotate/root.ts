@@ -1,5 +1,5 @@
 import { sysRotateRoot } from '@holdfast/api/endpoints/sys-seal';
-import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { warnedWith200 } from '../../../model/logical/request.ts';
 import { deleteBatchKeys } from '../../../model/tokens/imported/batch-keys.ts';
 import { SEAL_TEXT } from '../../../storage/seal/texts.ts';
 import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
@@ -13,8 +13,9 @@ const update: SystemHandler<typeof sysRotateRoot> = async ({ core, fields }) => 
     // Those of Vault or OpenBao have keys of their own.
     alsoWrite: fields.revoke_batch_tokens ? (tx) => deleteBatchKeys(tx, core.env) : undefined,
   });
+  const ended = await core.replication.activations.ended().catch(() => [SEAL_TEXT.activationsEnded]);
   const warnings = await rekeyGuard.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach]);
-  return warnings.length > 0 ? { warnings } : NO_CONTENT;
+  return warnedWith200(warnings, ended);
 };
 
 export const rotateRootRoute = systemRoute(sysRotateRoot, { update });

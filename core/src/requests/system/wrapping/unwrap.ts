@@ -1,6 +1,8 @@
 /** sys/wrapping/unwrap: the token's end and the answer are one transaction, so exactly one caller gets it. */
+
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { lookupWrapping, unwrap } from '../../../model/wrapping/wrap.ts';
+import { activationKindAt } from '../../../replication/activations.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { presentedToken } from './presented.ts';
@@ -9,13 +11,12 @@ export const wrappingUnwrapRoute = systemRoute(sysWrappingUnwrap, {
   async update(context) {
     const { tx, core } = context;
     const token = presentedToken(context);
-    // Only the write guard asks where an answer was wrapped.
-    const record = core.replication.guard.guardsAll
-      ? await lookupWrapping(tx, tokenDeps(core), token)
-      : undefined;
+    const { creation_path: wrappedAt } = await lookupWrapping(tx, tokenDeps(core), token);
+    const envelope = await unwrap(tx, tokenDeps(core), token);
+    const kind = activationKindAt(wrappedAt);
     return {
-      envelope: await unwrap(tx, tokenDeps(core), token),
-      ...(record && { wrappedAt: record.creation_path }),
+      envelope: kind ? await core.replication.activations.unwrapped(tx, kind, envelope) : envelope,
+      wrappedAt,
     };
   },
 });

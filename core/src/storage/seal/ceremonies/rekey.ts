@@ -244,7 +244,21 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       if (!(error instanceof NotRotated)) throw error;
       return keep(error);
     }
-    return (await deps.rekeyGuard?.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach])) ?? [];
+    const ended = await keepActivations();
+    return [
+      ...((await deps.rekeyGuard?.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach])) ?? []),
+      ...ended,
+    ];
+  }
+
+  /** The rekey is committed, so a failure is only a warning. */
+  async function keepActivations(): Promise<readonly string[]> {
+    try {
+      await deps.rekeyGuard?.keepActivations?.();
+      return [];
+    } catch {
+      return [SEAL_TEXT.activationsEnded];
+    }
   }
 
   async function completeWithoutShares({ nonce }: Attempt): Promise<RekeyResult> {
@@ -270,8 +284,10 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     }, options.verification);
     made.shares.forEach(wipe);
     cancel();
+    // With a warning, the root key has stayed.
+    const ofRootKey = warnings.length > 0 ? warnings : await keepActivations();
     // The shares count now, and their holders must get them whatever fails here.
-    return [...((await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? []), ...warnings];
+    return [...((await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? []), ...ofRootKey];
   }
 
   async function verification(): Promise<RekeyVerification> {

@@ -72,7 +72,10 @@ async function generate(
   if (!entityId) throw badRequest('missing entityID');
   await checkEntity(tx, entityId);
   if ((await getSecret(tx, entityId, method.id)) !== undefined)
-    return { warnings: [`Entity already has a secret for MFA method ${JSON.stringify(method.name)}`] };
+    return {
+      status: 200,
+      warnings: [`Entity already has a secret for MFA method ${JSON.stringify(method.name)}`],
+    };
   const { secret, data } = await newSecret(env, method, entityId);
   await addSecrets(tx, entityId, { [method.id]: secret });
   return { data };

@@ -96,6 +96,6 @@ export const oidcConfigRoute = route(identityOidcConfig, {
     // Providers go on with the noted address. Only an empty issuer moves it to the current primary.
     const kept = issuer === '' ? {} : await sharedConfig(tx);
     putJson(tx, CONFIG_KEY, { ...kept, issuer } satisfies Config);
-    return issuer === '' ? NO_CONTENT : { warnings: [EXPLICIT_ISSUER] };
+    return issuer === '' ? NO_CONTENT : { status: 200, warnings: [EXPLICIT_ISSUER] };
   },
 });

@@ -6,7 +6,7 @@ import type { Env } from '../../../../base/env.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
-import { NO_CONTENT, type Response, warned } from '../../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
@@ -57,7 +57,7 @@ async function update(call: Call): Promise<Response> {
   };
   const warnings = warningsOf(env, role);
   putJson(view, ROLES + name, role);
-  return warned(warnings);
+  return warnedWith200(warnings);
 }
 
 async function read(call: Call): Promise<Response> {

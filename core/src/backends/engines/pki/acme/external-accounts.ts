@@ -65,7 +65,8 @@ async function list({ view, env, fields }: Call<typeof pkiEabs>): Promise<Respon
 
 async function remove({ view, fields }: Call<typeof pkiEab>): Promise<Response> {
   const key = PREFIX + lowerUuid(fields.key_id ?? '');
-  if ((await view.get(key)) === undefined) return { warnings: [`No key id found with id: ${fields.key_id}`] };
+  if ((await view.get(key)) === undefined)
+    return { status: 200, warnings: [`No key id found with id: ${fields.key_id}`] };
   view.delete(key);
   return { data: null };
 }

@@ -4,7 +4,7 @@ import type { sysReplicationPerformancePrimaryPathsFilter } from '@holdfast/api/
 import type { ShownFilter } from '@holdfast/api/paths-filter';
 import { badRequest } from '../../../../base/refusal.ts';
 import { rfc3339 } from '../../../../base/time.ts';
-import type { Response } from '../../../../model/logical/request.ts';
+import { type Response, warned } from '../../../../model/logical/request.ts';
 import { openFilter } from '../../../../model/mounts/merged-filters.ts';
 import { quoted } from '../../../../model/mounts/mount-path.ts';
 import {
@@ -102,5 +102,5 @@ async function change({ core, tx, fields, request }: Call, rule?: FilterRule): P
   });
   const warning =
     rule && !fields.dry_run && (await unreplicatedWarning(core.replication.performance.roles.deps));
-  return warning ? { warnings: [warning] } : response;
+  return warning ? warned([warning]) : response;
 }

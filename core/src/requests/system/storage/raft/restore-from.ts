@@ -1,7 +1,7 @@
 /** Takes a snapshot that came as the body of a request. */
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import { badRequest } from '../../../../base/refusal.ts';
-import { NO_CONTENT, type Request, type Response } from '../../../../model/logical/request.ts';
+import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
 import { mustChooseKeys } from '../../../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
 import type { ConversionControl } from '../../../kernel/conversions.ts';
@@ -29,8 +29,7 @@ export async function restoreFrom(
       seal: (behind) => core.seal.seal(behind),
     });
     // Clients of release 0.2.0 expect 204 unless a secondary lacks the shares. None of them sends keep_keys.
-    const hasBody = warnings.length > 0 || (keepsKeys && risks.length > 0);
-    return hasBody ? { warnings: [...warnings, ...risks] } : NO_CONTENT;
+    return keepsKeys ? warnedWith200([...warnings, ...risks]) : warnedWith200(warnings, risks);
   }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
   await conversionsOf(core).start({ file, exclude: [], isDryRun: false });

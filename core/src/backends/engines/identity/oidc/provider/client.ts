@@ -68,6 +68,7 @@ export function storingClient<E extends Endpoint>(
       const useless = client.redirectUris.find((uri) => !isNavigable(uri));
       if (useless === undefined) return NO_CONTENT;
       return {
+        status: 200,
         warnings: [
           `The Web UI will not redirect to "${useless}": it is not the absolute URI of an application.`,
         ],

@@ -2,7 +2,7 @@
 import { identityOidcProvider, identityOidcProviders } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { type Context, route } from '../../../../../model/logical/context.ts';
-import { type Json, NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
+import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../../../model/logical/request.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../../storage/barrier/store.ts';
 import { NOBODY } from '../claims.ts';
@@ -78,7 +78,7 @@ async function update(call: Context<typeof identityOidcProvider>): Promise<Respo
         'This may result in an error if the scopes are requested in an OIDC Authentication Request.',
     );
   }
-  return { ...NO_CONTENT, warnings };
+  return warnedWith200(warnings);
 }
 
 function shown(tx: ReadTx, name: string, provider: Provider, address: string): Json {

@@ -1,0 +1,19 @@
+/** The IDs of revoked secondaries. A DR secondary that has missed a revocation would admit that secondary after a failover. */
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+
+const REVOKED_KEY = 'local/replication/performance/revoked-ids';
+const IDS_MAX = 1000;
+
+export async function noteRevoked(tx: Tx, id: string): Promise<void> {
+  const others = (await revokedIds(tx)).filter((other) => other !== id);
+  putJson(tx, REVOKED_KEY, [...others, id].slice(-IDS_MAX));
+}
+
+export async function wasRevoked(tx: ReadTx, id: string): Promise<boolean> {
+  return (await revokedIds(tx)).includes(id);
+}
+
+async function revokedIds(tx: ReadTx): Promise<readonly string[]> {
+  return (await getJson<readonly string[]>(tx, REVOKED_KEY)) ?? [];
+}
