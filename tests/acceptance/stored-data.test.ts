@@ -1,13 +1,14 @@
 /**
  * What earlier releases stored opens, whole. Each `stored/format-N.tar.gz` has the folders of a primary and its DR secondary as
- * that release left them, with their keys and tokens; their cluster ports are part of the data.
+ * that release left them, with their keys and tokens; their cluster ports are part of the data. Format 4 is the pair of
+ * format 3 after 0.3.0 has rotated its root key, set the group policy mode `any`, and deleted a mount.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { call, Sample } from './stored/sample.ts';
 
-for (const format of [1, 2, 3]) {
+for (const format of [1, 2, 3, 4]) {
   test(`a pair of format ${format} opens with everything that was in it, follows again, and rotates its root key`, (t) =>
     opens(t, format));
 }
@@ -52,6 +53,11 @@ async function opens(t: TestContext, format: number): Promise<void> {
     await assert.rejects(read('team/kv/data/who', revoked), /: 403 /);
     await assert.rejects(read('locked/kv/data/who', tokens.locked.service), /: 503 /);
   }
+  if (format >= 4) {
+    assert.equal((await read('sys/config/group-policy-application')).group_policy_application_mode, 'any');
+    assert.deepEqual(await read('kv1/rotated'), { by: '0.3.0' });
+    assert.match(JSON.stringify(await read('sys/recovery/deleted')), /"retired\/"/);
+  }
   assert.equal((await read('sys/replication/merkle-check')).merkle_corruption_report.corrupted_root, false);
 
   const status = async (address: string) => (await call(address, 'sys/replication/dr/status')).data;
@@ -67,6 +73,6 @@ async function opens(t: TestContext, format: number): Promise<void> {
   await follows();
   await call(A, 'sys/seal', root, 'PUT');
   for (const key of keys.unseal_keys_b64.slice(1)) await call(A, 'sys/unseal', '', 'PUT', { key });
-  assert.equal((await read('sys/key-status')).root_key_generation, 2);
+  assert.equal((await read('sys/key-status')).root_key_generation, format >= 4 ? 3 : 2);
   assert.equal((await read('secret/data/app/db')).data.password, 'pässword-3');
 }

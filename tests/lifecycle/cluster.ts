@@ -18,7 +18,7 @@ export type ClusterOptions = {
   readonly isRaft: boolean;
   readonly seal: string;
   readonly software: Software;
-  /** Configuration that no release knows. */
+  /** Configuration that releases before 0.3.0 do not know. */
   readonly newStanzas: string;
   create(name: string): Promise<Server>;
 };

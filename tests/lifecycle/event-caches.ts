@@ -24,7 +24,7 @@ export function eventCachesOf(deployment: Deployment): () => Promise<void> {
   return async () => {
     for (const role of ['primary', 'performance'] as const) {
       const cluster = deployment[role];
-      // No release has events.
+      // Releases before 0.3.0 have no events.
       if (cluster === undefined || cluster.software.isReleased) continue;
       const active = await cluster.active();
       const current = new Map<string, string>();

@@ -19,7 +19,7 @@ export type Shape = {
   /** Where the clients start, and how the primary gets that server's data. */
   readonly migration?: Migration;
   /** The release that creates the clusters, and runs them until they are upgraded. */
-  readonly release?: { readonly commit: string; readonly format: 1 | 2 | 3 };
+  readonly release?: { readonly commit: string; readonly format: 1 | 2 | 3 | 4 };
 };
 
 const ONE = { start: 1, min: 1, max: 1 };
@@ -30,6 +30,7 @@ const FEATURES = { performance: 1, namespaces: true } as const;
 const FORMAT_1 = { release: { commit: 'bfbb7e1', format: 1 }, seal: 'shamir' } as const;
 const FORMAT_2 = { release: { commit: 'bb850ac', format: 2 }, seal: 'shamir' } as const;
 const FORMAT_3 = { release: { commit: 'de73b59', format: 3 } } as const;
+const FORMAT_4 = { release: { commit: '6d6508ce', format: 4 } } as const;
 
 export const SHAPES: readonly Shape[] = [
   { name: 'raft', about: 'three Raft nodes', storage: 'raft', nodes: THREE, ...FEATURES },
@@ -49,6 +50,8 @@ export const SHAPES: readonly Shape[] = [
   { name: 'format-2', about: 'one node of the second 0.1.0', storage: 'raft', nodes: GROWING, ...FORMAT_2 },
   { name: 'format-3', about: 'one node of 0.2.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_3 },
   { name: 'format-3-raft', about: 'three Raft nodes of 0.2.0', storage: 'raft', nodes: THREE, ...FORMAT_3 },
+  { name: 'format-4', about: 'one node of 0.3.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_4 },
+  { name: 'format-4-raft', about: 'three Raft nodes of 0.3.0', storage: 'raft', nodes: THREE, ...FORMAT_4 },
   {
     name: 'from-vault',
     about: 'three Raft nodes, promoted as the warm standby of a Vault',

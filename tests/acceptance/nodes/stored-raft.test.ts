@@ -27,6 +27,12 @@ test('one node of such a cluster with a static seal recovers with peers.json, co
   assert.doesNotMatch(sample.log, REBUILT);
 });
 
+test('a rotated cluster of 0.3.0 opens as it is', async (t) => {
+  const sample = Sample.unpack(t, 'raft-0.3.0-shamir');
+  await assertWhole(sample, await start(sample, ['n1', 'n2', 'n3']));
+  assert.doesNotMatch(sample.log, REBUILT);
+});
+
 async function convert(sample: Sample, names: readonly string[]): Promise<void> {
   const nodes = await start(sample, names);
   await until(

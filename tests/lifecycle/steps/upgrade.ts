@@ -15,7 +15,7 @@ export const upgrade: Step = {
   // The first node of a Raft cluster of 0.2.0 stored no index rows.
   explains: (deployment) =>
     releasedNext(deployment)
-      .filter(({ servers }) => servers.length > 1)
+      .filter(({ servers }) => servers.length > 1 && deployment.shape.release?.format === 3)
       .map(({ name }) => new RegExp(`^${name}-.* the Merkle tree is being rebuilt .* the data is intact`)),
   async run(deployment, random) {
     const roll = async (cluster: Cluster): Promise<void> => {
