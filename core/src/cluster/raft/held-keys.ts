@@ -6,6 +6,7 @@ import { type Bytes, sameValue, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
+import { stopwatch } from '../../base/stopwatch.ts';
 import type { SealControl, SealStatus, UnsealOptions } from '../../storage/seal/control.ts';
 import { RootKeyOpener } from '../../storage/seal/root-key-opener.ts';
 import type { SealDeps } from '../../storage/seal/seal.ts';
@@ -197,9 +198,11 @@ export class HeldKeys {
   async #continueWith(seal: SealControl): Promise<void> {
     const state = this.#state;
     const needsNoShares = state.kind === 'open' && (state.shares.length === 0 || this.opensByItself());
+    const unsealed = stopwatch(this.#env, 'vault.core.unseal');
     // After a rotation the held key is a retired one. The vault's auto seal then gets the present one by itself.
     if (needsNoShares && (await opens(seal, state.rootKey))) {
       this.#env.metrics.gauge('vault.core.unsealed', 1);
+      unsealed();
       this.#env.log.named('core').write('info', 'vault is unsealed');
     } else if (state.kind !== 'handed-over') {
       for (const { share, options } of state.shares) await seal.unseal(share, options);
