@@ -8,9 +8,18 @@ type Group = {
 };
 
 const DR = 'core/src/replication/dr';
-const LINK = ['core/src/replication/link/', 'server/src/cluster/'];
+/** The transport of an established link. */
+const LINK = [
+  ...['dial', 'frames/', 'leased-network', 'network', 'primary-link', 'requests'].map(
+    (name) => `core/src/replication/link/${name}`,
+  ),
+  'server/src/cluster/',
+];
+/** The code that writes, syncs and verifies files. */
 const STORE = [
-  'core/src/storage/ledger/',
+  ...['commit/', 'engine-ledger', 'folder/', 'inbox/', 'integrity/', 'open', 'pages/', 'wal/'].map(
+    (name) => `core/src/storage/ledger/${name}`,
+  ),
   'server/src/storage/disk',
   'server/src/storage/embedded',
   'server/src/storage/level',
@@ -81,7 +90,7 @@ const GROUPS: readonly Group[] = [
     sources: ['server/src/http/', 'server/src/process/memory-limit'],
   },
   { scenarios: ['processor-squeeze'], file: 'flood', sources: [`${DR}/secondary/`, 'tests/chaos/squeeze'] },
-  { scenarios: ['hosts'], file: 'hosts', sources: LINK },
+  { scenarios: ['hosts'], file: 'hosts', sources: ['core/src/replication/link/', 'server/src/cluster/'] },
   {
     scenarios: ['watched-enable'],
     file: 'enable',
