@@ -50,9 +50,11 @@ export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
   readonly later: Later;
   /** Tells the operator what does not come back. */
   readonly note: (text: string) => void;
+  /** Whether the same recovery also writes the item at this path below the mount. */
+  readonly isPlanned: (path: string) => boolean;
   /** What the caller's policies say about other paths below the mount. Parameter constraints count as a refusal to write. */
   readonly rights: Readonly<
-    Record<'maySee' | 'mayRecover' | 'isForbidden', (path: string) => Promise<boolean>>
+    Record<'maySee' | 'mayWrite' | 'mayRecover' | 'isForbidden', (path: string) => Promise<boolean>>
   >;
 };
 
@@ -83,6 +85,8 @@ export type Recoverable = {
   readonly needsLater?: true;
   /** A copy can do what no reader of the original can, so it needs `sudo` there. */
   readonly isKey?: true;
+  /** Stands in for what its write computes outside of the transaction, so that the write can be tried against parameter constraints. */
+  readonly trialFinding?: unknown;
   /** Where a deleted one still has rows. */
   readonly exists?: (place: Recovering['past'], name: string) => Promise<boolean>;
   /** Undefined when the snapshot lacks `from`. It never deletes. */

@@ -15,6 +15,7 @@ const DOCUMENT = documents<User>('user', USERS, 'users/', {
 
 const USER: Recoverable = {
   ...DOCUMENT,
+  trialFinding: 'the hash of no password',
   plan(at, from, to) {
     if (!at.later.isKnown) at.note(OLD_PASSWORDS);
     return DOCUMENT.plan(at, from, to);

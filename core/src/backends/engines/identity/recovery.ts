@@ -2,7 +2,7 @@
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import type { Entity } from '../../../model/identity/entity.ts';
-import { entityKey } from '../../../model/identity/keys.ts';
+import { entityKey, mergedKey } from '../../../model/identity/keys.ts';
 import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
 import { asInSnapshot, type Carry, type Later, lastStored } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -28,10 +28,18 @@ export function lastMfaSecret(later: Later, key: string, value: Bytes | undefine
   return stranded === undefined || sameValue(stranded.value, value) ? value : undefined;
 }
 
+/** The secret of a merged entity went to its heir, who may have replaced it since. */
 export const carryMfaSecret: Carry = async (at, key, value) => {
-  if (await at.past.view.get(entityKey(ownerOf(key))))
-    await asInSnapshot(at, key, lastMfaSecret(at.later, key, value));
+  const owner = ownerOf(key);
+  if ((await at.past.view.get(entityKey(owner))) === undefined) return;
+  const own = lastMfaSecret(at.later, key, value);
+  const heir = own && lastStored(at.later, mergedKey(owner), undefined);
+  const inherited = heir && key.replace(owner, parseJsonEntry<string>(heir));
+  await asInSnapshot(at, key, inherited ? lastMfaSecret(at.later, inherited, own) : own);
 };
+
+/** As `asInSnapshot`, but later merges are collected for `carryMfaSecret`. */
+export const carryMerge: Carry = (at, key, value) => asInSnapshot(at, key, value);
 
 function ownerOf(key: string): string {
   return key.slice(SECRETS.length, key.lastIndexOf('/'));

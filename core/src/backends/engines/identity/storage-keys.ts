@@ -30,14 +30,14 @@ import { providerPutBack } from './oidc/provider/put-back.ts';
 import { oidcPutBack } from './oidc/put-back.ts';
 import { carryClient } from './oidc/recovery.ts';
 import { ROLES } from './oidc/role-entry.ts';
-import { carryEntity, carryMfaSecret } from './recovery.ts';
+import { carryEntity, carryMerge, carryMfaSecret } from './recovery.ts';
 
 export const identityKeys: KeyTable = keyTable([
   { keys: ENTITIES, class: 'grant', putBack: 'kernel', carry: carryEntity },
   { keys: `${ROOT}entity-name/`, class: 'index', path: 'entity' },
   { keys: ALIASES, class: 'index', path: 'entity' },
   { keys: `${ROOT}factor/`, class: 'index', path: 'entity' },
-  { keys: `${ROOT}merged/`, class: 'index', path: 'entity' },
+  { keys: `${ROOT}merged/`, class: 'index', path: 'entity', carry: carryMerge },
   { keys: LOCAL_ENTITIES, class: 'grant', putBack: 'kernel' },
   { keys: localKey(ALIASES), class: 'index', path: 'entity' },
   { keys: `${LOCAL_ROOT}factor/`, class: 'index', path: 'entity' },

@@ -6,6 +6,7 @@
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { deniedByPolicy } from '../../../base/refusal.ts';
 import {
   keptUnless,
   planByRule,
@@ -63,6 +64,31 @@ const VERSIONED: Recoverable = {
     const past = await historyAt(at.past, from);
     if (past === undefined) return undefined;
     const here = await loadHistory(at, to);
+    if (from !== to && here === undefined && (await hasDeletedVersions(at.past, from))) {
+      const mayUndelete = (name: string) => at.rights.mayWrite(`undelete/${name}`);
+      if ((await mayUndelete(to)) && !(await mayUndelete(from)))
+        throw deniedByPolicy(
+          'the copy has deleted versions, which this token may not undelete in the original',
+        );
+    }
+    if (
+      here &&
+      !sameJson(here.customMetadata, past.customMetadata) &&
+      (await at.rights.isForbidden(`metadata/${to}`))
+    ) {
+      const plan = await merge(
+        at,
+        { from, to, past: { ...past, customMetadata: here.customMetadata } },
+        here,
+      );
+      return {
+        ...plan,
+        remarks: [
+          ...(plan.remarks ?? []),
+          { effect: 'kept', reason: 'This token may not write its custom metadata.' },
+        ],
+      };
+    }
     return here === undefined
       ? { here, isSame: false, apply: () => storeVersions(at, { from, to, past }, past, numbersOf(past)) }
       : merge(at, { from, to, past }, here);
@@ -80,6 +106,11 @@ export const kvRecovery: Recovery = {
     return ['config', METADATA + name, V1_PREFIX + name];
   },
 };
+
+export async function hasDeletedVersions(place: Place, name: string): Promise<boolean> {
+  const versions = Object.values((await historyAt(place, name))?.versions ?? {});
+  return versions.some((version) => !version.destroyed && isDeleted(version, place.time));
+}
 
 function hasVersions(mount: MountEntry): boolean {
   return backendOf(mount) === 'kv-v2';

@@ -2,11 +2,12 @@
 
 import { plainSecrets } from '../../../backends/engines/kv/recovery.ts';
 import { assert } from '../../../base/assert.ts';
+import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import type { Later } from '../../../model/logical/recovery.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { snapshotUseOf } from '../../../model/logical/snapshot-use.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
@@ -25,6 +26,7 @@ import {
   notInSnapshot,
   planItem,
   recoveringOf,
+  remarksOf,
 } from './item.ts';
 import { checkItemRights } from './item-rights.ts';
 import { askerOf } from './jobs.ts';
@@ -86,8 +88,19 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
       note: (_path: string, text: string) => warnings.add(text),
     };
     const plan = await planItem(await recoveringOf(run, tx, order.mounts, later), order);
+    const remarks = remarksOf(order, plan).map(({ path, effect, reason }) => ({
+      effect,
+      text: `${relativeTo(tx.namespace, path)}: ${reason}`,
+    }));
+    // This response has no way to say that a recovery is incomplete.
+    const missing = remarks.find(({ effect }) => effect === 'unrecoverable');
+    if (missing)
+      throw badRequest(`nothing was recovered: ${missing.text} Use sys/recovery/recover for the rest.`);
     if (!plan.isSame) await plan.apply();
-    return warnings.size === 0 ? NO_CONTENT : { status: 200, warnings: [...warnings] };
+    return warnedWith200(
+      [...warnings],
+      remarks.map(({ text }) => text),
+    );
   });
 }
 

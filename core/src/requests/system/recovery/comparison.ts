@@ -26,6 +26,7 @@ export type Comparison = {
   readonly pace: Pace;
 };
 
+const PAGE_KEYS_MAX = 256;
 const ROLLBACK = new Error('rolled back');
 
 export function comparisonOf(
@@ -66,6 +67,17 @@ export async function* mountsOfNamespace(
 ): AsyncGenerator<MountEntry> {
   for (const table of MOUNT_TABLES)
     yield* eachMount({ read: (work) => work(inNamespace(tx, namespace)) }, pace, table);
+}
+
+/** The keys in a folder. Without a trailing slash, `keys` is one key, which need not exist. */
+export async function* keysBelow(view: ReadTx, keys: string): AsyncGenerator<string> {
+  if (!keys.endsWith('/')) return yield keys;
+  for (
+    let page = await view.scan(keys, PAGE_KEYS_MAX);
+    page.length > 0;
+    page = await view.scan(keys, PAGE_KEYS_MAX, page.at(-1))
+  )
+    yield* page;
 }
 
 /** The child namespaces that requests reach. */

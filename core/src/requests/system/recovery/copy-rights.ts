@@ -1,18 +1,21 @@
 /** Policies name paths, so a copy is outside the rules on its original. It is refused if the caller could do more with it. */
 
+import { hasDeletedVersions } from '../../../backends/engines/kv/recovery.ts';
+import { METADATA } from '../../../backends/engines/kv-v2/secrets.ts';
 import { inTurns } from '../../../base/pace.ts';
 import { deniedByPolicy, type Refusal } from '../../../base/refusal.ts';
-import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Capability } from '../../../model/policy/acl.ts';
 import { escapes, findEscape, UNNAMED } from '../../../model/policy/escape.ts';
-import type { Comparison } from './comparison.ts';
+import type { Pair } from '../../kernel/snapshots/counterparts.ts';
+import { type Comparison, keysBelow, viewFor } from './comparison.ts';
 import type { ItemOrder } from './item.ts';
 import type { Permits } from './permits.ts';
 
 /** A write to a copy of static secrets tells nothing about the original. Elsewhere a write signs, decrypts or issues. */
-export const READING: readonly Capability[] = ['read', 'list'];
+const READING: readonly Capability[] = ['read', 'list'];
 export const USING: readonly Capability[] = [...READING, 'create', 'update', 'patch', 'delete'];
 
 /** For a mount or a namespace. Both paths count from the root namespace. */
@@ -29,6 +32,29 @@ export async function refuseEscape(
     pace,
   );
   if (path !== undefined) throw escaping(from + path, to + path);
+}
+
+/** `from` is the last path of the original. */
+export async function refuseMountEscape(
+  comparison: Comparison,
+  permits: Permits,
+  { past, now }: Pair<MountEntry>,
+  from: string,
+): Promise<void> {
+  const to = mountRequestPath(now);
+  await refuseEscape(comparison, permits, from, to, now.type === 'kv' ? READING : USING);
+  if (backendOf(past) !== 'kv-v2') return;
+  // Undeleting is the one write that discloses a value.
+  await refuseEscape(comparison, permits, `${from}undelete/`, `${to}undelete/`, ['update']).catch(
+    async (error: unknown) => {
+      const view = await viewFor(comparison.core, comparison.past, past);
+      const then = { view, mount: past, time: comparison.snapshot.time };
+      for await (const key of keysBelow(view, METADATA)) {
+        if (await hasDeletedVersions(then, key.slice(METADATA.length))) throw error;
+        await comparison.pace();
+      }
+    },
+  );
 }
 
 /** A key is used at other paths than its own, such as `decrypt/NAME` and `export/TYPE/NAME`. */

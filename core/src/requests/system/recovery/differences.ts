@@ -25,6 +25,7 @@ import { keyOfOwner } from '../replication/stranded/lost-changes.ts';
 import { type Comparison, mountsOfNamespace, ownerFor, servedChildren, viewFor } from './comparison.ts';
 import { COMPARED, type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
+import { STAYS_REVOKED } from './later-changes.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
 import { settingOrder } from './settings.ts';
 import { MOUNT_KEEPS, tunedOf, tuning } from './system-items.ts';
@@ -204,7 +205,8 @@ export async function* differencesInMount(
       )) {
         yield undefined;
         for (const found of rest === undefined ? [] : await changesAt(area + rest)) {
-          if (!found.path.startsWith(base + below) || seen.has(found.path)) continue;
+          if (!found.path.startsWith(base + below) || seen.has(found.path) || found.kind === 'mfa-passcode')
+            continue;
           if (seen.size === SEEN_MAX) seen.clear();
           seen.add(found.path);
           yield await differenceOf(comparison, mounts, found);
@@ -257,7 +259,7 @@ function whyItStays({ family, change, kind }: EntryChange): Stays {
     return kept('It was tidied, and stays removed.');
   if (family.class === 'setting' || (family.class === 'revocation' && change === 'deleted'))
     return WRITE_AGAIN;
-  return kept('It was revoked, used or replaced later, and stays so.');
+  return kept(STAYS_REVOKED);
 }
 
 /** The keys, without their prefixes, whose stored bytes differ; and undefined after each page. */

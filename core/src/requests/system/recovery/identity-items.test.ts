@@ -24,7 +24,8 @@ async function people(home = '') {
     entity_id: ann,
     method_id: (await a.write(home + TOTP, { issuer: 'i', qr_size: 0 })).text('data.method_id'),
   };
-  const mfa = (action: string) => a.write(`${home}${TOTP}/admin-${action}`, enrolled);
+  const mfa = (action: string, entity_id = ann) =>
+    a.write(`${home}${TOTP}/admin-${action}`, { ...enrolled, entity_id });
   await mfa('generate');
   const secret = () =>
     a.vault.core.store.read(async (tx) => {
@@ -109,3 +110,15 @@ for (const whole of ['items', 'namespace']) {
     assert.deepEqual([await secret(), (await a.read(entity)).at('data.disabled')], [undefined, true]);
   });
 }
+
+test('a merged entity is no success, and gets no MFA secret back that its heir has destroyed', async () => {
+  const { world, a, ann, entity, mfa, secret, past } = await people('team/');
+  const heir = (await a.write('team/identity/entity', { name: 'heir' })).text('data.id');
+  await a.write('team/identity/entity/merge', { from_entity_ids: [ann], to_entity_id: heir });
+  assert.equal((await past.recover(entity)).left_out_counts.unrecoverable, 1);
+  await assert.rejects(past.atPath(entity), /400 nothing was recovered.*merged/);
+  await mfa('destroy', heir);
+  await world.remove(a, 'sys/namespaces/team');
+  await past.recover('team/');
+  assert.deepEqual([(await a.read(entity)).status, await secret()], [200, undefined]);
+});

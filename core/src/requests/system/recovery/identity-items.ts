@@ -26,6 +26,7 @@ import {
   saveGroup,
 } from '../../../model/identity/group.ts';
 import { entityGroupKey, entityKey, goneGroupKey, groupKey } from '../../../model/identity/keys.ts';
+import { METHODS } from '../../../model/identity/mfa/methods.ts';
 import { secretKey } from '../../../model/identity/mfa/secrets.ts';
 import {
   mustBeInPlace,
@@ -35,6 +36,8 @@ import {
   type Remark,
 } from '../../../model/logical/recovery.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
+import { mountByAccessorInCluster } from '../../../model/mounts/table.ts';
+import { inAncestors } from '../../../model/namespaces/lineage.ts';
 import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
@@ -156,13 +159,20 @@ async function aliasesOf(at: Recovering, past: Entity, here: Entity | undefined,
       (!present && (await entityByAliasId(at.tx, alias.id)) !== undefined) ||
       (rival !== undefined && !(await isSuccessor(at, rival)));
     if (isTaken) remark(alias, 'kept', ALIAS_IS_TAKEN);
-    else if (await isAliasForbidden(at, 'entity-alias', alias.id))
+    else if (await isAliasForbidden(at, 'entity-alias', alias.id, here))
       remark(alias, 'unrecoverable', ALIAS_IS_DENIED);
     else {
       aliases.set(alias.id, { ...(present ?? alias), ...settingsOf(alias) });
       if (rival !== undefined) successors.push(rival);
       const merged = rival ? ' The entity that its logins got since is merged into this one.' : '';
-      remark(alias, 'regains', `${quoted(alias.name)} logs in as ${quoted(past.name)} again.${merged}`);
+      const when = (await mountByAccessorInCluster(at.tx, alias.mountAccessor))
+        ? ''
+        : ', once its auth method is recovered';
+      remark(
+        alias,
+        'regains',
+        `${quoted(alias.name)} logs in as ${quoted(past.name)} again${when}.${merged}`,
+      );
     }
   }
   return { aliases: [...aliases.values()], successors };
@@ -173,15 +183,24 @@ async function isSuccessor({ past, rights }: Recovering, entity: Entity): Promis
   return isNew && isOfLogin(entity) && rights.mayRecover(`entity/id/${entity.id}`);
 }
 
-async function isAliasForbidden({ rights }: Recovering, folder: string, id: string): Promise<boolean> {
-  return (await rights.isForbidden(folder)) || rights.isForbidden(`${folder}/id/${id}`);
+/** A deleted owner returns with its aliases unless a rule forbids that. Giving one to an owner that exists takes the right to write it. */
+async function isAliasForbidden(
+  { rights }: Recovering,
+  folder: string,
+  id: string,
+  owner: object | undefined,
+): Promise<boolean> {
+  const path = `${folder}/id/${id}`;
+  if ((await rights.isForbidden(folder)) || (await rights.isForbidden(path))) return true;
+  return owner !== undefined && !(await rights.mayWrite(folder)) && !(await rights.mayWrite(path));
 }
 
 /** One that a successor has enrolled stays. */
 async function storeMfaSecrets({ tx, past, later }: Recovering, entityId: string): Promise<void> {
   const folder = secretKey(entityId);
   const keys = new Set((await past.view.list(folder)).map((method) => folder + method));
-  for (const key of later.writes.keys()) if (key.startsWith(folder)) keys.add(key);
+  for (const home of [tx, past.view, ...(await inAncestors(tx))])
+    for (const method of await home.list(METHODS)) keys.add(folder + method);
   for (const key of keys) {
     const secret = lastMfaSecret(later, key, await past.view.get(key));
     if (secret !== undefined && (await tx.get(key)) === undefined) tx.put(key, secret);
@@ -209,7 +228,8 @@ async function rejoining(
     if (group === undefined || !isDeleted)
       remark('kept', `${name} is no longer in this group: recover the group.`);
     else if ((await rights.mayRecover(path)) || (await rights.mayRecover(`group/name/${group.name}`))) {
-      joined.push(groupId);
+      // A group that is recovered after its entities takes them all in one write.
+      if (list === 'memberGroupIds' || !at.isPlanned(path)) joined.push(groupId);
       remark('regains', `${name} is in ${quoted(group.name)} again.`);
     } else remark('unrecoverable', `${name} was in this group, which this token may not recover.`);
   }
@@ -256,13 +276,12 @@ async function planGroup(
     parents,
     remarks,
   );
-  // Deleted members join it when they are recovered, perhaps just before it. That is no write of a client.
-  const isReturning = (key: string) =>
-    !at.later.isKnown || at.later.writes.get(key)?.some(({ value }) => !value);
-  const returning = new Set([
-    ...past.memberEntityIds.filter((id) => isReturning(entityKey(id))),
-    ...past.memberGroupIds.filter((id) => isReturning(groupKey(id))),
-  ]);
+  // Deleted groups join it when they are recovered, perhaps just before it. That is no write of a client.
+  const returning = new Set(
+    past.memberGroupIds.filter(
+      (id) => !at.later.isKnown || at.later.writes.get(groupKey(id))?.some(({ value }) => !value),
+    ),
+  );
   return {
     here: here && jsonEntry(contentOf(here, returning)),
     isSame,
@@ -307,10 +326,12 @@ async function groupAliasOf(
     await groupByFactors(at.tx, alias.mountAccessor, alias.name),
     await groupByAliasId(at.tx, alias.id),
   ];
-  if (owners.some((owner) => owner && owner.id !== id)) return keep('kept', ALIAS_IS_TAKEN);
-  return (await isAliasForbidden(at, 'group-alias', alias.id))
-    ? keep('unrecoverable', ALIAS_IS_DENIED)
-    : alias;
+  if (shown.id !== (here?.alias ?? shown).id || owners.some((owner) => owner && owner.id !== id))
+    return keep('kept', ALIAS_IS_TAKEN);
+  if (await isAliasForbidden(at, 'group-alias', alias.id, here))
+    return keep('unrecoverable', ALIAS_IS_DENIED);
+  remarks.push({ effect: 'regains', reason: `Its alias is ${quoted(alias.name)} again.` });
+  return alias;
 }
 
 /** The members of the snapshot that exist. A merged entity counts as its successor. */
@@ -338,5 +359,13 @@ async function presentMembers(
       remark('regains', `${name} is in ${quoted(past.name)} again.`);
     }
   }
+  for (const id of present)
+    if (!ids.has(id))
+      remarks.push({
+        path: `${kind}/id/${id}`,
+        kind,
+        effect: 'regains',
+        reason: `It joined ${quoted(past.name)} later, and leaves it: what that group denies no longer applies.`,
+      });
   return [...ids];
 }

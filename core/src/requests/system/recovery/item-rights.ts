@@ -3,6 +3,8 @@
  * recovery sends none. So the write that would have the same result is tried in a transaction that is rolled back.
  */
 
+import { isObject } from '@holdfast/api/values';
+import { uuid } from '../../../base/ids.ts';
 import { sameJson } from '../../../base/json.ts';
 import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import type { Caller } from '../../../model/logical/context.ts';
@@ -107,22 +109,39 @@ async function isWritable(
   const shown = Object.entries(wanted).filter(
     ([name, value]) =>
       Object.hasOwn(fields, name) &&
+      name !== 'id' &&
       fields[name]?.in !== 'path' &&
       !(isEmpty(value) && isEmpty(present?.[name])),
   );
   // No write gives the same key again, so its settings alone are judged.
-  if (rule.isKey) return from === to && takes(Object.fromEntries(shown));
+  const isChosen = ([name, value]: [string, unknown]) =>
+    constraints.requiredParameters.includes(name) ||
+    (value !== fields[name]?.default && (Boolean(value) || fields[name]?.default === true));
+  if (rule.isKey) return from === to && takes(Object.fromEntries(shown.filter(isChosen)));
+  // So are those of a deleted role whose write calls an external system. A read shows all of a role, but not of a configuration.
+  if (match.route.handlers.update?.ahead && rule.trialFinding === undefined)
+    return (
+      from === to &&
+      !present &&
+      rule.kind.endsWith('role') &&
+      takes(Object.fromEntries(shown.filter(isChosen)))
+    );
+  // No read shows these. A recovery sets back no password, and is checked against the dry run as a write is by `cas`.
+  if ('password' in fields && present === undefined) shown.push(['password', uuid(core.env.entropy)]);
+  const { metadata } = present ?? {};
+  if (rule.kind === 'secret') shown.push(['options', { cas: isObject(metadata) ? metadata['version'] : 0 }]);
   const each = { ...constraints, requiredParameters: [] };
   const body = Object.fromEntries(shown.filter(([name, value]) => takes({ [name]: value }, each)));
   if (!takes(body)) return false;
   const written = await rolledBack(
     core,
-    async (tx) => (await send(endpoint, tx, 'update', body)) && send(endpoint, tx, 'read'),
+    async (tx) => (await send(endpoint, tx, 'update', body, rule.trialFinding)) && send(endpoint, tx, 'read'),
   );
   return (
     written !== undefined &&
     Object.keys({ ...wanted, ...written }).every(
       (name) =>
+        name === 'id' ||
         (GENERATED.test(name) && !Object.hasOwn(fields, name)) ||
         (isEmpty(wanted[name]) && isEmpty(written[name])) ||
         sameJson(wanted[name], written[name]),
@@ -142,13 +161,18 @@ async function send(
   tx: Tx,
   operation: 'read' | 'update',
   body: Json = {},
+  finding?: unknown,
 ): Promise<Json | undefined> {
   const { handlers, endpoint: declared } = endpoint.match.route;
   const handler = handlers[operation];
-  if (handler === undefined || handler.ahead || declared.operations[operation]?.outsideTransaction)
+  if (
+    handler === undefined ||
+    (handler.ahead && finding === undefined) ||
+    declared.operations[operation]?.outsideTransaction
+  )
     return undefined;
   try {
-    const { data } = await handler(await contextFor(endpoint, tx, operation, body));
+    const { data } = await handler(await contextFor(endpoint, tx, operation, body), finding);
     return operation === 'update' ? {} : data && JSON.parse(JSON.stringify(data));
   } catch (error) {
     if (error instanceof Refusal && error.status <= 500) return undefined;

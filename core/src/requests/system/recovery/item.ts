@@ -90,7 +90,14 @@ export function isFolderName(name: string): boolean {
 
 /** What the rules see of a mount in `tx`. */
 export async function recoveringOf(
-  { core, past, snapshot, note, caller }: Comparison & Pick<Run, 'note' | 'caller'>,
+  {
+    core,
+    past,
+    snapshot,
+    note,
+    caller,
+    planned,
+  }: Comparison & Pick<Run, 'note' | 'caller'> & Partial<Pick<Run, 'planned'>>,
   tx: Tx,
   mounts: Pair<MountEntry>,
   later: Later,
@@ -107,7 +114,9 @@ export async function recoveringOf(
     mount,
     past: { view: await viewFor(core, past, mounts.past, isLocal), mount: mounts.past, time: snapshot.time },
     later,
+    isPlanned: (path) => planned?.has(mountRequestPath(mount) + path) === true,
     rights: {
+      mayWrite: (path) => permits.mayWrite(at(path)),
       maySee: (path) => permits.show(at(path)),
       isForbidden: (path) => permits.forbids(at(path), []),
       mayRecover: async (path) =>

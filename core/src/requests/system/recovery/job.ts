@@ -112,6 +112,7 @@ export class RecoveryJob {
       isMissingOnly: this.order.missing_only,
       caller: this.caller,
       request: this.#origin.request,
+      planned: new Set(tasks.filter(({ kind }) => kind !== 'secret').map(({ to }) => to)),
       share: new CommitShare(core),
       history: new LaterWrites(comparison, new Set(tasks.flatMap(({ follows }) => follows))),
       note: (path, text) => this.#report.note(path, text),
@@ -119,7 +120,6 @@ export class RecoveryJob {
         this.#progress.done += entries;
       },
     };
-    const written = new Set(tasks.filter(({ kind }) => kind !== 'secret').map(({ to }) => to));
     for (let at = 0; at < tasks.length; ) {
       const next = tasks.slice(at, at + TOGETHER);
       const batch = next.every(({ kind }) => kind === 'secret') ? next : next.slice(0, 1);
@@ -132,7 +132,7 @@ export class RecoveryJob {
       if (!run.isDry) await Promise.all(batch.map((task) => this.#audit(task)));
       const work = async () => {
         const attempts = batch.map(async (task) =>
-          this.#count(task, await attempt(run, permits, task, isWhole && at === 0), written),
+          this.#count(task, await attempt(run, permits, task, isWhole && at === 0), run),
         );
         await Promise.allSettled(attempts);
         await Promise.all(attempts);
@@ -162,15 +162,11 @@ export class RecoveryJob {
   }
 
   /** What a task says to stay at another path is no news if that path has a task too. */
-  #count(
-    { path, to, kind }: Task,
-    { result, reason = '', remarks = [] }: Outcome,
-    written: ReadonlySet<string>,
-  ): void {
+  #count({ path, to, kind }: Task, { result, reason = '', remarks = [] }: Outcome, { planned }: Run): void {
     this.#progress.done += 1;
     if (result !== undefined) this.#report.item({ path, to, kind, result, reason });
     for (const remark of remarks)
-      if (remark.effect === 'regains' || remark.path === to || !written.has(remark.path))
+      if (remark.effect === 'regains' || remark.path === to || !planned.has(remark.path))
         this.#report.remark(remark);
   }
 }

@@ -7,16 +7,24 @@ import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
+import { getEntity } from '../../../model/identity/entity.ts';
+import { factorKey } from '../../../model/identity/keys.ts';
 import { familyOf, type KeyClass } from '../../../model/logical/key-table.ts';
 import { type RecoveringMount, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { findMount } from '../../../model/mounts/table.ts';
+import { childNamespace } from '../../../model/namespaces/registry.ts';
 import { mayForbid } from '../../../model/policy/widening.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { Rules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { carried, sameEntry } from './carried.ts';
-import { type EntryChange, entryChanges } from './entry-changes.ts';
+import { keysBelow, ownerFor } from './comparison.ts';
+import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { Permits } from './permits.ts';
 import type { Run } from './task.ts';
+
+type Remarks = AsyncGenerator<Required<Remark>>;
 
 /** The classes that decide who has access. */
 export const GUARDING: readonly KeyClass[] = ['setting', 'grant', 'credential', 'key-material'];
@@ -25,37 +33,55 @@ export const GUARDING: readonly KeyClass[] = ['setting', 'grant', 'credential', 
 export const RESTRICTING: readonly string[] = ['quota', 'mfa-enforcement', 'mfa-method'];
 
 export const RETURNS = 'It was deleted after the snapshot, and applies again.';
+export const STAYS_REVOKED = 'It was revoked, used or replaced later, and stays so.';
 export const IS_SET_BACK = 'It was changed after the snapshot, and allows again what it allowed then.';
 
 const ENDS = 'It was created after the snapshot and does not return, so what it restricted is allowed again.';
+const NEWER = 'It was created after the snapshot, and does not return.';
+const UNNAMED = 'This concerns paths in it that this token may not see.';
 const ALL_RETURN = 'Later changes are unknown: all that it granted in the snapshot applies again.';
 
-/** Refusal 403 when access would return at a path that the caller is denied, or may write only under constraints. */
+/**
+ * Refusal 403 when access would return at a path that the caller is denied, or may write only under constraints. Under a new name, the
+ * recovery undoes no deletion that the caller was entrusted with, so it needs the right to write each such path.
+ */
 export async function laterChanges(run: Run, at: RecoveringMount): Promise<readonly Required<Remark>[]> {
-  const { core } = run;
   const { mount, later } = at;
   const { namespace } = mount;
-  const permits = new Permits(core, run.caller);
-  const table = keyTableOf(core.backends, mount);
-  const changesOf = entryChanges(core, run.live, at.past.view, mount);
-  const remarks: Required<Remark>[] = [];
-  const add = async (
-    { path, kind }: Pick<EntryChange, 'path' | 'kind'>,
-    effect: Remark['effect'],
-    reason: string,
-  ) => {
-    if (!(await permits.forbids({ namespace, path: relativeTo(namespace, path) }, [])))
-      remarks.push({ path, kind, effect, reason });
-    else if (effect === 'regains')
+  const permits = new Permits(run.core, run.caller);
+  const whole = { path: mountRequestPath(mount), kind: 'mount' };
+  const isRenamed = whole.path !== mountRequestPath(at.past.mount);
+  const grants = mount.type !== 'kv';
+  const policyPath = (path: string) => ({ namespace, path: relativeTo(namespace, path) });
+  const mustAllow = async (path: string) => {
+    if (isRenamed ? !(await permits.mayWrite(policyPath(path))) : await permits.forbids(policyPath(path), []))
       throw deniedByPolicy(
-        'it would undo a later change at a path that this token may not write: choose a later time',
+        'it could undo a later change at a path that this token may not write: choose a later time',
       );
   };
-  if (!later.isKnown)
-    remarks.push({ path: mountRequestPath(mount), kind: 'mount', effect: 'regains', reason: ALL_RETURN });
+  const remarks: Required<Remark>[] = [];
+  if (grants && !later.isKnown) {
+    remarks.push({ ...whole, effect: 'regains', reason: ALL_RETURN });
+    if (!run.caller.acl.root) for await (const path of grantingPaths(run, at)) await mustAllow(path);
+  }
+  for (const found of [guardingChanges(run, at), newerData(run, at), escapedEntities(run, at)]) {
+    for await (const { path, kind, effect, reason } of found) {
+      if (effect === 'regains' && grants) await mustAllow(path);
+      const rule = await permits.on(policyPath(path));
+      const isNamed = effect === 'regains' || (rule !== undefined && !rule.capabilities.has('deny'));
+      remarks.push(isNamed ? { path, kind, effect, reason } : { ...whole, effect, reason: UNNAMED });
+    }
+  }
+  return remarks;
+}
+
+async function* guardingChanges(run: Run, at: RecoveringMount): Remarks {
+  const { mount, later } = at;
+  const table = keyTableOf(run.core.backends, mount);
+  const changesOf = entryChanges(run.core, run.live, at.past.view, mount);
   if (!sameJson(at.past.mount.config, run.history.lastOf(at.past.mount).config)) {
-    const path = `${namespacePath(namespace)}sys/${mount.table}/${mount.path}tune`;
-    await add({ path, kind: 'tune' }, 'regains', IS_SET_BACK);
+    const path = `${namespacePath(mount.namespace)}sys/${mount.table}/${mount.path}tune`;
+    yield { path, kind: 'tune', effect: 'regains', reason: IS_SET_BACK };
   }
   for (const [key, writes] of later.writes) {
     await run.pace();
@@ -66,18 +92,70 @@ export async function laterChanges(run: Run, at: RecoveringMount): Promise<reado
     if (sameEntry(past, last) || family.carry === readByOthers) continue;
     const recovered = await carried(at, family, key);
     for (const one of sameEntry(recovered, last) ? [] : await changesOf(key, recovered, last)) {
-      if (one.change === 'changed') await add(one, 'regains', IS_SET_BACK);
-      else if (one.change === 'deleted') {
-        if (!RESTRICTING.includes(one.kind)) await add(one, 'regains', RETURNS);
-      } else if (past !== undefined) continue;
-      else if (mayRestrict(one, last)) await add(one, 'regains', ENDS);
-      else await add(one, 'newer', 'It was created after the snapshot, and does not return.');
+      // A quota returns with its last limits.
+      if (one.change === 'changed' && one.kind !== 'quota')
+        yield { ...one, effect: 'regains', reason: IS_SET_BACK };
+      if (one.change === 'deleted' && !RESTRICTING.includes(one.kind))
+        yield { ...one, effect: 'regains', reason: RETURNS };
+      if (one.change === 'created' && past === undefined)
+        yield mayRestrict(one, last)
+          ? { ...one, effect: 'regains', reason: ENDS }
+          : { ...one, effect: 'newer', reason: NEWER };
     }
     for (const one of sameEntry(past, recovered) ? [] : await changesOf(key, past, recovered))
-      if (one.change !== 'created')
-        await add(one, 'kept', 'It was revoked, used or replaced later, and stays so.');
+      if (one.change !== 'created') yield { ...one, effect: 'kept', reason: STAYS_REVOKED };
   }
-  return remarks;
+}
+
+/** Secrets, and the mounts and children of a namespace. */
+async function* newerData(run: Run, { mount, past, isCopy }: RecoveringMount): Remarks {
+  const [rules, owner] = [new Rules(run.core), ownerFor(run.core, mount)];
+  for (const key of isCopy ? [] : run.history.namesOf(past.mount)) {
+    await run.pace();
+    if (mount.type !== 'system') {
+      const { path } = rules.ruling({ owner, key, value: () => undefined });
+      yield {
+        path,
+        kind: 'secret',
+        effect: 'newer',
+        reason: 'What was written to it after the snapshot does not return.',
+      };
+    } else if (
+      !(await findMount(past.view, key)) &&
+      !(await childNamespace(run.past, past.mount.namespace, key.slice(0, -1)))
+    )
+      yield { path: namespacePath(mount.namespace) + key, kind: 'mount', effect: 'newer', reason: NEWER };
+  }
+}
+
+/** Under another accessor every login gets a new entity. */
+async function* escapedEntities({ pace }: Run, { tx, mount, past }: RecoveringMount): Remarks {
+  if (mount.table !== 'auth' || mount.accessor === past.mount.accessor) return;
+  for await (const key of keysBelow(tx, factorKey(past.mount.accessor, ''))) {
+    const entity = await getEntity(tx, (await getJson<string>(tx, key)) ?? '');
+    const path = `${namespacePath(mount.namespace)}identity/entity/id/${entity?.id}`;
+    if (entity?.disabled)
+      yield {
+        path,
+        kind: 'entity',
+        effect: 'regains',
+        reason: 'It is disabled, but its user can log in to the copy.',
+      };
+    await pace();
+  }
+}
+
+/** Of the roles, users, policies and identities in the snapshot. */
+async function* grantingPaths(run: Run, { mount, past }: RecoveringMount): AsyncGenerator<string> {
+  const changesOf = entryChanges(run.core, run.live, past.view, mount);
+  for (const family of familiesOf(run.core, mount, mount.table === 'auth' ? GUARDING : ['grant'])) {
+    // Such as secret IDs, which do not return without their later writes.
+    if (family.revokes) continue;
+    for await (const key of keysBelow(past.view, family.keys)) {
+      for (const { path } of await changesOf(key, await past.view.get(key), undefined)) yield path;
+      await run.pace();
+    }
+  }
 }
 
 /** Of a new entry. One named `default` takes the place of a built-in one, which may allow more. */

@@ -19,9 +19,15 @@ import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
 import type { Later, LaterWrite } from '../../../model/logical/recovery.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
-import { type MountEntry, uuidStem } from '../../../model/mounts/mount.ts';
+import { type MountEntry, pathInNamespace, uuidStem } from '../../../model/mounts/mount.ts';
 import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
-import { CHILDREN, descend, isSameTenant, type NamespaceEntry } from '../../../model/namespaces/registry.ts';
+import {
+  CHILDREN,
+  descend,
+  isSameTenant,
+  type NamespaceEntry,
+  nameOf,
+} from '../../../model/namespaces/registry.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
@@ -45,6 +51,8 @@ type Followed = {
   readonly homes: Map<string, Namespace | undefined>;
   /** UUIDs of those that have left it. */
   readonly moved: Set<string>;
+  /** The first keys of plain data that were written. In the system mount of a namespace, the paths of its mounts and children. */
+  readonly names: Set<string>;
   /** As the mount table had it last. */
   last: MountEntry;
 };
@@ -66,10 +74,14 @@ const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
 /** What one recovery may hold in memory, and what a write costs beside its value. */
 const BYTES_MAX = 256 * 1024 * 1024;
 const WRITE_BYTES = 256;
+const NAMES_MAX = 10_000;
+const QUOTA = /^\w+\/(?:core|logical\/[^/]+)\/quotas\//;
 
 export class LaterWrites {
   /** Filled by `readAll`. */
   readonly passcodes: UsedPasscodes;
+  /** The last value of each quota that was written, by its stored key. */
+  readonly quotas: Map<string, Bytes> = new Map();
   readonly #comparison: Comparison;
   /** By the stem of the UUID. A built-in mount is there by its type and the ID of its namespace, and those of its recoveries. */
   readonly #followed = new Map<string, Followed>();
@@ -95,6 +107,7 @@ export class LaterWrites {
         homes: new Map([[mount.uuid, mount.namespace]]),
         writers: new Set(),
         moved: new Set(),
+        names: new Set(),
         last: mount,
       });
     }
@@ -123,6 +136,10 @@ export class LaterWrites {
   /** A mount of the snapshot with its last path and settings, as far as `of` has read. */
   lastOf(mount: MountEntry): MountEntry {
     return this.#followed.get(followedAs(mount))?.last ?? mount;
+  }
+
+  namesOf(mount: MountEntry): Iterable<string> {
+    return this.#followed.get(followedAs(mount))?.names ?? [];
   }
 
   /** Up to the present. False when some writes are unknown. */
@@ -172,10 +189,13 @@ export class LaterWrites {
         this.#seeMounts(mountsIn(key, await this.#plaintext(key, value)));
       if (value !== undefined && key.startsWith(CHILDREN))
         await this.#seeNamespace(parseJsonEntry(await this.#plaintext(key, value)));
+      if (value !== undefined && QUOTA.test(key)) this.quotas.set(key, await this.#plaintext(key, value));
       const { followed, uuid, below } = this.#locate(key);
       if (followed === undefined || (value === undefined && this.#purged.has(uuid))) continue;
       const { keys, writes, homes } = followed;
       const family = familyOf(keys, below);
+      const isOwnData = family?.class === 'data' && !family.isFollowed && uuid === followed.last.uuid;
+      if (isOwnData && value !== undefined) addName(followed, below);
       if (family === undefined || !(family.isFollowed || GUARDING.includes(family.class))) continue;
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
@@ -220,6 +240,7 @@ export class LaterWrites {
 
   /** A namespace that was recovered under its own name continues that of the snapshot. What its deletion removes is no revocation. */
   async #seeNamespace(now: NamespaceEntry): Promise<void> {
+    addName(this.#followed.get(`system ${now.parentId}`), `${nameOf(now)}/`);
     const past = (await descend(this.#comparison.past, undefined, now.path)).chain.at(-1);
     if (past?.path !== now.path || !isSameTenant(past, now)) return;
     for (const type of BUILTIN_TYPES) {
@@ -235,6 +256,7 @@ export class LaterWrites {
   #seeMounts(mounts: readonly MountEntry[]): void {
     for (const mount of mounts) {
       const { uuid, namespace } = mount;
+      addName(this.#followed.get(`system ${namespaceId(namespace)}`), pathInNamespace(mount));
       const followed = this.#followed.get(uuidStem(uuid));
       if (followed === undefined) continue;
       const { homes, moved } = followed;
@@ -256,6 +278,10 @@ export class LaterWrites {
       throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
     return value;
   }
+}
+
+function addName(followed: Followed | undefined, name: string): void {
+  if (followed !== undefined && followed.names.size < NAMES_MAX) followed.names.add(name);
 }
 
 function followedAs({ type, uuid, namespace }: MountEntry): string {

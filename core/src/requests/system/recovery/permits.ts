@@ -118,6 +118,13 @@ export class Permits {
     return !bodies.some((body) => match && takesBody(rule, match, at.path, body));
   }
 
+  /** Whether the caller may store any value at a path, by a write or by a recovery. */
+  async mayWrite(at: PolicyPath): Promise<boolean> {
+    const rule = await this.on(at);
+    if (rule === undefined || limitsParameters(rule)) return false;
+    return (['root', 'update', 'recover'] as const).some((one) => rule.capabilities.has(one));
+  }
+
   /** The rules for the paths in a folder, which counts from the root namespace and need not exist. */
   below(folder: string): Promise<Acl> {
     const { store, memory, env } = this.#core;

@@ -1,11 +1,12 @@
-/** The quotas that were deleted with a mount or a namespace return in the commit that recovers it. Today's quotas stay as they are. */
+/** The quotas that were deleted with a mount or a namespace return with their last limits, in the commit that recovers it. Today's quotas stay as they are. */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
-import { getQuota, listQuotas, QUOTA_TYPES, type Quota } from '../../../model/mounts/quotas.ts';
+import { getQuota, listQuotas, QUOTA_TYPES, type Quota, quotaFolder } from '../../../model/mounts/quotas.ts';
 import { liveChain } from '../../../model/namespaces/registry.ts';
-import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { rivalOf, storeQuota } from '../quotas/scope.ts';
@@ -28,7 +29,11 @@ export async function recoverQuotas(
   for (const [depth, owner] of [undefined, ...((await liveChain(run.past, home.past)) ?? [])].entries()) {
     const owned = inNamespace(tx, owners[depth]);
     for (const type of QUOTA_TYPES) {
-      for (const past of (await listQuotas(inNamespace(run.past, owner), type)).filter(isCovered)) {
+      for (const then of (await listQuotas(inNamespace(run.past, owner), type)).filter(isCovered)) {
+        const folder = quotaFolder(type, then.localMount !== undefined);
+        const stored = run.history.quotas.get(storedKey(owner, folder + then.name));
+        const last = stored && parseJsonEntry<typeof then>(stored);
+        const past = last?.path === then.path ? last : then;
         const quota = {
           ...past,
           path: to + past.path.slice(from.length),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RecoveryWorld } from '../../../testing/recovery.ts';
+import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
 
 const ROLE = 'auth/approle/role/';
 const WRITING = 'create read update recover';
@@ -131,4 +131,77 @@ test('a namespace returns without the mounts and children that the caller is den
     items.filter(({ result }) => result === 'create').map(({ path }) => path),
     ['team/', 'team/open/'],
   );
+});
+
+test('a team recovers the users, keys and secrets that it could write under its constraints', async () => {
+  const { world, a } = await RecoveryWorld.with({ 'auth/u': 'userpass', transit: 'transit', kv: 'kv-v2' });
+  const password_hash = `$2a$04$${'a'.repeat(53)}`;
+  for (const name of ['team', 'admin']) {
+    await a.write(`auth/u/users/${name}`, { password_hash, token_policies: name });
+    await a.write(`transit/keys/${name}`, { exportable: name === 'admin' });
+    await a.write(`transit/keys/${name}/config`, { deletion_allowed: true });
+  }
+  await a.write('kv/data/x', { data: { v: 1 } });
+  const all = await world.snapshot(a);
+  const [own, foreign] = [
+    ['auth/u/users/team', 'transit/keys/team', 'kv/data/x'],
+    ['auth/u/users/admin', 'transit/keys/admin'],
+  ];
+  await world.remove(a, ...own, ...foreign);
+  const past = all.as(
+    await world.token(a, {
+      'auth/u/*': 'recover;allowed_parameters = { password = [], token_policies = ["team"] }',
+      'transit/*': 'recover;denied_parameters = { exportable = [] }',
+      'kv/*': 'recover;required_parameters = ["options"]',
+    }),
+  );
+  for (const path of own) {
+    await past.recover(path).catch((error) => assert.fail(`${path}: ${error}`));
+    assert.equal((await a.read(path)).status, 200, path);
+  }
+  for (const path of foreign) await assert.rejects(past.recover(path), /403/, path);
+});
+
+test('the copy of an auth method undoes no demotion that the caller could not, also without the WAL', async () => {
+  const { world, a } = await RecoveryWorld.with({ 'auth/approle': 'approle' });
+  await a.write(`${ROLE}x`, { token_policies: 'admin' });
+  const mount_accessor = (await a.read('sys/auth/approle')).at('data.accessor');
+  const id = (await a.write('identity/entity-alias', { name: 'eve', mount_accessor })).text(
+    'data.canonical_id',
+  );
+  const all = await world.snapshot(a);
+  await a.write(`${ROLE}x`, { token_policies: 'team' });
+  const copy = async (onRoles: string) =>
+    all
+      .as(await world.token(a, { 'sys/auth/*': 'recover sudo', 'auth/+/role/*': onRoles }))
+      .send({ path: 'auth/approle/', to: 'auth/copy/', dry_run: true });
+  for (const history of ['known', 'unknown']) {
+    for (const rule of ['read', `${WRITING};allowed_parameters = { token_policies = ["team"] }`])
+      await assert.rejects(copy(rule), /403.*undo a later change/s, `${history} ${rule}`);
+    assert.equal((await copy(WRITING)).counts.create, 1);
+    await dropWal(a);
+  }
+  await a.write(`identity/entity/id/${id}`, { disabled: true });
+  await assert.rejects(copy(WRITING), /403/);
+  assert.ok(
+    (await all.recover('auth/approle/', 'auth/copy/')).dry.regains.some(({ path }) => path.endsWith(id)),
+  );
+});
+
+test('static secrets escape no rule by an undelete, by their metadata, or after a move', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2' });
+  for (const name of ['deleted', 'noted']) await a.write(`kv/data/${name}`, { data: { v: 1 } });
+  await world.remove(a, 'kv/data/deleted');
+  const all = await world.snapshot(a);
+  const as = async (rules: Record<string, string>) =>
+    all.as(await world.token(a, { '*': `${WRITING} sudo`, ...rules }));
+  const reader = await as({ 'kv/undelete/deleted': 'read' });
+  await assert.rejects(reader.recover('kv/deleted', 'kv/mine'), /403.*undelete/s);
+  await assert.rejects(reader.recover('kv/', 'copy/'), /403.*undelete/s);
+  await a.write('kv/metadata/noted', { custom_metadata: { owner: 'legal' } });
+  await (await as({ 'kv/metadata/*': 'deny' })).recover('kv/noted');
+  assert.equal((await a.read('kv/metadata/noted')).at('data.custom_metadata.owner'), 'legal');
+  await world.settle(a.write('sys/remount', { from: 'kv', to: 'closed' }));
+  await world.remove(a, 'sys/mounts/closed');
+  await assert.rejects((await as({ 'closed/*': 'deny' })).recover('kv/'), /403/);
 });

@@ -18,12 +18,11 @@ import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { carried, sameEntry } from './carried.ts';
-import { type Comparison, viewFor } from './comparison.ts';
+import { type Comparison, keysBelow, viewFor } from './comparison.ts';
 import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { type ItemOrder, itemAt } from './item.ts';
 
 const SETTINGS: readonly KeyClass[] = ['setting', 'grant'];
-const PAGE_KEYS_MAX = 256;
 
 const KEEPS_CREDENTIAL =
   'A credential in it was replaced later, and stays with the settings that it belongs to.';
@@ -63,17 +62,13 @@ export async function settingAt(
   const view = await viewFor(core, past, mounts.past);
   const changesOf = entryChanges(core, past, view, mounts.now);
   const inFamily = async ({ keys }: KeyFamily) => {
-    const pageAfter = (after?: string) =>
-      keys.endsWith('/') ? view.scan(keys, PAGE_KEYS_MAX, after) : after === undefined ? [keys] : [];
-    for (let page = await pageAfter(); page.length > 0; page = await pageAfter(page.at(-1))) {
-      for (const key of page) {
-        for (const change of await changesOf(key, await view.get(key), undefined)) {
-          // The large families have rules of their own.
-          if (itemAt(core, mounts.now, change.path.slice(base.length))) return undefined;
-          if (change.path === base + below) return settingOrder(core, mounts, change);
-        }
-        await pace();
+    for await (const key of keysBelow(view, keys)) {
+      for (const change of await changesOf(key, await view.get(key), undefined)) {
+        // The large families have rules of their own.
+        if (itemAt(core, mounts.now, change.path.slice(base.length))) return undefined;
+        if (change.path === base + below) return settingOrder(core, mounts, change);
       }
+      await pace();
     }
     return undefined;
   };

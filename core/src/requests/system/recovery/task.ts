@@ -17,6 +17,8 @@ export type Run = Comparison & {
   readonly caller: Caller;
   /** The one that started it. */
   readonly request: Request;
+  /** The paths that its tasks write, but for secrets. */
+  readonly planned: ReadonlySet<string>;
   readonly share: CommitShare;
   readonly history: LaterWrites;
   /** `path` counts from the root namespace. */

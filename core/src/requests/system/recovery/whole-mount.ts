@@ -46,7 +46,7 @@ import { type Pair, relativeOf } from '../../kernel/snapshots/counterparts.ts';
 import { configLists, lockoutInfo } from '../mount-info.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
-import { READING, refuseEscape, USING } from './copy-rights.ts';
+import { refuseMountEscape } from './copy-rights.ts';
 import { recoveringOf, recoveryOf } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { MOVED_AWAY } from './later-writes.ts';
@@ -85,15 +85,13 @@ export function mountTask(
   const namespace = home && { id: home.id, path: home.path };
   const target = { ...past, namespace, path, accessor: accessorIn(core.env, home, past) };
   const permits = within ?? [mountPermit(home, past), mountPermit(home, target)];
-  // Static secrets grant nothing, so the WAL need not be read for them.
-  const follows = past.type === 'kv' ? undefined : past;
   return {
     kind: 'mount',
     path: mountRequestPath(past),
     to: mountRequestPath(target),
     permits,
     target,
-    follows: follows ? [follows] : [],
+    follows: [past],
     async perform(run) {
       const there = await mountAt(inNamespace(run.live, home), past.table, path);
       if (there && (isSameMount(there, past) || (within && there.accessor === target.accessor)))
@@ -103,7 +101,7 @@ export function mountTask(
       busy.add(stem);
       try {
         const prepared = await prepare(run, past, target);
-        const later = await run.history.of(follows, target);
+        const later = await run.history.of(past, target);
         await checkRights(run, prepared, permits);
         const remarks = await recoverMount(run, prepared, later, permits);
         return { result: 'create', remarks };
@@ -172,14 +170,7 @@ async function checkRights(run: Run, { mounts, original }: Prepared, needed: Tas
   const permits = await confirmPermits(run, needed);
   if (await permits.forbids(mountPermit(now.namespace, now), enablingBodies(now)))
     throw deniedByPolicy('a policy of this token forbids enabling such a mount');
-  const operations = now.type === 'kv' ? READING : USING;
-  await refuseEscape(
-    run,
-    permits,
-    mountRequestPath(original ?? run.history.lastOf(past)),
-    mountRequestPath(now),
-    operations,
-  );
+  await refuseMountEscape(run, permits, mounts, mountRequestPath(original ?? run.history.lastOf(past)));
 }
 
 /** The shortest requests that would enable a mount with these settings. */

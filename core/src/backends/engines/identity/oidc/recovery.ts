@@ -65,10 +65,12 @@ const CLIENT: Recoverable = {
     if (past === undefined) return undefined;
     const client = withCredentials(past, (await at.view.get(key)) ?? lastStored(at.later, key, past));
     const plan = await planByRule(at, providerPutBack, new Map([[key, jsonEntry(client)]]));
+    const isSame = plan?.here !== undefined && sameJson(client, parseJsonEntry(plan.here));
     const isReplaced = !sameJson(client, parseJsonEntry(past));
     return (
       plan && {
         ...plan,
+        isSame,
         remarks: keptUnless(!isReplaced, 'Its later ID and secret stay.'),
       }
     );
