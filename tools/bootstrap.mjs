@@ -153,6 +153,7 @@ const scripts = {
   sim: [['sim/src/main.ts', ...args]],
   chaos: [['tests/chaos/main.ts', ...args]],
   lifecycle: [['tests/lifecycle/main.ts', ...args]],
+  'release-check': [['tools/build.ts'], ['tests/release/main.ts', ...args]],
   fuzz: [['tests/fuzz/main.ts', ...args]],
   crash: [['tests/crash/main.ts', ...args]],
   soak: [['tests/soak/main.ts', ...args]],

@@ -11,7 +11,7 @@ const OWN_SCOPE = '@holdfast';
 export type Build = { readonly name: string; readonly root: string; readonly program: string };
 
 /** `revision` may also be the path of a built checkout. Throws Needs when it is not in this repository, as in a shallow clone. */
-export function buildOf(world: World, revision: string): Build {
+export function buildOf(world: Pick<World, 'folder'>, revision: string): Build {
   if (isAbsolute(revision)) return buildIn(revision, basename(revision));
   needPrograms('git', 'tar', 'sh');
   const commit = must('git', ['-C', ROOT, 'rev-parse', '--verify', `${revision}^{commit}`]).trim();

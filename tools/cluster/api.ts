@@ -38,10 +38,11 @@ function agentFor(caFile: string): Agent {
   return agent;
 }
 
-/** Sends `body` as JSON (a string goes as it is). Rejects when there is no answer. */
+/** Sends `body` as JSON (a string or a buffer goes as it is). Rejects when there is no answer. */
 export function callApi(options: ApiOptions, method: string, path: string, body?: unknown): Promise<Answer> {
   const url = new URL(path.startsWith('/') ? path : `/v1/${path}`, options.address);
-  const payload = body === undefined ? undefined : typeof body === 'string' ? body : JSON.stringify(body);
+  const payload =
+    body === undefined || typeof body === 'string' || body instanceof Buffer ? body : JSON.stringify(body);
   return new Promise((resolve, reject) => {
     const sent = request(
       url,

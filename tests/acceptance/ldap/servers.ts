@@ -27,7 +27,7 @@ dn: cn={{.Username}},${PEOPLE}\nchangetype: delete`,
 };
 
 /** Ann is in ops and in team-1 to team-7. A search without paging returns 5 entries at most. Everyone has PASSWORD. */
-export async function startOpenLdap(t: Cleanup) {
+export async function startOpenLdap(t: Cleanup, morePeople: readonly string[] = []) {
   needPrograms('/usr/sbin/slapd');
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-slapd-'));
   const [tls, port, tlsPort] = await Promise.all([writeTlsFiles(folder), freePort(), freePort()]);
@@ -63,7 +63,7 @@ access to * by dn.one=${BASE} write by * read
       (name) => `dn: ou=${name},${BASE}\nobjectClass: organizationalUnit\nou: ${name}`,
     ),
     ...['logins', 'engine'].map((name) => person(name, BASE)),
-    ...['Ann', ODD_NAME, 'app', 'lent1', 'lent2'].map((name) => person(name)),
+    ...['Ann', ODD_NAME, 'app', 'lent1', 'lent2', ...morePeople].map((name) => person(name)),
     group('ops', 'Ann', ODD_NAME),
     ...[1, 2, 3, 4, 5, 6, 7].map((n) => group(`team-${n}`, 'Ann')),
     `dn: cn=link,ou=aliases,${BASE}\nobjectClass: alias\nobjectClass: extensibleObject\ncn: link\naliasedObjectName: ${dnOf('Ann')}`,

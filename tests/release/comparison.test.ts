@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Comparison, type Correction } from './comparison.ts';
+import { metricsIn, type Observation, observeCommand, observeResponse } from './observation.ts';
+
+const json = (body: unknown, status = 200) => observeResponse(status, JSON.stringify(body));
+const table = (...lines: string[]) => observeCommand(0, lines.join('\n'), '');
+const keys = (...rows: string[]) => table('Key    Value', '---    -----', ...rows);
+const metrics = (text: string) => ({ outcome: 'status 200', facts: metricsIn(text) });
+const EMPTY = observeResponse(204, '');
+
+async function failuresOf(released: Observation, now: Observation, corrections: readonly Correction[] = []) {
+  const comparison = new Comparison(released, now, corrections);
+  await comparison.step('step', async (side) => side);
+  return comparison.failures().map((failure) => failure.split('\n')[0]);
+}
+
+for (const [released, now, change] of [
+  [EMPTY, json({ warnings: ['new'] }), 'status 204 became status 200'],
+  [table(), observeCommand(2, '', ''), 'exit code 0 became exit code 2'],
+  [json({ rows: [{ id: null }] }), json({ rows: [{ ID: null }] }), 'lost field .rows[].id'],
+  [json({ ttl: 1 }), json({ ttl: '1s' }), 'lost field .ttl as number'],
+  [keys('Last proof    never'), keys('Last restore test    never'), 'lost label Last proof'],
+  [table('Name  Root', '----  ----'), table('Name  Checksum', '----  --------'), 'lost column Root'],
+  [metrics('up 1'), metrics('is_up 1'), 'lost metric up{}'],
+  [metrics('up{a="b=\\"c"} 1'), metrics('up{a="b",cluster="c"} 1'), 'lost metric up{a}'],
+] as const) {
+  test(`the check fails with "${change}"`, async () => {
+    assert.deepEqual(await failuresOf(released, now), [`step: ${change}`]);
+  });
+}
+
+test('additions and other values pass', async () => {
+  for (const [released, now] of [
+    [json({ a: null, key_info: { x: 1 } }), json({ a: 1, b: 2, key_info: { y: 2 } })],
+    [json({ errors: ['unsupported path'] }, 404), EMPTY],
+    [keys('Sealed    true'), keys('Sealed    false', 'Window    1h')],
+    [metrics('up 1'), metrics('up 0\ndown 1')],
+  ] as const)
+    assert.deepEqual(await failuresOf(released, now), []);
+});
+
+test('a correction excuses only its own change, and fails once that is gone', async () => {
+  const corrections = [
+    { change: /step: status 200 became status 204/, reason: 'An earlier release gave 204.' },
+  ];
+  const stale = 'the correction /step: status 200 became status 204/ matches no change';
+  assert.deepEqual(await failuresOf(json({}), EMPTY, corrections), []);
+  assert.deepEqual(await failuresOf(EMPTY, EMPTY, corrections), [stale]);
+  assert.deepEqual(await failuresOf(json({}), json({}, 400), corrections), [
+    'step: status 200 became status 400',
+    stale,
+  ]);
+});

@@ -1,0 +1,59 @@
+/** By release, the results that were wrong, and that this build therefore changes. Every other change fails the check. */
+import type { Correction } from './comparison.ts';
+
+export const LAST_RELEASE = '6d6508ce';
+
+const WAS_204 =
+  'Version 0.3.0 turned the 204 of 0.2.0 into a 200 by adding a warning, which is now in a header.';
+
+export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
+  '6d6508ce': [
+    ...[
+      'warning, POST auth/ldap-moved/config',
+      'warning, POST ldap-moved/config',
+      'warning, POST ldap-policy/config',
+      'warning, POST auth/aws-moved/config/client',
+      'warning, POST aws-moved/config/root',
+      'warning, POST database-moved/config/a',
+      'warning, POST database-user/config/a',
+      'warning, POST auth/kubernetes-reviewer/config',
+      'repeat, DELETE sys/namespaces/ns-gone',
+      'absent, DELETE sys/namespaces/absent',
+      'DR secondary down, POST sys/replication/performance/primary/paths-filter/c',
+    ].map((step) => ({ change: new RegExp(`${step}: status 200 became status 204`), reason: WAS_204 })),
+    {
+      change: /after a rekey, POST sys\/replication\/dr\/secondary\/enable: status 400 became status 200/,
+      reason: 'The activation token had not expired, and 0.2.0 accepted it.',
+    },
+    {
+      change:
+        /both secondaries down, holdfast operator performance filter set .*: exit code 2 became exit code 0/,
+      reason:
+        'The filter was stored, and no failover can connect a secondary of that ID by itself. Version 0.2.0 succeeded.',
+    },
+  ],
+  de73b59: [
+    // No corrections, but breaks that cannot be undone.
+    ...[
+      /.* backup verify: lost label Root of the (?:cluster|restore)/,
+      /.* backup status: lost label Last proof/,
+      /.* dr lag: lost column (?:Standby|Records)/,
+      /.* dr drill .*: lost label (?:Root|Calls kept inside)/,
+      /.* lost metric vault_core_replication_(?:dr|performance)_(?:primary|secondary)\{\}/,
+    ].map((change) => ({
+      change,
+      reason: 'Version 0.3.0 released another label, so going back would be a second break.',
+    })),
+    {
+      change:
+        /DR secondary, metrics: lost metric vault_(?:core_locked_users|expire_num_(?:irrevocable_)?leases)\{\}/,
+      reason:
+        'The gauges were stale: they counted the data that the cluster had before it became a secondary.',
+    },
+    {
+      change: /both secondaries down, POST \S+\/paths-filter\/c: status 204 became status 504/,
+      reason:
+        'No other cluster has the filter, so a failover would send the filtered data although the write had succeeded.',
+    },
+  ],
+};

@@ -1,0 +1,103 @@
+/** One program with its servers. In a request or a command, `$name` stands for a value that this side has kept. */
+import { readFileSync } from 'node:fs';
+import { Agent } from 'node:https';
+import type { Request } from '../../core/src/requests/system/replication/testing/every-write.ts';
+import type { AnyJson } from '../../tools/cluster/api.ts';
+import { type Cleanup, type Site, startSite } from '../acceptance/site.ts';
+import { type Observation, observeCommand, observeResponse } from './observation.ts';
+import { type Services, startServices } from './outside.ts';
+import type { Program } from './program.ts';
+
+export type SiteName = 'a' | 'b' | 'c';
+export type Keep = Request['keep'];
+
+const CONFIG = 'telemetry {\n  disable_hostname = true\n}';
+const LISTENER = 'telemetry {\n  unauthenticated_metrics_access = true\n}';
+
+export class Side {
+  readonly program: Program;
+  readonly sites: Readonly<Record<SiteName, Site>>;
+  readonly kept = new Map<string, string>();
+  readonly #services: Services;
+  readonly #agent: Agent;
+
+  private constructor(program: Program, sites: Side['sites'], services: Services) {
+    this.program = program;
+    this.sites = sites;
+    this.#services = services;
+    this.#agent = new Agent({
+      keepAlive: true,
+      ca: Object.values(sites).map(({ node }) => readFileSync(node.tls.caFile)),
+    });
+  }
+
+  static async start(t: Cleanup, program: Program, folder: string): Promise<Side> {
+    const services = await startServices(t, folder);
+    const launch = { program: program.program, env: { AWS_ENDPOINT_URL: services.url } };
+    const start = (name: SiteName) =>
+      startSite(t, name, {
+        launch,
+        shares: 1,
+        threshold: 1,
+        ui: false,
+        extraConfig: CONFIG,
+        listenerConfig: LISTENER,
+      });
+    const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
+    const side = new Side(program, { a, b, c }, services);
+    t.after(async () => side.#agent.destroy());
+    side.kept
+      .set('folder', folder)
+      .set('service', services.url)
+      .set('share', a.keys[0] ?? '');
+    side.kept.set('caOfA', a.node.tls.caFile).set('caOfB', b.node.tls.caFile);
+    return side;
+  }
+
+  async send(site: SiteName, { line, body, token, keep }: Request): Promise<Observation> {
+    const [verb = '', path = ''] = this.#filled(line).split(' ');
+    const [method, target] = verb === 'LIST' ? ['GET', `${path}?list=true`] : [verb, path];
+    const sent =
+      body &&
+      JSON.stringify(method === 'POST' ? this.#services.redirect(path, body) : body, (_name, value) =>
+        typeof value === 'string' ? this.#filled(value) : value,
+      );
+    const { status, text, json } = await this.sites[site].call(
+      method,
+      target,
+      method === 'GET' ? undefined : sent,
+      {
+        agent: this.#agent,
+        ...(token !== undefined && { token: this.#filled(token) }),
+        headers: {
+          ...(method === 'PATCH' && { 'content-type': 'application/merge-patch+json' }),
+          ...(path === 'sys/wrapping/wrap' && { 'x-vault-wrap-ttl': '1h' }),
+        },
+      },
+    );
+    this.#keep(json, keep);
+    return observeResponse(status, text);
+  }
+
+  /** With `keep`, the command must print JSON. */
+  async run(site: SiteName, line: string, keep?: Keep): Promise<Observation> {
+    const { node, rootToken } = this.sites[site];
+    const host = this.program.pretendedHost({ env: node.clientEnv(rootToken), homeDirectory: node.folder });
+    const code = await this.program.run(
+      host,
+      'holdfast',
+      line.split(' ').map((word) => this.#filled(word)),
+    );
+    if (keep !== undefined && code === 0) this.#keep(JSON.parse(host.out()), keep);
+    return observeCommand(code, host.out(), host.err());
+  }
+
+  #filled(text: string): string {
+    return text.replace(/(?<![\w$])\$([a-z]\w*)/g, (all, name) => this.kept.get(name) ?? all);
+  }
+
+  #keep(json: AnyJson, keep: Keep = {}): void {
+    for (const [name, path] of Object.entries(keep))
+      this.kept.set(name, String(path.split('.').reduce((value, field) => value?.[field], json)));
+  }
+}
