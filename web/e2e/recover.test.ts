@@ -20,6 +20,10 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   });
   await site.cli(['operator', 'dr', 'backup', 'run']);
   for (const mount of ['secret', 'payments', 'team/kv']) await put(`${mount}/data/db`, 'original');
+  await site.must('POST', 'sys/auth/userpass', { type: 'userpass' });
+  const user = (name: string, token_ttl: number) =>
+    site.must('POST', `auth/userpass/users/${name}`, { password: 'password', token_ttl });
+  for (const name of ['deleted', 'changed']) await user(name, 60);
   const before = new Date().toISOString();
   const browser = await openChromium();
   t.after(() => browser.close());
@@ -46,8 +50,10 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   );
   await visitor.press('Unload');
 
+  await visitor.fill('Point in time', 'a while ago');
+  await visitor.see(/Invalid time. Examples/);
   await visitor.fill('Point in time', before.slice(11, -1));
-  assert.equal(unloads, 2);
+  assert.ok(unloads >= 2, 'the refused unload was repeated');
   await visitor.see(new RegExp(`${before.slice(11, 19)} UTC, .* ago`));
   await visitor.press('Load the backup');
   await visitor.press('View secret/data/db');
@@ -64,6 +70,24 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   await visitor.see('Recovered secret/data/db-old');
   assert.deepEqual([await get('secret/data/db-old'), await get('secret/data/db')], ['original', 'later']);
 
+  await site.must('DELETE', 'auth/userpass/users/deleted');
+  for (const name of ['changed', 'newer']) await user(name, 120);
+  await visitor.fill(/^New path/, '');
+  await visitor.fill('Path in the backup', 'auth/userpass/');
+  await visitor.press('Dry run');
+  await visitor.see(/Updated items lose their later changes/);
+  await visitor.page.getByLabel('Recover only what is missing').check();
+  await visitor.press('Dry run');
+  for (const text of ['1 item will regain access.', 'Later change kept', 'Created later'])
+    await visitor.see(text);
+  assert.deepEqual(await violations(visitor), []);
+  await visitor.press('Recover');
+  await visitor.confirm('Recover');
+  await visitor.see('Recovered auth/userpass/');
+  const ttlOf = async (name: string) =>
+    (await site.must('GET', `auth/userpass/users/${name}`)).data.token_ttl;
+  assert.deepEqual([await ttlOf('deleted'), await ttlOf('changed')], [60, 120]);
+
   const policy = 'path "*" { capabilities = ["read", "update", "recover"] }';
   await site.must('POST', 'team/sys/policies/acl/admin', { policy });
   const { auth } = await site.must('POST', 'team/auth/token/create', { policies: ['admin'] });
@@ -75,6 +99,21 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   await tenant.press('Recover');
   await tenant.confirm('Recover');
   await tenant.see('No changes were found');
+  assert.equal(await get('team/kv/data/db'), 'original');
+  await tenant.page.close();
+
+  for (const path of ['team/sys/mounts/kv', 'sys/namespaces/team']) await site.must('DELETE', path);
+  await visitor.press('Choose another time');
+  await visitor.press('Load the time before team/ was deleted');
+  await visitor.see(/just before team\/kv\/ was deleted/);
+  await visitor.press('Recover');
+  await visitor.confirm('Recover');
+  await visitor.see('Recovered team/ without what was deleted earlier');
+  await visitor.press('Choose another time');
+  await visitor.press('Load the time before team/kv/ was deleted');
+  await visitor.press('Recover');
+  await visitor.confirm('Recover');
+  await visitor.see('Recovered team/kv/');
   assert.equal(await get('team/kv/data/db'), 'original');
   assert.deepEqual([...visitor.complaints, ...tenant.complaints], []);
 });

@@ -11,7 +11,7 @@ import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
-import { type Order, planAndRecover } from './recover/plan.ts';
+import { dryRun, type Order, planAndRecover, warnOfRegains } from './recover/plan.ts';
 import { printWritten } from './write.ts';
 
 export const recover = command({
@@ -20,15 +20,20 @@ export const recover = command({
   help: `
 Usage: {program} recover [options] PATH
 
-  Recovers a secret, key, issuer, role or policy while the cluster serves, and
-  overwrites a newer value. A PATH that ends in a slash is a folder, a mount or
-  a namespace: the command shows a dry run and asks for confirmation. Tokens
-  and leases are never recovered.
+  Recovers a secret, key, issuer, role, policy, group, entity or setting while
+  the cluster serves, and overwrites a newer value. A PATH that ends in a slash
+  is a folder, a mount or a namespace: the command shows a dry run and asks for
+  confirmation. It first names what regains access, and also lists what it
+  leaves out. Tokens and leases are never recovered.
 
   Recover a secret as of a time, in place or under a new name:
 
       $ {program} recover -time="03:12 UTC" secret/app
       $ {program} recover -time="10m ago" -from=secret/app secret/app-old
+
+  Recover the deleted secrets of a folder, and leave the others as they are:
+
+      $ {program} recover -time="10m ago" -missing-only secret/
 
   Recover a disabled mount or a deleted namespace as of just before its
   deletion ("{program} operator dr deleted" lists them):
@@ -39,22 +44,23 @@ Usage: {program} recover [options] PATH
 
       $ {program} recover -snapshot-id=ID secret/data/app
 
-  The exit code is 2 if an item was not recovered.
+  The exit code is 2 if an item is refused, in conflict or unrecoverable.
 `,
   flags: flags({
     ...sourceFlags,
     from: { kind: 'string', nonEmpty: true, usage: 'Path in the snapshot, if it differs from PATH.' },
+    'missing-only': { kind: 'bool', usage: 'Recover only what is missing, and overwrite nothing.' },
     'dry-run': { kind: 'bool', usage: 'Show what would be recovered, and change nothing.' },
     yes: { kind: 'bool', usage: 'Skip the confirmation after the dry run.' },
   }),
   output: ['field', 'format'],
   async run(call) {
-    const { from, yes, backup, 'dry-run': isDryRun } = call.flags;
+    const { from, yes, backup, 'dry-run': isDryRun, 'missing-only': isMissingOnly } = call.flags;
     const to = pathOf(exactly(1, call.args));
-    const order = { path: from === '' ? to : pathOf(from), to, isDryRun, yes };
+    const order = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly, yes };
     const given = sourceOf(call);
     const client = await call.connect();
-    if (given && 'id' in given && !isDryRun && !yes && !order.path.endsWith('/'))
+    if (given && 'id' in given && !isDryRun && !isMissingOnly && !yes && !order.path.endsWith('/'))
       return recoverApiPath(call, client, given.id, order);
     const source = given ?? { ...pointBefore(await lastDeletion(call, client, order)), backup };
     return withSnapshot(call, client, source, (id) => planAndRecover(call, client, id, order));
@@ -68,9 +74,17 @@ function pathOf(text: string): string {
   return path;
 }
 
-/** Begins with the request of Vault's client, which needs no capability but `recover` on the path. */
+/** Uses the request of Vault's client, which needs no capability but `recover` on the path. */
 async function recoverApiPath(call: BaseCall, client: Client, id: string, order: Order): Promise<ExitCode> {
   const { path, to } = order;
+  // The dry run only informs a person, and may be refused. A script sends one request, because its token may have one use.
+  if (call.host.stderr.isTerminal && client.settings.generate === undefined)
+    await dryRun(call, client, id, order).then(
+      (plan) => warnOfRegains(call, plan),
+      (error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+      },
+    );
   // A header holds bytes, and Go sends those of UTF-8.
   const source = ['X-Vault-Recover-Source-Path', Buffer.from(path).toString('latin1')] as const;
   const written = client

@@ -1,40 +1,83 @@
 /** A recovery through sys/recovery: the dry run, the confirmation, and the run of that plan. */
-import type { Recovery, RecoveryItem } from '@holdfast/api/recovery';
+import type { Deletion, Recovery } from '@holdfast/api/recovery';
+import { createdNamespaces, deletedEarlier, isIncomplete, written } from '@holdfast/api/recovery-outcome';
 import type { Client } from '../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure, hinting } from '../../failure.ts';
 import { askShown } from '../../input/hidden.ts';
 import { printMapField, printTree } from '../../output/print.ts';
-import { table } from '../../output/table.ts';
 import type { Struct } from '../../output/tree.ts';
-import { hanging } from '../operator/dr/answers.ts';
+import { deletionsOf } from '../operator/dr/deleted.ts';
 import { askData, watch } from '../operator/dr/long-work.ts';
+import { earlierText, outcomeText, paragraphs, regainsText } from './report.ts';
 
 export type Order = {
   readonly path: string;
   readonly to: string;
   readonly isDryRun: boolean;
+  readonly isMissingOnly: boolean;
   readonly yes: boolean;
 };
+
+/** `earlier` is what the recovered namespaces had lost before the snapshot. `shown` is a dry run that the user has seen. */
+type Outcome = { readonly run: Recovery; readonly earlier: readonly Deletion[]; readonly shown?: Recovery };
 
 export async function planAndRecover(
   call: BaseCall,
   client: Client,
-  snapshot_id: string,
-  { path, to, isDryRun, yes }: Order,
+  id: string,
+  order: Order,
 ): Promise<ExitCode> {
-  const request = { snapshot_id, path, ...(to !== path && { to }) };
-  const plan = await finished(call, client, `Error in the dry run for ${path}`, {
-    ...request,
+  const plan = await dryRun(call, client, id, order);
+  const earlier = await earlierDeletions(client, id, plan);
+  if (order.isDryRun || written(plan) === 0) return report(call, { run: plan, earlier });
+  warnOfRegains(call, plan);
+  const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
+  if (!order.yes && (isWhole || plan.path.endsWith('/') || written(plan) > 1))
+    await confirm(call, { run: plan, earlier });
+  const run = await finished(call, client, `Error recovering ${order.path}`, {
+    ...requestOf(id, order),
+    plan_id: plan.id,
+  });
+  return report(call, { run, earlier, shown: plan });
+}
+
+export async function dryRun(call: BaseCall, client: Client, id: string, order: Order): Promise<Recovery> {
+  const plan = await finished(call, client, `Error in the dry run for ${order.path}`, {
+    ...requestOf(id, order),
     dry_run: true,
   });
-  if (isDryRun || written(plan) === 0) return report(call, plan);
-  const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
-  if (!yes && (isWhole || plan.path.endsWith('/') || written(plan) > 1)) await confirm(call, plan);
-  return report(
-    call,
-    await finished(call, client, `Error recovering ${path}`, { ...request, plan_id: plan.id }),
-  );
+  // A server that ignores the field would overwrite what the user wants to keep.
+  if (order.isMissingOnly && plan.missing_only !== true)
+    throw new Failure(
+      2,
+      'Nothing was recovered: the server does not support -missing-only. Upgrade it, or recover single items.',
+    );
+  return plan;
+}
+
+export function warnOfRegains({ host }: BaseCall, plan: Recovery): void {
+  const text = regainsText(plan);
+  if (text !== '') host.stderr.write(`${text}\n\n`);
+}
+
+function requestOf(snapshot_id: string, { path, to, isMissingOnly }: Order): Struct {
+  return { snapshot_id, path, ...(to !== path && { to }), ...(isMissingOnly && { missing_only: true }) };
+}
+
+async function earlierDeletions(
+  client: Client,
+  snapshot_id: string,
+  plan: Recovery,
+): Promise<readonly Deletion[]> {
+  if (createdNamespaces(plan).length === 0) return [];
+  try {
+    return deletedEarlier(plan, (await deletionsOf(client, { snapshot_id })).deleted);
+  } catch (error) {
+    // A token may be allowed to recover, but not to list deletions.
+    if (error instanceof Failure && /permission denied/.test(error.message)) return [];
+    throw error;
+  }
 }
 
 async function finished(call: BaseCall, client: Client, failed: string, body: Struct): Promise<Recovery> {
@@ -50,56 +93,21 @@ async function finished(call: BaseCall, client: Client, failed: string, body: St
   return run;
 }
 
-async function confirm(call: BaseCall, plan: Recovery): Promise<void> {
-  call.host.stderr.write(`${textOf(plan)}\n\n`);
+async function confirm(call: BaseCall, { run, earlier }: Outcome): Promise<void> {
+  call.host.stderr.write(`${outcomeText(call.program, run, earlier)}\n\n`);
   const prompt = { text: 'Type "yes" to recover: ', to: 'stderr', optional: true } as const;
   const answer = call.nonInteractive ? '' : await askShown(call.host, prompt);
   if (!/^y(?:es)?$/i.test(answer))
     throw new Failure(1, 'Nothing was recovered. Confirm with "yes", or add -yes.');
 }
 
-function report({ terminal, field }: BaseCall, run: Recovery): ExitCode {
-  const code = skipped(run) > 0 ? 2 : 0;
+function report({ terminal, field, program, host }: BaseCall, { run, earlier, shown }: Outcome): ExitCode {
+  const code = isIncomplete(run) ? 2 : 0;
+  if (field === '' && terminal.format === 'table') {
+    terminal.output(paragraphs(regainsText(run, shown), outcomeText(program, run, earlier)));
+    return code;
+  }
+  if (earlier.length > 0) host.stderr.write(`${earlierText(program, run, earlier)}\n`);
   if (field !== '') return printMapField(terminal, new Map(Object.entries(run)), field) || code;
-  if (terminal.format !== 'table') return printTree(terminal, run) || code;
-  terminal.output(textOf(run));
-  return code;
-}
-
-function textOf(run: Recovery): string {
-  const items = run.items.filter(({ result }) => result !== 'same');
-  const hasReasons = items.some(({ reason }) => reason !== '');
-  const cells = ({ path, to, kind, result, reason }: RecoveryItem) => [
-    to && to !== path ? `${path} -> ${to}` : path,
-    kind,
-    result,
-    reason,
-  ];
-  const rows = [['Path', 'Kind', 'Result', 'Reason'], ...items.map(cells)];
-  const unlisted = written(run) + skipped(run) - items.length;
-  return [
-    items.length > 0 && table(rows.map((row) => (hasReasons ? row : row.slice(0, -1)))),
-    unlisted > 0 && `Items that are not listed: ${unlisted}.`,
-    run.notes.map((note) => hanging('Note: ', note)).join('\n'),
-    summaryOf(run),
-  ]
-    .filter(Boolean)
-    .join('\n\n');
-}
-
-function summaryOf(run: Recovery): string {
-  const { create, update } = run.counts;
-  if (written(run) + skipped(run) === 0)
-    return `Nothing to recover: the snapshot would not change ${run.to || run.path}`;
-  const rest = skipped(run) > 0 ? `, ${skipped(run)} skipped.` : '.';
-  if (run.dry_run) return `Dry run: ${create} to create, ${update} to update${rest}`;
-  return `${skipped(run) > 0 ? 'Incomplete recovery of' : 'Success! Recovered'} ${run.to || run.path}: ${create} created, ${update} updated${rest}`;
-}
-
-function written({ counts }: Recovery): number {
-  return counts.create + counts.update;
-}
-
-function skipped({ counts }: Recovery): number {
-  return counts.conflict + counts.refused;
+  return printTree(terminal, run) || code;
 }

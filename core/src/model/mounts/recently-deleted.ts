@@ -24,7 +24,7 @@ export type Deleted = Facts & {
   /** The ID of the namespace in which the row was written, and the number of the row. */
   readonly list: string;
   readonly number: number;
-  /** The start of `path` that names namespaces which were deleted later; empty if there is none. */
+  /** The start of `path` that leads to that namespace; empty in its own list. */
   readonly within: string;
 };
 
@@ -65,9 +65,14 @@ export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<D
     if (row === undefined) continue;
     const { inside = [], ...facts } = row;
     yield { ...facts, list: namespaceId(tx.namespace), number: Number(number), within: '' };
-    for (const one of inside) yield { ...one, path: row.path + one.path, within: row.path + one.within };
+    for (const one of inside) yield seenFromAbove(one, row.path);
     await pace();
   }
+}
+
+/** The same deletion for an ancestor, from which `prefix` leads to its namespace. */
+export function seenFromAbove(deleted: Deleted, prefix: string): Deleted {
+  return { ...deleted, path: prefix + deleted.path, within: prefix + deleted.within };
 }
 
 /** It includes the time, because a number is used again after a restore or a failover has undone its deletion. */

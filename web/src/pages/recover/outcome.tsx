@@ -2,12 +2,14 @@
 import '../../components/daily.css';
 import { sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
 import type { Recovery, RecoveryItem } from '@holdfast/api/recovery';
+import { leftOutText, skipped } from '@holdfast/api/recovery-outcome';
 import { call } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { ErrorNotice, Notice, Progress, Table, Tag, type Tone } from '../../components/page.tsx';
-import { countedText, numberText } from '../../components/time.ts';
+import { numberText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
+import { LeftOutItems, Regains, Unlisted } from './caveats.tsx';
 
 type Words = { readonly planned: string; readonly done: string; readonly tone: Tone };
 
@@ -19,13 +21,9 @@ const WORDS: Readonly<Record<RecoveryItem['result'], Words>> = {
   refused: { planned: 'Refused', done: 'Refused', tone: 'danger' },
 };
 
-export function skipped({ counts }: Recovery): number {
-  return counts.conflict + counts.refused;
-}
-
 export function countsText(run: Recovery): string {
   const [create, update] = [run.counts.create, run.counts.update].map(numberText);
-  const rest = skipped(run) > 0 ? `, ${numberText(skipped(run))} skipped.` : '.';
+  const rest = (skipped(run) > 0 ? `, ${numberText(skipped(run))} skipped.` : '.') + leftOutText(run);
   return run.dry_run
     ? `${create} to create, ${update} to update${rest}`
     : `${create} created, ${update} updated${rest}`;
@@ -39,6 +37,7 @@ export function Outcome({ run }: { readonly run: Recovery }) {
       {run.state === 'failed' && (
         <ErrorNotice error={run.error} title={`The ${run.dry_run ? 'dry run' : 'recovery'} failed`} />
       )}
+      <Regains run={run} />
       {run.items.length > 0 && (
         <Filtered
           label="Items"
@@ -65,7 +64,8 @@ export function Outcome({ run }: { readonly run: Recovery }) {
           )}
         </Filtered>
       )}
-      {unlisted > 0 && <p className="help">Not listed: {countedText(unlisted, 'more item')}.</p>}
+      <Unlisted count={unlisted} />
+      <LeftOutItems run={run} />
       {run.notes.length > 0 && (
         <Notice>
           {run.notes.map((note) => (

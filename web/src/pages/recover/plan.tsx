@@ -1,6 +1,14 @@
 /** The dry run for one path, and the recovery of exactly that plan. */
 import { sysRecoveryRecover, sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
-import type { Recovery } from '@holdfast/api/recovery';
+import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
+import type { Deletions, Recovery } from '@holdfast/api/recovery';
+import {
+  createdNamespaces,
+  deletedEarlier,
+  isIncomplete,
+  suggestsMissingOnly,
+  written,
+} from '@holdfast/api/recovery-outcome';
 import { useEffect, useEffectEvent, useRef, useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { isUnanswered } from '../../api/server-error.ts';
@@ -8,13 +16,14 @@ import { dataOf, useAgainWhile, useAnswer } from '../../api/use-answer.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { TextField } from '../../components/field.tsx';
+import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { ErrorNotice, Notice } from '../../components/page.tsx';
 import { Step } from '../../components/step.tsx';
 import { countedText } from '../../components/time.ts';
 import { noteNamespaceChange } from '../../session/namespace.ts';
-import { countsText, Outcome, skipped } from './outcome.tsx';
+import { DeletedEarlier, regainsText } from './caveats.tsx';
+import { countsText, Outcome } from './outcome.tsx';
 
 export function Plan({
   id,
@@ -27,12 +36,24 @@ export function Plan({
 }) {
   const [path, setPath] = useState(chosen);
   const [to, setTo] = useState('');
-  const request = { snapshot_id: id, path: path.trim(), ...(to.trim() !== '' && { to: to.trim() }) };
+  const [isMissingOnly, setMissingOnly] = useState(false);
+  const request = {
+    snapshot_id: id,
+    path: path.trim(),
+    ...(to.trim() !== '' && { to: to.trim() }),
+    ...(isMissingOnly && { missing_only: true }),
+  };
   const dry = useRun({ ...request, dry_run: true });
   const plan = dry.run?.state === 'done' ? dry.run : undefined;
   const real = useRun({ ...request, plan_id: plan?.id });
   const done = real.run?.state === 'done' ? real.run : undefined;
   const isRunning = real.run?.state === 'running' && real.error === undefined;
+  const deletions = useAnswer<Deletions>(
+    sysRecoveryDeleted,
+    { snapshot_id: id },
+    { when: plan !== undefined && createdNamespaces(plan).length > 0 },
+  );
+  const earlier = plan ? deletedEarlier(plan, deletions.data?.deleted ?? []) : [];
   const frame = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (chosen === '') return;
@@ -78,18 +99,35 @@ export function Plan({
                 help="Leave empty to recover in place. An item stays in its mount."
               />
             </div>
+            <CheckboxField
+              label="Recover only what is missing"
+              checked={isMissingOnly}
+              onChange={(checked) => isRunning || setMissingOnly(checked)}
+              help="Items that exist now stay as they are."
+            />
           </Form>
         </div>
         <ErrorNotice error={dry.error} />
         {dry.run && !real.run && !dry.error && <Outcome run={dry.run} />}
+        {plan && !real.run && suggestsMissingOnly(plan) && (
+          <Notice>
+            <p>
+              Updated items lose their later changes. To keep those, select{' '}
+              <strong>Recover only what is missing</strong>.
+            </p>
+          </Notice>
+        )}
+        <DeletedEarlier earlier={earlier} />
       </Step>
       <Step number={4} title="Recover" state={done ? 'done' : plan ? 'current' : 'later'}>
-        {plan && !real.run && <Confirmation plan={plan} act={real.start} />}
+        {plan && !real.run && (
+          <Confirmation plan={plan} why={obstacleOf(plan, isMissingOnly)} act={real.start} />
+        )}
         {done && (
           <Notice
             live
-            tone={skipped(done) > 0 ? 'warning' : 'success'}
-            title={`${skipped(done) > 0 ? 'Incomplete recovery of' : 'Recovered'} ${done.to || done.path}`}
+            tone={isIncomplete(done) || earlier.length > 0 ? 'warning' : 'success'}
+            title={`${isIncomplete(done) ? 'Incomplete recovery of' : 'Recovered'} ${done.to || done.path}${earlier.length > 0 ? ' without what was deleted earlier' : ''}`}
           >
             <p>{countsText(done)}</p>
           </Notice>
@@ -124,8 +162,24 @@ function useRun(request: Json) {
   return { run, error, start };
 }
 
-function Confirmation({ plan, act }: { readonly plan: Recovery; readonly act: () => Promise<void> }) {
-  const { create, update } = plan.counts;
+function obstacleOf(plan: Recovery, isMissingOnly: boolean): string | undefined {
+  // During an upgrade the active node may be older than this page, and would overwrite what the user wants to keep.
+  if (isMissingOnly && plan.missing_only !== true)
+    return 'The active node cannot recover only what is missing. Upgrade it first.';
+  if (written(plan) > 0) return undefined;
+  return isIncomplete(plan) ? 'None of the differences can be recovered.' : 'There is nothing to recover.';
+}
+
+function Confirmation({
+  plan,
+  why,
+  act,
+}: {
+  readonly plan: Recovery;
+  readonly why: string | undefined;
+  readonly act: () => Promise<void>;
+}) {
+  const { update } = plan.counts;
   const target = plan.to || plan.path;
   return (
     <>
@@ -136,12 +190,17 @@ function Confirmation({ plan, act }: { readonly plan: Recovery; readonly act: ()
         <ActionButton
           label="Recover"
           kind="primary"
-          why={create + update === 0 ? 'There is nothing to recover.' : undefined}
+          why={why}
           title={`Recover ${target}?`}
           confirm="Recover"
           {...(update > 0 && { typed: confirmWord(target) })}
           act={act}
         >
+          {regainsText(plan) && (
+            <p>
+              <strong>{regainsText(plan)}</strong> The dry run has the list.
+            </p>
+          )}
           <p>
             {update > 0
               ? `This changes ${countedText(update, 'existing item')}.`

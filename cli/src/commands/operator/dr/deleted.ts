@@ -2,7 +2,7 @@
 import type { Deletions } from '@holdfast/api/recovery';
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../../../arguments.ts';
-import type { Client } from '../../../client/client.ts';
+import type { Client, Query } from '../../../client/client.ts';
 import { command } from '../../../command.ts';
 import { printTree } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
@@ -15,7 +15,8 @@ export const drDeleted = command({
 Usage: {program} operator dr deleted [options]
 
   Lists recently disabled mounts and deleted namespaces, newest first, with the
-  value of -time that recovers each of them.
+  value of -time that recovers each of them. It lists those that the token may
+  read or recover, also inside a namespace that was deleted afterwards.
 
       $ {program} operator dr deleted
       $ {program} recover payments/
@@ -41,6 +42,6 @@ Usage: {program} operator dr deleted [options]
   },
 });
 
-export function deletionsOf(client: Client): Promise<Deletions> {
-  return askData(client, 'Error reading the recent deletions', 'sys/recovery/deleted');
+export function deletionsOf(client: Client, query: Query = {}): Promise<Deletions> {
+  return askData(client, 'Error reading the recent deletions', 'sys/recovery/deleted', undefined, query);
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { Sites } from '../../../testing/sites.ts';
 
 const DELETED = 'sys/recovery/deleted';
@@ -82,4 +83,25 @@ test('a token sees only the deletions that it may read or recover, also after th
   assert.deepEqual(await shown(), ['mine/', 'team/kv/']);
   for (const name of ['legal', 'team']) await site.send('delete', `sys/namespaces/${name}`);
   assert.deepEqual(await shown(), ['legal/', 'mine/', 'team/kv/']);
+});
+
+test('a snapshot shows what a namespace had lost to those who may recover it, but not past a deny or a lock, or to its successor', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/team');
+  for (const name of ['early', 'denied', 'late']) await a.write(`team/sys/mounts/${name}`, { type: 'kv' });
+  await world.remove(a, 'team/sys/mounts/early', 'team/sys/mounts/denied');
+  const query = { snapshot_id: (await world.snapshot(a)).id };
+  await world.remove(a, 'team/sys/mounts/late', 'sys/namespaces/team');
+  const token = await world.token(a, {
+    'sys/recovery/*': 'read',
+    'sys/namespaces/team': 'recover sudo',
+    'team/sys/mounts/denied': 'deny',
+  });
+  assert.deepEqual((await a.send('read', DELETED, query, token)).rows('data.deleted', 'path'), [
+    'team/early/',
+  ]);
+  await a.write('sys/namespaces/team');
+  assert.equal((await a.send('read', `team/${DELETED}`, query)).status, 404);
+  await a.write('sys/namespaces/api-lock/lock/team');
+  assert.deepEqual((await a.send('read', DELETED, query)).at('data.deleted'), []);
 });

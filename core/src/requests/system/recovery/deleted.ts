@@ -1,8 +1,9 @@
 /** sys/recovery/deleted: the deletions in the namespace and its descendants that the caller may know of. */
 import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
-import type { Deletion } from '@holdfast/api/recovery';
+import type { Deletion, Deletions } from '@holdfast/api/recovery';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';
-import { type Pace, paceOf } from '../../../base/pace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { splitTable } from '../../../model/mounts/mount.ts';
 import {
@@ -10,60 +11,68 @@ import {
   deletionId,
   existedAt,
   recentlyDeleted,
+  seenFromAbove,
 } from '../../../model/mounts/recently-deleted.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import { childNamespace, descend, eachDescendant } from '../../../model/namespaces/registry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { systemRoute } from '../../kernel/core.ts';
+import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
+import { comparisonOf } from './comparison.ts';
 import { askerOf } from './jobs.ts';
-import { mountPermit, namespacePermit, type Permit, Permits } from './permits.ts';
+import { mountPermit, namespacePermit, Permits } from './permits.ts';
 
 const SHOWN_MAX = 500;
 
-type Found = Deleted & { readonly at: ReadTx };
+type Call = SystemContext<typeof sysRecoveryDeleted>;
 
 export const recoveryDeletedRoute = systemRoute(sysRecoveryDeleted, {
   read: async (call) => {
-    const { tx, env, core } = call;
-    const pace = paceOf(env);
-    const permits = new Permits(core, askerOf(call).caller);
-    const newest: Found[] = [];
-    await addShown(newest, tx, permits, pace);
-    for await (const below of eachDescendant(
-      tx,
-      tx.namespace,
-      ({ isDeleting, lock }) => !isDeleting && !lock,
-    )) {
-      await addShown(newest, inNamespace(tx, below), permits, pace);
-      await pace();
-    }
-    const deleted: Deletion[] = [];
-    for (const one of newest) {
-      deleted.push({
-        id: deletionId(one),
-        path: relativeTo(tx.namespace, namespacePath(one.at.namespace) + one.path),
-        type: one.type,
-        time: rfc3339(one.time),
-        existed_at: rfc3339(existedAt(one)),
-        in_use: await isInUse(one.at, one),
-      });
-      await pace();
-    }
-    return { data: { deleted } };
+    const { tx, core, fields } = call;
+    if (!fields.snapshot_id) return { data: await deletionsIn(call, tx) };
+    return core.backups.loaded.use(fields.snapshot_id, async (snapshot) => {
+      const comparison = comparisonOf(core, snapshot);
+      const tenant = await tenantOf(comparison, tx.namespace);
+      if (tenant === undefined)
+        throw new Refusal(404, 'this namespace did not exist at the time of the snapshot');
+      return { data: await deletionsIn(call, inNamespace(comparison.past, tenant.past)) };
+    });
   },
 });
 
-/** Inserts the list of one namespace into `newest`. */
-async function addShown(newest: Found[], at: ReadTx, permits: Permits, pace: Pace): Promise<void> {
-  for await (const one of recentlyDeleted(at, pace)) {
-    const place = newest.findLastIndex((other) => !isNewer(one, other)) + 1;
-    if (place < SHOWN_MAX && (await permits.show(permitOf(at.namespace, one)))) {
-      newest.splice(place, 0, { ...one, at });
+/** `top` is the namespace of the request, in the live data or in a snapshot. */
+async function deletionsIn(call: Call, top: ReadTx): Promise<Deletions> {
+  const pace = paceOf(call.env);
+  const permits = new Permits(call.core, askerOf(call).caller);
+  const newest: Deleted[] = [];
+  const addListOf = async (namespace: Namespace | undefined) => {
+    const prefix = relativeTo(top.namespace, namespacePath(namespace));
+    for await (const row of recentlyDeleted(inNamespace(top, namespace), pace)) {
+      const one = seenFromAbove(row, prefix);
+      const place = newest.findLastIndex((other) => !isNewer(one, other)) + 1;
+      if (place < SHOWN_MAX && (await isShown(call.tx, permits, one))) newest.splice(place, 0, one);
       newest.splice(SHOWN_MAX);
+      await pace();
     }
     await pace();
+  };
+  await addListOf(top.namespace);
+  for await (const below of eachDescendant(top, top.namespace, ({ isDeleting }) => !isDeleting))
+    await addListOf(below);
+  const deleted: Deletion[] = [];
+  for (const one of newest) {
+    deleted.push({
+      id: deletionId(one),
+      path: one.path,
+      type: one.type,
+      time: rfc3339(one.time),
+      existed_at: rfc3339(existedAt(one)),
+      in_use: await isInUse(top, one),
+    });
+    await pace();
   }
+  return { deleted };
 }
 
 /** The clock decides only where nothing else does. */
@@ -73,21 +82,31 @@ function isNewer(one: Deleted, other: Deleted): boolean {
   return one.afterIndex > other.afterIndex;
 }
 
-/** A deleted namespace has no policies, so the rules of `namespace` for the paths below it decide. */
-function permitOf(namespace: Namespace | undefined, { path, type, within }: Deleted): Permit {
-  const own = path.slice(within.length);
-  const permit =
-    type === 'namespace'
+/** Whoever may recover a deleted namespace also sees what it had lost, unless a rule denies that path. */
+async function isShown(live: ReadTx, permits: Permits, deleted: Deleted): Promise<boolean> {
+  const { namespace, gone, own } = await locate(live, deleted);
+  const { path } =
+    deleted.type === 'namespace'
       ? namespacePermit(namespace, own.slice(0, -1))
       : mountPermit(namespace, splitTable(own));
-  return { ...permit, path: within + permit.path };
+  const at = { namespace, path: gone + path };
+  if (await permits.show(at)) return true;
+  if (gone === '' || (await permits.on(at))?.capabilities.has('deny')) return false;
+  return permits.allow([namespacePermit(namespace, gone.slice(0, gone.indexOf('/')))]);
 }
 
-async function isInUse(at: ReadTx, deleted: Deleted): Promise<boolean> {
-  const { chain, rest } = await descend(at, at.namespace, deleted.within);
-  if (rest !== '' || chain.some(({ isDeleting }) => isDeleting)) return false;
-  const tx = inNamespace(at, chain.at(-1) ?? at.namespace);
-  const own = deleted.path.slice(deleted.within.length);
+/** Splits the path into the innermost namespace that exists, the namespaces below it that are gone, and the rest. */
+async function locate(top: ReadTx, { path, within }: Deleted) {
+  const { chain } = await descend(top, top.namespace, within);
+  const namespace = chain.findLast(({ isDeleting }) => !isDeleting) ?? top.namespace;
+  const gone = relativeTo(namespace, namespacePath(top.namespace) + within);
+  return { namespace, gone, own: path.slice(within.length) };
+}
+
+async function isInUse(top: ReadTx, deleted: Deleted): Promise<boolean> {
+  const { namespace, gone, own } = await locate(top, deleted);
+  if (gone !== '') return false;
+  const tx = inNamespace(top, namespace);
   const { table, path } = splitTable(own);
   if ((await mountAt(tx, table, path)) !== undefined) return true;
   const child = await childNamespace(tx, tx.namespace, own.slice(0, own.indexOf('/')));

@@ -1,0 +1,65 @@
+/** How the CLI and the Web UI judge a recovery or its dry run. */
+import type { Deletion, LeftOut, Recovery } from './recovery.ts';
+
+/** Deletions that are at most this far apart count as one accident, such as a `terraform destroy`. */
+const SERIES_GAP_MS_MAX = 3_600_000;
+const CAUSES: readonly LeftOut['cause'][] = ['unrecoverable', 'kept', 'newer'];
+
+export function written({ counts }: Recovery): number {
+  return counts.create + counts.update;
+}
+
+export function skipped({ counts }: Recovery): number {
+  return counts.conflict + counts.refused;
+}
+
+export function isIncomplete(run: Recovery): boolean {
+  return skipped(run) + (run.left_out_counts?.unrecoverable ?? 0) > 0;
+}
+
+/** The most serious first. */
+export function leftOut({ left_out = [] }: Recovery): readonly LeftOut[] {
+  return CAUSES.flatMap((cause) => left_out.filter((one) => one.cause === cause));
+}
+
+export function leftOutCount({ left_out_counts: counts }: Recovery): number {
+  return CAUSES.reduce((sum, cause) => sum + (counts?.[cause] ?? 0), 0);
+}
+
+/** A sentence with a leading space, to follow the other counts; empty if nothing is left out. */
+export function leftOutText({ left_out_counts: counts }: Recovery): string {
+  const parts = CAUSES.flatMap((cause) => (counts?.[cause] ? `${counts[cause]} ${cause}` : []));
+  return parts.length === 0 ? '' : ` Left out: ${parts.join(', ')}.`;
+}
+
+/** Whether a dry run would overwrite items of a folder, and its server offers `missing_only`. */
+export function suggestsMissingOnly(run: Recovery): boolean {
+  const isFolder = run.path.endsWith('/') || run.items.length > 1;
+  return run.dry_run && run.missing_only === false && run.counts.update > 0 && isFolder;
+}
+
+/** The paths in the snapshot of the namespaces that the recovery creates. */
+export function createdNamespaces({ items }: Recovery): readonly string[] {
+  return items.flatMap(({ kind, result, path }) => (kind === 'namespace' && result === 'create' ? path : []));
+}
+
+/** What those namespaces had already lost, newest first. `deleted` is the list as of the snapshot. */
+export function deletedEarlier(run: Recovery, deleted: readonly Deletion[]): readonly Deletion[] {
+  const namespaces = createdNamespaces(run);
+  return deleted.filter(
+    ({ id, path, in_use }, at) =>
+      // Release 0.3.0 ignores the snapshot, and gives no IDs.
+      id !== undefined &&
+      !in_use &&
+      namespaces.some((one) => path !== one && path.startsWith(one)) &&
+      deleted.findIndex((one) => one.path === path) === at,
+  );
+}
+
+/** The deletion with which the latest series began. */
+export function firstOfSeries(deleted: readonly Deletion[]): Deletion | undefined {
+  return deleted.find(({ time }, at) => {
+    const earlier = deleted[at + 1];
+    return earlier === undefined || Date.parse(time) - Date.parse(earlier.time) > SERIES_GAP_MS_MAX;
+  });
+}

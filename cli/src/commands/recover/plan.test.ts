@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Recovery } from '@holdfast/api/recovery';
+import { run } from '../../run.ts';
+import { fakeServer } from '../../testing/fake-server.ts';
+import { pretendedHost } from '../../testing/pretended-host.ts';
+
+const NONE = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
+/** As 0.3.0 answers. */
+const RELEASED = {
+  id: 'p',
+  path: 'team/',
+  to: '',
+  state: 'done',
+  counts: { ...NONE, update: 1 },
+  items: [{ path: 'team/a', to: '', kind: 'secret', result: 'update', reason: '' }],
+  notes: [],
+};
+const REGAINS = {
+  regains: [{ path: 'auth/u/users/eve', kind: 'user', reason: 'deleted' }],
+  regains_count: 3,
+};
+const ok = (data: object) => ({ status: 200, body: JSON.stringify({ data }) });
+
+/** `before` is what stderr had when the server was asked to write; undefined if it never was. */
+async function recover(args: readonly string[], more: Partial<Recovery>, deleted: readonly object[] = []) {
+  await using server = await fakeServer();
+  const host = pretendedHost({
+    env: { VAULT_ADDR: server.address, VAULT_CLI_NO_COLOR: '1' },
+    typed: 'yes',
+    person: !args.includes('-non-interactive'),
+  });
+  const answer = { ...RELEASED, ...more };
+  let before: string | undefined;
+  const write = () => {
+    before = host.err();
+    return ok({ ...answer, dry_run: false });
+  };
+  server.answer('POST /v1/sys/recovery/recover', ok({ ...answer, dry_run: true }), write);
+  server.answer(`PUT /v1/${answer.path}?recover_snapshot_id=s`, write);
+  server.answer('GET /v1/sys/recovery/deleted?snapshot_id=s', ok({ deleted }));
+  const code = await run(host, 'holdfast', ['recover', '-snapshot-id=s', ...args, answer.path]);
+  return { code, before, out: host.out(), err: host.err(), asked: server.takeAsked() };
+}
+
+test('-missing-only writes nothing unless the dry run has confirmed it', async () => {
+  for (const path of ['team/', 'team/a']) {
+    const { code, before, err } = await recover(['-missing-only'], { path });
+    assert.deepEqual([code, before], [2, undefined]);
+    assert.match(err, /does not support -missing-only/);
+  }
+  const { asked } = await recover(['-missing-only'], { missing_only: true });
+  assert.deepEqual(
+    asked.map(({ body }) => JSON.parse(body).missing_only),
+    [true, true],
+  );
+});
+
+test('-missing-only is suggested only where the server has it', async () => {
+  assert.match((await recover(['-dry-run'], { missing_only: false })).out, /-missing-only/);
+  const { out, err } = await recover([], {});
+  assert.doesNotMatch(err, /missing-only/);
+  assert.match(out, /\nSuccess! Recovered team\/: 0 created, 1 updated\.\n$/);
+});
+
+test('what regains access is named first, once, and before anything is written', async () => {
+  const named = /^[^\n]*WARNING! These will regain access:.*users\/eve.*not listed: 2/s;
+  for (const args of [[], ['-yes'], ['-yes', '-format=json']]) {
+    for (const path of ['team/', 'team/a']) {
+      const { before = '', out } = await recover(args, { ...REGAINS, path });
+      assert.match(before, named, `${args} ${path}`);
+      assert.doesNotMatch(out, /WARNING/);
+    }
+  }
+  assert.match((await recover(['-dry-run'], REGAINS)).out, named);
+});
+
+test('a script that recovers an API path sends only the request of Vault', async () => {
+  const { code, asked } = await recover(['-non-interactive'], { path: 'team/a' });
+  assert.deepEqual([code, asked.map(({ method }) => method)], [0, ['PUT']]);
+});
+
+test('everything that is left out is named, and only what is unrecoverable fails the command', async () => {
+  for (const cause of ['newer', 'kept', 'unrecoverable'] as const) {
+    for (const rest of [{}, { items: [], counts: NONE }]) {
+      const { code, out } = await recover(['-yes'], {
+        ...rest,
+        left_out: [{ path: 'team/b', kind: 'role', cause, reason: 'why' }],
+        left_out_counts: { newer: 0, kept: 0, unrecoverable: 0, [cause]: 1 },
+      });
+      assert.match(out, new RegExp(`team/b +role +${cause} +why`));
+      assert.deepEqual(
+        [code, /Success|Nothing to recover/.test(out)],
+        cause === 'unrecoverable' ? [2, false] : [0, true],
+      );
+    }
+  }
+});
+
+test('a namespace whose mounts were deleted first is no plain success, and the start of those deletions is suggested', async () => {
+  const deleted = [
+    ['team/b/', '09:30'],
+    ['team/a/', '09:00'],
+    ['other/', '08:50'],
+    ['team/old/', '01:00'],
+  ].map(([path, at]) => ({ id: path, path, type: 'kv', time: `2026-03-01T${at}Z`, existed_at: at }));
+  const items = [{ path: 'team/', to: '', kind: 'namespace', result: 'create', reason: '' }] as const;
+  const { code, out } = await recover(['-yes'], { items }, deleted);
+  assert.equal(code, 0);
+  assert.match(out, /team\/b\/.*team\/a\/.*team\/old\/.*recover -time=09:00 team\//s);
+  assert.doesNotMatch(out, /Success|other\//);
+});
