@@ -203,7 +203,7 @@ for (const settings of [{ local_max_space: 1000 }, { increment_interval: 0 }]) {
       headers: { 'x-vault-token': a.keys.token },
       body: new Uint8Array(),
     };
-    const { status } = await a.vault.handle(await world.edge.readRequest(question, undefined));
+    const { status, headers } = await a.vault.handle(await world.edge.readRequest(question, undefined));
     assert.equal(status, 204);
     assert.match(await rekey(a), /The backup "main" does not have this rekey/);
     await restart(a);
@@ -212,6 +212,7 @@ for (const settings of [{ local_max_space: 1000 }, { increment_interval: 0 }]) {
     await a.configure({ local_max_space: 0 });
     await a.task('run');
     assert.equal((await checkOf(a))?.state, 'go');
+    assert.match(JSON.stringify(headers), /does not have this root key rotation/);
   });
 }
 

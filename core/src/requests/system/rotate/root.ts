@@ -1,4 +1,5 @@
 import { sysRotateRoot } from '@holdfast/api/endpoints/sys-seal';
+import { backUpKeys } from '../../../backup/rekey-guard.ts';
 import { warnedWith200 } from '../../../model/logical/request.ts';
 import { deleteBatchKeys } from '../../../model/tokens/imported/batch-keys.ts';
 import { SEAL_TEXT } from '../../../storage/seal/texts.ts';
@@ -14,8 +15,11 @@ const update: SystemHandler<typeof sysRotateRoot> = async ({ core, fields }) => 
     alsoWrite: fields.revoke_batch_tokens ? (tx) => deleteBatchKeys(tx, core.env) : undefined,
   });
   const ended = await core.replication.activations.ended().catch(() => [SEAL_TEXT.activationsEnded]);
-  const warnings = await rekeyGuard.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach]);
-  return warnedWith200(warnings, ended);
+  const [warnings, ofBackups] = await Promise.all([
+    rekeyGuard.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach]),
+    backUpKeys(core.backups, 'rotation'),
+  ]);
+  return warnedWith200(warnings, [...ended, ...ofBackups]);
 };
 
 export const rotateRootRoute = systemRoute(sysRotateRoot, { update });
