@@ -7,7 +7,7 @@ import type { Keep, Side, SiteName } from './side.ts';
 
 /** These exist only after a delay, a retry or a timer, so a run may lack them by chance. */
 const INCIDENTAL_METRICS =
-  /^metric \w*(?:_conflict|_guard|_wait|_sync|Sync|Diff|_gc_|_scrub_|_token_count|_kv_count|_entity_count|_alias_count)/;
+  /^metric \w*(?:_conflict|_guard|_wait|_sync|Sync|Diff|_gc_|_scrub_|_token_count|_kv_count|_entity_count|_alias_count|_lease_expiration|_mount_table_|_num_(?:\w*leases|entities))/;
 
 export class Client {
   readonly #comparison: Comparison<Side>;

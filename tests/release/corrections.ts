@@ -45,10 +45,8 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
       reason: 'Version 0.3.0 released another label, so going back would be a second break.',
     })),
     {
-      change:
-        /DR secondary, metrics: lost metric vault_(?:core_locked_users|expire_num_(?:irrevocable_)?leases)\{\}/,
-      reason:
-        'The gauges were stale: they counted the data that the cluster had before it became a secondary.',
+      change: /DR secondary, metrics: lost metric vault_core_locked_users\{\}/,
+      reason: 'The gauge was stale: it counted the data that the cluster had before it became a secondary.',
     },
     {
       change: /both secondaries down, POST \S+\/paths-filter\/c: status 204 became status 504/,
