@@ -12,8 +12,9 @@ import {
 import { inSync, promote, staticSeal } from '../site.ts';
 import { insist } from './cluster.ts';
 import { assertIntact, handOver, leaderOf, restartAll } from './handover.ts';
+import { addUsers, disableUnderWrites, logIn, recoverUnderWrites, startBackups } from './mishaps.ts';
 import { hasVoters, type RaftSites, startRaftCluster } from './raft-cluster.ts';
-import { readSecrets, writeSecrets } from './secrets.ts';
+import { readSecrets, type Secrets, writeSecrets } from './secrets.ts';
 
 const SECRETS = countOf('secrets in the guide on Raft', 20_000, 1_000);
 const SECRETS_PER_KEY = 50;
@@ -22,18 +23,21 @@ async function termOf(cluster: RaftSites): Promise<number> {
   return (await insist(await cluster.active(), 'sys/key-status', undefined, 'GET')).data.term;
 }
 
-test('the guide loses nothing, with a key rotation and a restart of all nodes after each step', async (t) => {
+test('the guide loses nothing, with recoveries under writes, and a key rotation and a restart of all nodes after each step', async (t) => {
   const start = (name: string) => {
     const extraConfig = staticSeal();
     return startRaftCluster(t, name, 3, { node: () => ({ extraConfig }) });
   };
   const [a, b] = await Promise.all([start('a'), start('b')]);
   const founder = await a.active();
-  let secrets = await writeSecrets(founder, 'first', SECRETS);
-  await insist(founder, 'sys/policy/app', { policy: 'path "secret/*" { capabilities = ["read"] }' });
-  const createToken = async () =>
-    (await insist(founder, 'auth/token/create', { policies: 'app' })).auth.client_token;
-  const [token, revoked] = [await createToken(), await createToken()];
+  await addUsers(founder);
+  const [token, revoked] = [await logIn(founder, 'app'), await logIn(founder, 'app')];
+  let secrets = await writeSecrets(founder, 'first', SECRETS, new Map(), token);
+  await startBackups(t, founder);
+  const recover = async (primary: RaftSites, mount: string, acknowledged: Secrets) => {
+    secrets = new Map([...secrets, ...acknowledged, ...(await recoverUnderWrites(primary, token, mount))]);
+    await readSecrets(await primary.active(), acknowledged, token);
+  };
 
   let step = 0;
   const rotateAndRestart = async (primary: RaftSites) => {
@@ -42,7 +46,7 @@ test('the guide loses nothing, with a key rotation and a restart of all nodes af
     await insist(active, 'sys/rotate', {});
     const term = await termOf(primary);
     for (const folder of ['first', `step-${step}`])
-      secrets = await writeSecrets(active, folder, SECRETS_PER_KEY, secrets);
+      secrets = await writeSecrets(active, folder, SECRETS_PER_KEY, secrets, token);
     await Promise.all([a, b].map(restartAll));
     assert.equal(await termOf(primary), term);
   };
@@ -57,12 +61,16 @@ test('the guide loses nothing, with a key rotation and a restart of all nodes af
   await enableSecondary(await a.active(), await b.active(), activationToken);
   for (const site of b.sites) Object.assign(site, { keys: founder.keys, rootToken: founder.rootToken });
   await insist(founder, 'auth/token/revoke', { token: revoked });
+  await recover(a, 'payments', await disableUnderWrites(a, token, 'payments'));
   await rotateAndRestart(a);
 
+  // This mount is lost on one site, and recovered on the other.
+  const orders = await disableUnderWrites(a, token, 'orders');
   await inSync(await a.active(), await leaderOf(b));
   const untilPromotion = secrets;
   await promoteSecondary(await leaderOf(b));
   await rotateAndRestart(b);
+  await recover(b, 'orders', orders);
 
   await demotePrimary(await leaderOf(a));
   await rotateAndRestart(b);

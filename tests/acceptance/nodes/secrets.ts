@@ -18,11 +18,12 @@ export async function writeSecrets(
   folder: string,
   count: number,
   before: Secrets = new Map(),
+  token = site.rootToken,
 ): Promise<Secrets> {
   const written = new Map(
     Array.from({ length: count }, (_, n) => [`secret/data/${folder}/${n}`, randomUUID()]),
   );
-  await forEach(site, written, site.rootToken, (send, value) => send('POST', { data: { value } }));
+  await forEach(site, written, token, (send, value) => send('POST', { data: { value } }));
   return new Map([...before, ...written]);
 }
 

@@ -1,6 +1,8 @@
-/** Deletes a secret and disables a mount, and recovers both with the commands of the runbook. */
+/** Disables a mount under writes, deletes secrets and a group, and recovers them with the commands of the runbook. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
+import { whileWriting } from '../../acceptance/writers.ts';
+import type { Holding } from '../model.ts';
 import type { Step } from '../step.ts';
 import { scheduleBackups } from './backup.ts';
 
@@ -9,11 +11,16 @@ export const recover: Step = {
   async run(deployment, random) {
     const { primary, clients } = deployment;
     const server = random.pick(primary.servers);
-    const write = async (mount: string) => {
-      const name = clients.newName('recovered');
+    const written: Holding[] = [];
+    const acknowledged = (secret: Holding, value = secret.name) => {
+      clients.model.wrote(secret, value);
+      written.push(secret);
+    };
+    const write = async (mount: string, name = clients.newName('recovered')) => {
+      const secret: Holding = { kind: 'secret', mount, name };
       await server.must('POST', `${mount}/data/${name}`, { data: { value: name } });
-      clients.model.wrote({ kind: 'secret', mount, name }, name);
-      return name;
+      acknowledged(secret);
+      return secret;
     };
     // A recovered mount has a new UUID. After a restore, an older mount would be in the way of its put-back.
     const mount = clients.newName('payments');
@@ -23,26 +30,41 @@ export const recover: Step = {
     await server.command('operator', 'dr', 'backup', 'run', 'nightly');
     // No backup has these yet.
     await write(mount);
-    const name = await write('secret');
+    const { name } = await write('secret');
+    const folder = clients.newName('folder');
+    await write('secret', `${folder}/deleted`);
+    const rotated = await write('secret', `${folder}/rotated`);
+    const group = `identity/group/name/${clients.newName('group')}`;
+    const { id } = (await server.must('POST', group, { policies: ['payments'] })).data;
     const second = Math.ceil(Date.now() / 1000) * 1000;
     await pause(second + 1000 - Date.now());
-    await server.must('DELETE', `sys/mounts/${mount}`);
-    await server.must('DELETE', `secret/metadata/${name}`);
-    await write('secret');
+    const writers = { nodes: primary.servers, token: server.rootToken, mount };
+    for (const last of await whileWriting(writers, () => server.must('DELETE', `sys/mounts/${mount}`)))
+      acknowledged({ kind: 'secret', mount, name: last });
+    for (const path of [`secret/metadata/${name}`, `secret/metadata/${folder}/deleted`, group])
+      await server.must('DELETE', path);
+    await server.must('POST', `secret/data/${rotated.name}`, { data: { value: 'rotated' } });
+    acknowledged(rotated, 'rotated');
     await deployment.inSync();
 
     const time = `-time=${new Date(second).toISOString().slice(11, 19)}Z`;
     const listed = await server.command('operator', 'dr', 'backup', 'changes', time, '-created=false');
     for (const path of [`${mount}/`, `secret/data/${name}`])
       assert.match(listed, new RegExp(`^${path} .* deleted `, 'm'));
-    await server.command('recover', '-yes', ...(random.chance(0.5) ? [time] : []), `${mount}/`);
+    const [{ existed_at }] = (await server.must('GET', 'sys/recovery/deleted')).data.deleted;
+    await server.command(
+      'recover',
+      '-yes',
+      ...(random.chance(0.5) ? [`-time=${existed_at}`] : []),
+      `${mount}/`,
+    );
     await server.command('recover', time, `secret/${name}`);
+    await server.command('recover', time, '-yes', '-missing-only', `secret/${folder}/`);
+    await server.command('recover', time, group);
 
-    const secrets = clients.model
-      .all()
-      .filter((one) => one.kind === 'secret' && (one.mount === mount || one.name === name));
-    await clients.verify(server, secrets);
+    assert.partialDeepStrictEqual((await server.must('GET', group)).data, { id, policies: ['payments'] });
+    await clients.verify(server, written);
     await deployment.inSync();
-    await deployment.verifyPerformance(secrets);
+    await deployment.verifyPerformance(written);
   },
 };
