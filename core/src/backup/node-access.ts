@@ -1,6 +1,6 @@
 /**
  * Whether the nodes that may take over can read the backups. Each standby node and DR secondary looks for the files that the
- * stored window names, and reports the result in its heartbeat. It lists only those names, and writes nothing.
+ * stored window names, and reports the result in its heartbeat. It reads only their first bytes, and writes nothing.
  */
 import type { NodeAccess } from '@holdfast/api/backup';
 import { toHex, utf8 } from '../base/bytes.ts';
@@ -141,6 +141,8 @@ export class AccessProbes {
     for (const name of names) {
       if (!(await destination.list(name)).some((file) => file.name === name && file.bytes > 0))
         return 'missing';
+      // A listing also succeeds for the files of another user, and without s3:GetObject.
+      for await (const _ of destination.get({ name, bytes: 1 })) break;
     }
     return 'ok';
   }

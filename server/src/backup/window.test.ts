@@ -165,6 +165,23 @@ for (const isShared of [true, false]) {
   });
 }
 
+test('a node that may list the files but not read them warns', async (t) => {
+  const world = sites(t);
+  const destination: BackupEdge['destination'] = async (settings, signal) => ({
+    ...(await world.edge.destination(settings, signal)),
+    async *get() {
+      yield await Promise.reject(new Error('permission denied'));
+    },
+  });
+  const { a, b, inSync } = await world.pair({}, { backupEdge: { ...world.edge, destination } });
+  await a.configure();
+  await backUp(world, a);
+  await inSync();
+  const { backups } = await b.call('GET', `${DR}/backup/status`, {}, OPERATION_TOKEN);
+  assert.equal(backups[0].recovery_window.nodes[0].access, 'unreadable');
+  assert.equal((await checkOf(b))?.state, 'warn');
+});
+
 test('a secondary that joined after the last backup continues the window', async (t) => {
   const { world, a } = await backedUp(t);
   const b = await world.start('b', {
