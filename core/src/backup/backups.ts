@@ -352,7 +352,7 @@ export class Backups {
 
   async #load(
     settings: Settings,
-    { name, file, time, before_deletion }: Partial<LoadOrder>,
+    { name, file, time }: Partial<LoadOrder>,
     isExclusive: boolean,
     deletions: readonly Deleted[] = [],
   ): Promise<LoadedSnapshotStatus> {
@@ -367,7 +367,7 @@ export class Backups {
         { file, time, lineage: undefined, force: false, dry_run: true },
         stored,
       ));
-    if (before_deletion && plan.deletion === undefined) throw badRequest(NOT_BACKED_UP);
+    if (deletions.length > 0 && plan.deletion === undefined) throw badRequest(NOT_BACKED_UP);
     // Only the files of this lineage are authenticated.
     if (plan.full.lineage !== lineageOf(deps.barrier)) throw badRequest(OF_OTHER_CLUSTER);
     const shown = {

@@ -183,6 +183,25 @@ test('a namespace returns as of before the deletion of a mount in it', async (t)
   assert.deepEqual((await a.call('LIST', 'team/kv/')).keys, names);
 });
 
+test('a backup that ends between the time of a deletion and its commit is not loaded for it', async (t) => {
+  const { start, pass } = sites(t);
+  const a = await withBackup(await start('a'));
+  const { core } = a.vault;
+  const { archiver } = core.backups.schedule('main');
+  const time = Date.parse(pass());
+  await a.call('POST', 'secret/early', { time });
+  await archiver.increment(true);
+  t.mock.method(archiver, 'increment', () => Promise.reject(new Error('the destination is full')));
+  await a.call('POST', 'secret/late', { time });
+  await core.store.transact(async (tx) => {
+    await unmount(tx, mountDeps(core), (await mountToRemove(tx, 'mounts', 'secret/')) ?? assert.fail());
+    await noteDeleted(tx, { path: 'secret/', type: 'kv', time });
+  });
+  const { id, existed_at } = await deletionOf(a, 'secret/');
+  for (const order of [{ before_deletion: id }, { time: existed_at }])
+    await assert.rejects(load(a, order), /400 the backup does not contain the WAL entry/);
+});
+
 test('a deletion that is unknown, older than the backup, or in a damaged file is not loaded', async (t) => {
   const { start, pass, files, folder } = sites(t);
   const a = await start('a');
