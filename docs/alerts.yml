@@ -347,6 +347,12 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $value }} nodes cannot read the backup {{ $labels.name }}: an election or a failover would lose its recovery window"
+      - alert: HoldfastBackupAccessUnknown
+        expr: holdfast_backup_window_any_node_seconds == -1 and holdfast_backup_window_seconds >= 0
+        for: 1h
+        labels: { severity: warn }
+        annotations:
+          summary: "It is unknown whether every node can read the backup {{ $labels.name }}: 'holdfast operator dr backup status' names the nodes"
       - alert: HoldfastBackupNeedsOldKeys
         expr: holdfast_backup_window_needs_old_keys == 1
         for: 5m

@@ -9,6 +9,7 @@ import { uuid } from '../base/ids.ts';
 import { Mutex } from '../base/mutex.ts';
 import { statusAfterCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
+import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { BackupAccess } from '../model/ha/nodes.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
@@ -75,6 +76,8 @@ const KEYS_UNCHECKED =
   'It has not checked the unseal keys of that point in time either: if there was a rekey since, the restore is refused without force or keep_keys.';
 const NEEDS_FORCE =
   'The backup has different unseal keys than this server: the restore is refused without force.';
+
+const BEFORE_RESTORE_MS_MAX = 5000;
 
 export class Backups {
   readonly loaded: LoadedSnapshots;
@@ -284,11 +287,15 @@ export class Backups {
     if (order.time) await this.#catchUp(archiver, archiver?.looked === undefined);
     const stored = archiver?.stored;
     const source = await this.#open(settings);
-    const plan = await withCause(
-      this.#scheduleOf(settings),
-      parseMoment(order.time),
-      planRestore(deps, source, order, stored),
-    );
+    // A restore is also the remedy for damaged data, in which the deletions may be unreadable.
+    const deletions = order.lineage ? [] : await deletionsMeant(deps, order).catch(() => []);
+    const plan =
+      (await planBefore(deps, source, deletions)) ??
+      (await withCause(
+        this.#scheduleOf(settings),
+        parseMoment(order.time),
+        planRestore(deps, source, order, stored),
+      ));
     const restored_to = rfc3339(plan.restoredTo);
     let answer: BackupRestored = {
       restored_to,
@@ -323,6 +330,16 @@ export class Backups {
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)
       .map(incompleteText);
     return { ...answer, sealed, warnings: [...warnings, ...restored.warnings, ...restored.risks] };
+  }
+
+  /** Lets a point-in-time recovery undo the restore of a snapshot. A silent destination does not hold that restore up for long. */
+  async beforeRestore(): Promise<void> {
+    const stored = Promise.all(
+      [...this.#schedules.values()].map(({ archiver }) => this.#catchUp(archiver, true)),
+    );
+    const waiting = createScope();
+    await Promise.race([stored, this.#deps.env.timers.sleep(BEFORE_RESTORE_MS_MAX, waiting.signal)]);
+    await waiting.end();
   }
 
   /** Starts to load a point in time. */

@@ -10,11 +10,11 @@ import { readMessages, readState, type StateRead } from '../storage/archive/read
 import { Replay } from '../storage/archive/replay.ts';
 import { entriesIn } from '../storage/archive/write.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
-import type { RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
 import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, wayBefore } from './gap.ts';
+import { type LoadPlan, NOT_BACKED_UP } from './loaded/before-deletion.ts';
 
 /** Is told of each file that was read, with the reason if it was refused. */
 export type ReadListener = (file: BackupFile, reason?: string) => void;
@@ -22,7 +22,7 @@ export type ReadListener = (file: BackupFile, reason?: string) => void;
 type PlanSource = {
   readonly onRead?: ReadListener | undefined;
   readonly destination: Destination;
-  readonly plan: RestorePlan;
+  readonly plan: LoadPlan;
   /** Takes files under a root key that was retired at their date, as a wrong clock or a former primary leaves them. */
   readonly force?: boolean;
 };
@@ -40,11 +40,18 @@ export async function fill(
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead>> {
   const { plan } = source;
-  const replay = new Replay(ledger, plan.moment, (plan.increments.at(-1) ?? plan.full).time);
+  const replay = new Replay(
+    ledger,
+    plan.moment,
+    (plan.increments.at(-1) ?? plan.full).time,
+    plan.deletion?.isEntry,
+  );
   const full: PlanSink['full'] = (state) =>
     readState(ledger, (message) => deps.env.crypto.sha256(message), state);
   const { keys, ...last } = await readPlan(deps, source, { full, increments: replay }, progress);
   await replay.settle();
+  if (plan.deletion !== undefined && ledger.head().index === last.taken.head.index)
+    throw badRequest(NOT_BACKED_UP);
   return { ...last, taken: { ...(await keys.of(ledger)), head: ledger.head(), entries: entriesIn(ledger) } };
 }
 

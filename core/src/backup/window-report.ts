@@ -113,7 +113,10 @@ export function lossRemedy({ cause }: Loss): string {
 function lossWarnings(losses: readonly Loss[]): readonly WindowWarning[] {
   const newest = losses.at(-1);
   if (newest === undefined) return [];
-  const others = losses.length > 1 ? ` Earlier periods that are lost too: ${losses.length - 1}.` : '';
+  const others =
+    losses.length > 1
+      ? ` Earlier periods that are lost too: ${losses.length - 1}, from ${rfc3339((losses[0] ?? newest).from)} on.`
+      : '';
   const remedy = `${lossRemedy(newest)}. To accept the loss, run "holdfast operator dr backup run -accept-window".`;
   return [{ kind: 'shrunk', message: lossText(newest) + others, remedy }];
 }

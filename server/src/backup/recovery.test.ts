@@ -4,9 +4,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Deletion } from '@holdfast/api/recovery';
+import { testRequest } from '@holdfast/core/model/logical/testing/request';
 import { mountToRemove, unmount } from '@holdfast/core/model/mounts/lifecycle';
 import { noteDeleted } from '@holdfast/core/model/mounts/recently-deleted';
+import { fileOf, snapshotOf } from '@holdfast/core/replication/testing/snapshot';
 import { mountDeps } from '@holdfast/core/requests/kernel/mounts/deps';
+import { restoreFrom } from '@holdfast/core/requests/system/storage/raft/restore-from';
 import { until } from '../../../tools/cluster/node.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 
@@ -217,4 +220,31 @@ test('a deletion that is unknown, older than the backup, or in a damaged file is
   for (const file of files('.inc').map((name) => join(folder, name)))
     writeFileSync(file, Buffer.alloc(statSync(file).size, 1));
   assert.match((await load(a, await before('other/'))).error, /\.inc: /);
+});
+
+test('a restore to the time of a deletion has every acknowledged write', async (t) => {
+  const a = await withBackup(await sites(t).start('a'));
+  const names = await deleteUnderWrites(a, 'sys/mounts/secret', 'secret/');
+  await a.call('POST', `${DR}/backup/restore`, {
+    name: 'main',
+    time: (await deletionOf(a, 'secret/')).existed_at,
+  });
+  assert.deepEqual((await a.call('LIST', 'secret/')).keys, names);
+});
+
+test('the backups have the last writes before the restore of a snapshot', async (t) => {
+  const { start, pass } = sites(t);
+  const a = await withBackup(await start('a'));
+  const upload = fileOf(await snapshotOf(a.vault.core));
+  await a.call('POST', 'secret/last', { value: 'acknowledged' });
+  const time = pass();
+  await restoreFrom(
+    a.vault.core,
+    testRequest({ operation: 'update', path: 'sys/storage/raft/snapshot', upload }),
+    false,
+    false,
+  );
+  await assert.rejects(a.call('GET', 'secret/last'), /404/);
+  await recover(a, time, 'secret/last');
+  assert.equal((await a.call('GET', 'secret/last')).value, 'acknowledged');
 });

@@ -1,5 +1,5 @@
 /**
- * Plans a load that ends with the WAL entry before the deletion of a mount or namespace. No time can express that: other writes
+ * Plans a load or a restore that ends with the WAL entry before the deletion of a mount or namespace. No time can express that: other writes
  * commit while the deletion waits for its turn, a group commit shares a millisecond, and a clock may be wrong.
  *
  * The search only chooses the last file. The load finds the entry again while it authenticates that file.
@@ -48,7 +48,7 @@ const SEARCHED_FILES_MAX = 16;
 /** The deletion that `before_deletion` names, or those whose `existed_at` is `time`. */
 export async function deletionsMeant(
   { barrier, env }: BackupDeps,
-  order: LoadOrder,
+  order: Partial<Pick<LoadOrder, 'before_deletion' | 'file' | 'time'>>,
 ): Promise<readonly Deleted[]> {
   const { before_deletion: id, file } = order;
   if (id && (file || order.time)) throw badRequest('give only one of time, file and before_deletion');

@@ -7,7 +7,7 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import { isAhead } from '../../base/steady-clock.ts';
-import type { Key } from '../engine/engine.ts';
+import type { Key, Write } from '../engine/engine.ts';
 import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/wal/record.ts';
 import { INCREMENT_NAME, type StateSink } from './archive.ts';
@@ -19,14 +19,21 @@ export class Replay implements StateSink {
   readonly #ledger: Ledger;
   readonly #moment: number;
   readonly #storedAt: number;
+  readonly #isEnd: (writes: readonly Write[]) => boolean;
   /** Known from the first record behind the moment on. */
   #headThen: Head | undefined;
   /** Whether all records since are dated after the last file, so that their times say nothing. */
   #isPostdated = false;
   readonly #valuesThen = new Map<Key, Bytes | undefined>();
 
-  /** `storedAt` is the time of the last increment. */
-  constructor(ledger: Ledger, moment: number, storedAt: number) {
+  /** `storedAt` is the time of the last increment. The record that `isEnd` accepts is behind the moment, whatever its time. */
+  constructor(
+    ledger: Ledger,
+    moment: number,
+    storedAt: number,
+    isEnd: (writes: readonly Write[]) => boolean = () => false,
+  ) {
+    this.#isEnd = isEnd;
     this.#storedAt = storedAt;
     this.#ledger = ledger;
     this.#moment = moment;
@@ -51,12 +58,13 @@ export class Replay implements StateSink {
   }
 
   /** Where the records behind the moment begin; -1 if not here. Postdated ones are before it if a later record is. */
-  #firstLate(records: readonly { readonly time: number }[]): number {
+  #firstLate(records: readonly { readonly time: number; readonly ops: readonly Write[] }[]): number {
     let late = this.#headThen === undefined ? -1 : 0;
-    for (const [at, { time }] of records.entries()) {
+    for (const [at, { time, ops }] of records.entries()) {
       if (late !== -1 && !this.#isPostdated) break;
-      if (time > this.#moment) {
-        this.#isPostdated = isAhead(time, this.#storedAt);
+      const isEnd = this.#isEnd(ops);
+      if (isEnd || time > this.#moment) {
+        this.#isPostdated = !isEnd && isAhead(time, this.#storedAt);
         if (late === -1) late = at;
       } else if (late !== -1) {
         late = -1;

@@ -23,7 +23,13 @@ export async function restoreFrom(
   const file = uploadOf(request);
   if ((await file.foreign?.()) === undefined) {
     const { warnings, risks } = await core.replication.restore({
-      file,
+      file: {
+        async read(take) {
+          const read = await file.read(take);
+          await core.backups.beforeRestore();
+          return read;
+        },
+      },
       force,
       keepsKeys,
       seal: (behind) => core.seal.seal(behind),
