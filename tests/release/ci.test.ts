@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { UNEXPECTED_EXIT } from '../../tools/cluster/exit-watch.ts';
+import { TimeoutError } from '../../tools/retryable.ts';
 
 test('this build keeps the statuses, exit codes, fields and labels of the last release', (t) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts')], {
     encoding: 'utf8',
   });
+  // The check ran into a time limit before it had found any change.
+  if (status === 3 && !stderr.includes(UNEXPECTED_EXIT)) throw new TimeoutError(stderr);
   assert.equal(status, 0, stdout + stderr);
   assert.ok(Number(/Compared (\d+) steps/.exec(stdout)?.[1]) > 3000, stdout);
   t.diagnostic(stdout.trim());

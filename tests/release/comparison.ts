@@ -61,6 +61,10 @@ export class Comparison<Side> {
     }
   }
 
+  get hasChanges(): boolean {
+    return this.#breaks.length > 0;
+  }
+
   /** The changes that are not listed, and the listed ones that did not occur. */
   failures(): readonly string[] {
     const stale = this.#corrections.filter((correction) => !this.#used.has(correction));

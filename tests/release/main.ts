@@ -1,4 +1,5 @@
 /** `npm run release-check`. It restarts itself in a network namespace with only loopback, so no request can reach another host. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { argumentsOf } from '../../tools/arguments.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
+import { isRetryable } from '../../tools/retryable.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import { compareCommands } from './commands.ts';
 import { Comparison } from './comparison.ts';
@@ -71,6 +73,10 @@ async function check(): Promise<number> {
     }));
     await Promise.all([compareRequests(comparison, program), compareCommands(comparison, program)]);
     await compareReplication(comparison, program);
+  } catch (error) {
+    if (!isRetryable(error) || comparison.hasChanges) throw error;
+    console.error(error);
+    return 3;
   } finally {
     // A change often makes a later step throw.
     for (const failure of comparison.failures()) console.log(`FAILED ${failure}`);

@@ -4,20 +4,26 @@ import type { ChildProcess } from 'node:child_process';
 /** Starts the report on standard error. The test runner never retries a file that has printed it. */
 export const UNEXPECTED_EXIT = 'UNEXPECTED EXIT: ';
 
-/** A server logs this for an uncaught exception. */
-const CRASH = 'internal error; the server is stopping';
+/** A server logs this for an uncaught exception, in its main thread or in a request worker. */
+const CRASH = /internal error; the server is stopping|a request worker exited and will be replaced.*Error\b/;
 const LOG_LENGTH_MAX = 2000;
 
 export class ExitWatch {
   readonly #child: ChildProcess;
   readonly #sent = new Set<NodeJS.Signals>();
 
-  /** `mayExit` is asked at the exit. It never excuses an uncaught exception. */
+  /** `mayExit` is asked at the exit. It never excuses an uncaught exception, an abort or a segmentation fault. */
   constructor(child: ChildProcess, name: string, readLog: () => string, mayExit = (): boolean => false) {
     this.#child = child;
     child.once('exit', (code, signal) => {
       const log = readLog();
-      if (!log.includes(CRASH) && (mayExit() || this.#wasRequested(signal))) return;
+      if (
+        !CRASH.test(log) &&
+        signal !== 'SIGSEGV' &&
+        signal !== 'SIGABRT' &&
+        (mayExit() || this.#wasRequested(signal))
+      )
+        return;
       const how = signal ?? `exit code ${code}`;
       console.error(`${UNEXPECTED_EXIT}${name} ended with ${how}\n${log.slice(-LOG_LENGTH_MAX)}`);
       process.once('exit', () => {
