@@ -30,6 +30,8 @@ export type RecoveryChanges = {
   readonly changes: readonly RecoveryChange[];
   /** The `cursor` of the next page, valid once; empty after the last. A page before the last may be empty. */
   readonly next: string;
+  /** The policies of the token may hide changes. Absent before 0.4.0. */
+  readonly filtered?: boolean;
 };
 
 export type RecoveryItem = {

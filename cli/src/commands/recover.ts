@@ -11,7 +11,7 @@ import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
-import { dryRun, type Order, planAndRecover, warnOfRegains } from './recover/plan.ts';
+import { type Order, planAndRecover } from './recover/plan.ts';
 import { printWritten } from './write.ts';
 
 export const recover = command({
@@ -77,14 +77,7 @@ function pathOf(text: string): string {
 /** Uses the request of Vault's client, which needs no capability but `recover` on the path. */
 async function recoverApiPath(call: BaseCall, client: Client, id: string, order: Order): Promise<ExitCode> {
   const { path, to } = order;
-  // The dry run only informs a person, and may be refused. A script sends one request, because its token may have one use.
-  if (call.host.stderr.isTerminal && client.settings.generate === undefined)
-    await dryRun(call, client, id, order).then(
-      (plan) => warnOfRegains(call, plan),
-      (error: unknown) => {
-        if (!(error instanceof Failure)) throw error;
-      },
-    );
+  // There is no dry run, because the token may have one use. The warnings name what regains access.
   // A header holds bytes, and Go sends those of UTF-8.
   const source = ['X-Vault-Recover-Source-Path', Buffer.from(path).toString('latin1')] as const;
   const written = client

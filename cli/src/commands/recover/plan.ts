@@ -29,7 +29,7 @@ export async function planAndRecover(
   order: Order,
 ): Promise<ExitCode> {
   const plan = await dryRun(call, client, id, order);
-  const earlier = await earlierDeletions(client, id, plan);
+  const earlier = await earlierDeletions(call, client, id, plan);
   if (order.isDryRun || written(plan) === 0) return report(call, { run: plan, earlier });
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
@@ -42,7 +42,7 @@ export async function planAndRecover(
   return report(call, { run, earlier, shown: plan });
 }
 
-export async function dryRun(call: BaseCall, client: Client, id: string, order: Order): Promise<Recovery> {
+async function dryRun(call: BaseCall, client: Client, id: string, order: Order): Promise<Recovery> {
   const plan = await finished(call, client, `Error in the dry run for ${order.path}`, {
     ...requestOf(id, order),
     dry_run: true,
@@ -56,7 +56,7 @@ export async function dryRun(call: BaseCall, client: Client, id: string, order: 
   return plan;
 }
 
-export function warnOfRegains({ host }: BaseCall, plan: Recovery): void {
+function warnOfRegains({ host }: BaseCall, plan: Recovery): void {
   const text = regainsText(plan);
   if (text !== '') host.stderr.write(`${text}\n\n`);
 }
@@ -66,6 +66,7 @@ function requestOf(snapshot_id: string, { path, to, isMissingOnly }: Order): Str
 }
 
 async function earlierDeletions(
+  { terminal }: BaseCall,
   client: Client,
   snapshot_id: string,
   plan: Recovery,
@@ -75,8 +76,11 @@ async function earlierDeletions(
     return deletedEarlier(plan, (await deletionsOf(client, { snapshot_id })).deleted);
   } catch (error) {
     // A token may be allowed to recover, but not to list deletions.
-    if (error instanceof Failure && /permission denied/.test(error.message)) return [];
-    throw error;
+    if (!(error instanceof Failure && /permission denied/.test(error.message))) throw error;
+    terminal.warn(
+      'It is unknown whether mounts were deleted before their namespace: this token may not read sys/recovery/deleted.',
+    );
+    return [];
   }
 }
 

@@ -63,13 +63,14 @@ async function page(
   const differences =
     fields.cursor === '' ? begin(comparisonOf(core, snapshot), asker, fields.prefix) : resume(asker, fields);
   const permits = new Permits(core, caller);
+  const filtered = !caller.acl.root;
   const changes: RecoveryChange[] = [];
   for (
     const end = clock.monotonic() + PAGE_MS_MAX;
     changes.length < fields.limit && clock.monotonic() < end;
   ) {
     const { done, value } = await differences.next();
-    if (done) return { changes, next: '' };
+    if (done) return { changes, next: '', filtered };
     if (value === undefined || !(await permits.show(value.permit))) continue;
     const { path, kind, change, tasks } = value;
     changes.push({ path: relativeTo(namespace, path), kind, change, recoverable: tasks !== undefined });
@@ -77,7 +78,7 @@ async function page(
   const [all, next] = [core.memory.of(PAUSED), uuid(entropy)];
   all.set(next, { asker, snapshotId: fields.snapshot_id, differences });
   for (const old of [...all.keys()].slice(0, -PAUSED_MAX)) all.delete(old);
-  return { changes, next };
+  return { changes, next, filtered };
 }
 
 const read = reaching({

@@ -27,7 +27,7 @@ import { COMPARED, type EntryChange, entryChanges, familiesOf } from './entry-ch
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
 import { STAYS_REVOKED } from './later-changes.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
-import { settingOrder } from './settings.ts';
+import { hasDefaults, settingOrder } from './settings.ts';
 import { MOUNT_KEEPS, tunedOf, tuning } from './system-items.ts';
 import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
@@ -242,6 +242,11 @@ async function differenceOf(
     const place = { view: await viewFor(core, live, now), mount: now, time: core.env.clock.now() };
     change = (await rule.exists(place, name)) ? 'changed' : 'deleted';
   }
+  if (change === 'created' && found.kind === 'config' && entry.family && hasDefaults(entry.family))
+    return {
+      ...found,
+      stays: { effect: 'newer', reason: 'It had its defaults then. To get them back, recover this path.' },
+    };
   return change === 'created'
     ? { ...found, ...CREATED }
     : { ...found, change, tasks: () => [itemTask(order, true)] };

@@ -6,12 +6,13 @@ import { type Namespace, namespacePath, relativeTo } from '../../../base/namespa
 import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Caller, Context } from '../../../model/logical/context.ts';
+import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import type { Core } from '../../kernel/core.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
 import { CommitShare } from './commit-share.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { LaterWrites } from './later-writes.ts';
-import { Permits } from './permits.ts';
+import { lacking, Permits } from './permits.ts';
 import { type Order, type Planned, planRecovery } from './plan.ts';
 import { Report } from './report.ts';
 import type { Outcome, Run, Task } from './task.ts';
@@ -175,7 +176,10 @@ export class RecoveryJob {
 async function attempt(run: Run, permits: Permits, task: Task, isEssential: boolean): Promise<Outcome> {
   try {
     if (!(await permits.allow(task.permits))) {
-      if (isEssential) throw deniedByPolicy();
+      if (isEssential)
+        throw run.caller.acl.reaches(relativeTo(run.request.namespace, mountRequestPath(task.target)))
+          ? lacking(run, task.permits)
+          : deniedByPolicy();
       return { result: 'refused', reason: 'permission denied' };
     }
     return await task.perform(run, permits);

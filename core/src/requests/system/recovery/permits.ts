@@ -1,12 +1,13 @@
 /** What today's policies let the caller see and recover. Each namespace is asked by itself, as for a request to it. */
 
-import { type Namespace, namespaceId, namespacePath } from '../../../base/namespace.ts';
+import { type Namespace, namespaceId, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { badRequest, invalidToken } from '../../../base/refusal.ts';
+import { badRequest, deniedByPolicy, invalidToken, type Refusal } from '../../../base/refusal.ts';
 import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { quoted } from '../../../model/mounts/mount-path.ts';
 import { descend, liveChain } from '../../../model/namespaces/registry.ts';
 import type { AccessPath, Acl } from '../../../model/policy/acl.ts';
 import { aclBelow } from '../../../model/policy/acl-below.ts';
@@ -41,6 +42,15 @@ export function mountPermit(
 
 export function namespacePermit(parent: Namespace | undefined, name: string): Permit {
   return { namespace: parent, path: `sys/namespaces/${name}`, needs: OF_WHOLE };
+}
+
+/** Names the rules that a recovery needs, as a policy of the caller's namespace would have them. */
+export function lacking({ caller }: { readonly caller: Caller }, permits: readonly Permit[]): Refusal {
+  const rules = permits.map(
+    ({ namespace, path, needs }) =>
+      `${needs.map(quoted).join(' and ')} on ${quoted(relativeTo(caller.token.namespace, namespacePath(namespace) + path))}`,
+  );
+  return deniedByPolicy(`it needs ${[...new Set(rules)].join(', and ')}`);
 }
 
 /** A copy would serve what the API lock of its original holds back, or change what its own lock protects. */

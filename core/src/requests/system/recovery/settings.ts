@@ -52,18 +52,25 @@ export function settingOrder(
   return { mounts, rule, from: name, to: name };
 }
 
+/** Whether removing its entry only brings the defaults back. One that holds a credential is never removed. */
+export function hasDefaults({ keys, class: of, isFollowed }: KeyFamily): boolean {
+  return of === 'setting' && !keys.endsWith('/') && !isFollowed;
+}
+
 /** The setting that the snapshot has at a path below the mount. */
 export async function settingAt(
-  { core, past, pace }: Comparison,
+  { core, past, live, pace }: Comparison,
   mounts: Pair<MountEntry>,
   below: string,
 ): Promise<ItemOrder | undefined> {
   const base = mountRequestPath(mounts.now);
   const view = await viewFor(core, past, mounts.past);
+  const present = await viewFor(core, live, mounts.now);
   const changesOf = entryChanges(core, past, view, mounts.now);
-  const inFamily = async ({ keys }: KeyFamily) => {
-    for await (const key of keysBelow(view, keys)) {
-      for (const change of await changesOf(key, await view.get(key), undefined)) {
+  const inFamily = async (family: KeyFamily) => {
+    for await (const key of keysBelow(view, family.keys)) {
+      const value = (await view.get(key)) ?? (hasDefaults(family) ? await present.get(key) : undefined);
+      for (const change of await changesOf(key, value, undefined)) {
         // The large families have rules of their own.
         if (itemAt(core, mounts.now, change.path.slice(base.length))) return undefined;
         if (change.path === base + below) return settingOrder(core, mounts, change);
@@ -87,7 +94,11 @@ async function planEntry(
   key: string,
 ): Promise<RecoveryPlan | undefined> {
   const [past, here] = [await at.past.view.get(key), await at.view.get(key)];
-  if (past === undefined) return undefined;
+  if (past === undefined) {
+    const none = new Map([[key, undefined]]);
+    const reset = hasDefaults(family) ? await rule.plan(mendingFor(at, none), none) : undefined;
+    return reset && { here, isSame: here === undefined, apply: reset.apply };
+  }
   const value = (await carried(await withPresent(at, key), family, key)) ?? here;
   if (value === undefined) return undefined;
   const rows = new Map<string, Bytes | undefined>([[key, value]]);

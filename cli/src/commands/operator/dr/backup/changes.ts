@@ -65,7 +65,7 @@ Usage: {program} operator dr backup changes [options] [PREFIX]
 
 /** Stops at the first page that exceeds `limit`. */
 async function changesOf(
-  { host }: BaseCall,
+  { host, terminal }: BaseCall,
   client: Client,
   query: Query,
   { limit, created }: { readonly limit: number; readonly created: boolean },
@@ -82,6 +82,10 @@ async function changesOf(
       { ...query, ...(cursor && { cursor }) },
     );
     found.push(...page.changes.filter(({ change }) => created || change !== 'created'));
+    if (page.filtered && cursor === '' && terminal.format === 'table') {
+      showProgress(host, '');
+      terminal.warn('Only the paths that this token may read or recover are listed.');
+    }
     cursor = page.next;
   } while (cursor !== '' && found.length <= limit);
   return found;

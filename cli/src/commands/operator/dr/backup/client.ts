@@ -29,7 +29,7 @@ const DOING: Readonly<Record<BackupTask, string>> = {
 };
 
 const ON_A_SECONDARY =
-  'A DR secondary supports only "backup status", with -dr-token. Run the other commands on the primary.';
+  'This needs "read" on sys/replication/dr/backup/status. A DR secondary supports only "backup status", with -dr-token. Run the other commands on the primary.';
 
 /** `-time` for the API. An invalid one has exit code 2 in these commands, like a time that the server refuses. */
 export function timeField(text: string): string {
