@@ -66,7 +66,8 @@ test('-missing-only is suggested only where the server has it', async () => {
 test('what regains access is named first, once, and before anything is written', async () => {
   const named = /^[^\n]*WARNING! These will regain access:.*users\/eve.*not listed: 2/s;
   for (const args of [[], ['-yes'], ['-yes', '-format=json']]) {
-    for (const path of ['team/', 'team/a']) {
+    // One item without flags is Vault's request, which the next test has.
+    for (const path of args.length > 0 ? ['team/', 'team/a'] : ['team/']) {
       const { before = '', out } = await recover(args, { ...REGAINS, path });
       assert.match(before, named, `${args} ${path}`);
       assert.doesNotMatch(out, /WARNING/);
@@ -75,9 +76,11 @@ test('what regains access is named first, once, and before anything is written',
   assert.match((await recover(['-dry-run'], REGAINS)).out, named);
 });
 
-test('a script that recovers an API path sends only the request of Vault', async () => {
-  const { code, asked } = await recover(['-non-interactive'], { path: 'team/a' });
-  assert.deepEqual([code, asked.map(({ method }) => method)], [0, ['PUT']]);
+test('the recovery of an API path sends only the request of Vault, which a token with one use allows', async () => {
+  for (const args of [[], ['-non-interactive']]) {
+    const { code, asked } = await recover(args, { path: 'team/a' });
+    assert.deepEqual([code, asked.map(({ method }) => method)], [0, ['PUT']]);
+  }
 });
 
 test('everything that is left out is named, and only what is unrecoverable fails the command', async () => {
