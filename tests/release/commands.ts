@@ -127,4 +127,15 @@ async function recovery(client: Client): Promise<void> {
   await client.show('recover', '-dry-run -snapshot-id=$snapshot plain/');
   await client.mustRun('recover -yes -snapshot-id=$snapshot plain/');
   await client.mustRun('operator raft snapshot unload $snapshot');
+
+  // The merge of two entities cannot be undone.
+  await client.post('identity/entity', { name: 'merged' }, { merged: 'data.id' });
+  await client.post('identity/entity', { name: 'heir' }, { heir: 'data.id' });
+  await client.mustRun('operator raft snapshot save $folder/entities.snap');
+  await client.mustRun('operator raft snapshot load -format=json $folder/entities.snap', {
+    snapshot: 'data.snapshot_id',
+  });
+  await client.post('identity/entity/merge', { from_entity_ids: '$merged', to_entity_id: '$heir' });
+  await client.run('recover -yes -snapshot-id=$snapshot identity/');
+  await client.mustRun('operator raft snapshot unload $snapshot');
 }

@@ -22,6 +22,11 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
       'DR secondary down, POST sys/replication/performance/primary/paths-filter/c',
     ].map((step) => ({ change: new RegExp(`${step}: status 200 became status 204`), reason: WAS_204 })),
     {
+      change: /recovery, holdfast recover .* identity\/: exit code 0 became exit code 2/,
+      reason:
+        'An entity stayed missing, and the documented exit code for an item that was not recovered is 2.',
+    },
+    {
       change: /after a rekey, POST sys\/replication\/dr\/secondary\/enable: status 400 became status 200/,
       reason: 'The activation token had not expired, and 0.2.0 accepted it.',
     },
