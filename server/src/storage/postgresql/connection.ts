@@ -1,6 +1,7 @@
 /**
  * One connection to the database, made when it is needed and anew when it was lost. Statements go out at once, one behind
- * the other, and are answered in order; each is a transaction of its own.
+ * the other, and are answered in order; each is a transaction of its own. Through a pooler each waits for the answer to the one
+ * before it, because a pooler may give the session away while the next statement is still arriving.
  *
  * Of several hosts the one that takes writes is used (hosts.ts): a replica may lack what was just written.
  */
@@ -30,7 +31,7 @@ const KEEP_ALIVE_MS = 10_000;
 const CLOSE_MS_MAX = 1000;
 const BYTEA = 17;
 
-const FACTS = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on'";
+const FACTS = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on', pg_backend_pid()";
 
 /** A host, and whether to speak TLS with it. */
 type Way = DatabaseHost & { readonly tls: boolean };
@@ -42,6 +43,8 @@ export class Connection {
   readonly #log: Log | undefined;
   readonly #hosts: Hosts;
   #client: Promise<pg.Client> | undefined;
+  /** For each client that speaks to a pooler, the end of its last statement. */
+  readonly #pooled = new WeakMap<pg.Client, Promise<unknown>>();
   readonly #closing = new AbortController();
   /** Whether the log has said that the connection is not encrypted. */
   #warned = false;
@@ -64,9 +67,26 @@ export class Connection {
    */
   async run(asked: string, values: readonly Parameter[], msMax: number): Promise<readonly Row[]> {
     const until = performance.now() + msMax;
-    const client = await this.#connectedWithin(msMax);
+    const msLeft = () => Math.max(1, Math.ceil(until - performance.now()));
+    const client = await this.#within(msMax, this.#connected());
+    const earlier = this.#pooled.get(client);
+    if (earlier === undefined) return this.#send(client, asked, values, msLeft());
+    const answer = this.#within(msLeft(), earlier).then(() => this.#send(client, asked, values, msLeft()));
+    this.#pooled.set(
+      client,
+      Promise.allSettled([earlier, answer]).then(() => undefined),
+    );
+    return answer;
+  }
+
+  async #send(
+    client: pg.Client,
+    asked: string,
+    values: readonly Parameter[],
+    msMax: number,
+  ): Promise<readonly Row[]> {
     try {
-      return await ask(client, asked, values, Math.max(1, Math.ceil(until - performance.now())));
+      return await ask(client, asked, values, msMax);
     } catch (error) {
       const problem = statementProblem(error);
       if (problem.kind === 'lost') this.#drop(client);
@@ -80,7 +100,7 @@ export class Connection {
     if (client !== undefined) await leave(client);
   }
 
-  async #connectedWithin(msMax: number): Promise<pg.Client> {
+  async #within<T>(msMax: number, wanted: Promise<T>): Promise<T> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const late = new Promise<never>((_, reject) => {
       const places = this.#address.hosts.map(placeText).join(', ');
@@ -88,7 +108,7 @@ export class Connection {
       timer = setTimeout(() => reject(new DatabaseProblem('unreached', text)), msMax);
     });
     try {
-      return await Promise.race([this.#connected(), late]);
+      return await Promise.race([wanted, late]);
     } finally {
       clearTimeout(timer);
     }
@@ -167,7 +187,9 @@ export class Connection {
       const [facts] = await logIn(client, this.#address.auth)
         .then(() => ask(client, FACTS, [], this.#address.connectMsMax))
         .catch(unreached);
-      const [replica, readOnly] = facts ?? [true, true];
+      const [replica, readOnly, processId] = facts ?? [true, true];
+      // A pooler announces a process ID of its own at the login.
+      if (processId !== Reflect.get(client, 'processID')) this.#pooled.set(client, Promise.resolve());
       if (replica) {
         throw new DatabaseProblem('unreached', `the database at ${database} is a read-only replica`);
       }

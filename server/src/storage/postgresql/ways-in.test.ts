@@ -1,4 +1,5 @@
 /** How a database is reached, and which tables serve. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -14,6 +15,7 @@ import { must, needPrograms, needRoot } from '../../../../tools/need.ts';
 import { systemClock, systemEntropy } from '../../process/world.ts';
 import { witnessOf } from '../../witness/testing/contract.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
+import { Connection } from './connection.ts';
 import { postgresqlLeaser } from './leaser.ts';
 import { openPostgresqlEngine } from './open.ts';
 
@@ -293,6 +295,18 @@ default_pool_size = 3
     });
     const haTable = 'pooled_locks';
     const storage = { ...databaseConfig(server.url('', port), { table: 'pooled', haTable }), haTable };
+    // A long statement is still arriving at the pooler when the one before it ends.
+    const texts = Array.from({ length: 150 }, (_, at) => 'x'.repeat(at % 2 === 0 ? at : 200_000 + at));
+    const measure = async () => {
+      const connection = new Connection(storage.address);
+      const lengths = texts.map((text) => connection.run('SELECT length($1::text)', [text], 120_000));
+      const rows = await Promise.all(lengths).finally(() => connection.close());
+      assert.deepEqual(
+        rows.flat(2),
+        texts.map(({ length }) => length),
+      );
+    };
+    await Promise.all([measure(), measure(), measure(), measure()]);
     const engine = await openPostgresqlEngine(storage);
     const leaser = postgresqlLeaser(storage, { clock: systemClock() });
     const info = { id: 'a', hostname: '', apiAddress: '', clusterAddress: '', version: '' };
@@ -300,11 +314,12 @@ default_pool_size = 3
     const fence = await engine.acquire();
     const names = Array.from({ length: 100 }, (_, index) => `k${String(index).padStart(3, '0')}`);
     await Promise.all(
-      names.flatMap((key) => [
+      names.flatMap((key, at) => [
         engine.commit([{ key, value: utf8(key) }], fence),
         engine.get(key),
         engine.range({ from: key, limit: 3 }),
-        leaser.echo(info),
+        // Each waits for the disk, and all share one connection and a limit of two seconds.
+        at % 10 === 0 && leaser.echo(info),
       ]),
     );
     const found = await engine.range({ from: '', limit: 200 });
