@@ -40,7 +40,11 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'ldap/entry-form.tsx': { screens: ['ldap-role-edit'] },
   'database/entry-form.tsx': { screens: ['database-role-edit'] },
   'backups/create.tsx': { screens: ['backup-create'], valid: { Name: 'other' } },
-  'backups/restore.tsx': { screens: ['backup-restore'], unguarded: 'a dry run' },
+  'backups/restore.tsx': {
+    screens: ['backup-restore'],
+    valid: { 'Point in time': '03:12' },
+    unguarded: 'a dry run',
+  },
   'backups/settings.tsx': { screens: ['backup-settings'] },
   'recover/changes.tsx': { screens: ['recover-changes'], sendsNothing: true, unguarded: 'a filter' },
   'recover/plan.tsx': {
