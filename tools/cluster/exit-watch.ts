@@ -8,22 +8,21 @@ export const UNEXPECTED_EXIT = 'UNEXPECTED EXIT: ';
 const CRASH = /internal error; the server is stopping|a request worker exited and will be replaced.*Error\b/;
 const LOG_LENGTH_MAX = 2000;
 
+/** `or-abort` also excuses a crash of native code: LevelDB aborts on some damaged table files. */
+export type MayExit = boolean | 'or-abort';
+
 export class ExitWatch {
   readonly #child: ChildProcess;
   readonly #sent = new Set<NodeJS.Signals>();
 
-  /** `mayExit` is asked at the exit. It never excuses an uncaught exception, an abort or a segmentation fault. */
-  constructor(child: ChildProcess, name: string, readLog: () => string, mayExit = (): boolean => false) {
+  /** `mayExit` is asked at the exit. It never excuses an uncaught exception. */
+  constructor(child: ChildProcess, name: string, readLog: () => string, mayExit = (): MayExit => false) {
     this.#child = child;
     child.once('exit', (code, signal) => {
       const log = readLog();
-      if (
-        !CRASH.test(log) &&
-        signal !== 'SIGSEGV' &&
-        signal !== 'SIGABRT' &&
-        (mayExit() || this.#wasRequested(signal))
-      )
-        return;
+      const isAbort = signal === 'SIGABRT' || signal === 'SIGSEGV';
+      const isExcused = isAbort ? mayExit() === 'or-abort' : mayExit() !== false;
+      if (!CRASH.test(log) && (isExcused || this.#wasRequested(signal))) return;
       const how = signal ?? `exit code ${code}`;
       console.error(`${UNEXPECTED_EXIT}${name} ended with ${how}\n${log.slice(-LOG_LENGTH_MAX)}`);
       process.once('exit', () => {

@@ -8,7 +8,7 @@ import { ROOT } from '../layers.ts';
 import { SetupError, TimeoutError } from '../retryable.ts';
 import { type Answer, type ApiOptions, callApi } from './api.ts';
 import { type TlsFiles, writeTlsFiles } from './certificates.ts';
-import { ExitWatch } from './exit-watch.ts';
+import { ExitWatch, type MayExit } from './exit-watch.ts';
 import { freePort } from './ports.ts';
 
 export type NodeOptions = {
@@ -101,7 +101,7 @@ export class ClusterNode {
   /** For the next start. */
   launch: Launch;
   /** Set by a test whose fault may make the server stop itself. Otherwise such an exit fails the test file. */
-  mayExit = false;
+  mayExit: MayExit = false;
   #process: ChildProcess | undefined;
   #watch: ExitWatch | undefined;
   /** The one that was started last, stopped or not. */
@@ -205,7 +205,7 @@ ${options.extraConfig ?? ''}
     this.#last = child;
     // An exit during the start is reported to the caller.
     let isStarting = true;
-    this.#watch = new ExitWatch(child, this.name, readLog, () => isStarting || this.mayExit);
+    this.#watch = new ExitWatch(child, this.name, readLog, () => this.mayExit || isStarting);
     await until(`${this.name} answers`, async () => {
       if (child.exitCode !== null || child.signalCode !== null) {
         const message = `${this.name} stopped:\n${readLog().slice(-2000)}`;

@@ -112,7 +112,7 @@ export const rotPrimaryScenario: Scenario = {
     await a.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
     await a.site.node.stop('SIGKILL');
-    a.site.node.mayExit = true;
+    a.site.node.mayExit = 'or-abort';
     const { dataFolder } = a.site.node;
     const clean = `${dataFolder}.clean`;
     cpSync(dataFolder, clean, { recursive: true });
@@ -149,7 +149,7 @@ export const rotSecondaryScenario: Scenario = {
     await prepare(world, a, b, history, `rot-${world.seed}`, WRITES_FOR_PAGES);
     await b.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
-    b.site.node.mayExit = true;
+    b.site.node.mayExit = 'or-abort';
     const { dataFolder } = b.site.node;
     const clean = `${dataFolder}.clean`;
     const seen: Record<string, number> = {};
