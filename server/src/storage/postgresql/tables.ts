@@ -10,7 +10,7 @@ const ASK_MS_MAX = 30_000;
 
 type Tables = Pick<PostgresqlConfig, 'table' | 'haTable' | 'createTables'>;
 
-/** Encoding, fsync, and the collation of the column `key`: undefined when the table is missing. */
+/** Encoding, fsync, and the collation of the column `key`: null when that is missing. */
 const FACTS = `
   SELECT current_setting('server_encoding'), current_setting('fsync'), (
     SELECT CASE WHEN c.collname = 'default' THEN d.datcollate ELSE c.collname END
@@ -43,7 +43,7 @@ export async function prepareTables(connection: Connection, tables: Tables, log?
     const [encoding, fsync, collation, found, haFound] = row as readonly [
       string,
       string,
-      string,
+      string | null,
       boolean,
       boolean,
     ];
@@ -57,8 +57,11 @@ export async function prepareTables(connection: Connection, tables: Tables, log?
     }
     if (!now.found) await createTable(connection, storeText(table));
     if (haTable !== undefined && !now.haFound) await createTable(connection, lockText(haTable));
-    now = await facts();
   }
+  // `to_regclass` also finds a table that another node has created since the statement's snapshot, which lacks its columns.
+  if (now.collation === null) now = await facts();
+  if (now.collation === null)
+    throw new Fault(`the table "${table}" has no text column "key": give another "table"`);
   for (const name of haTable === undefined ? [table] : [table, haTable])
     await refuseWithoutRights(connection, name);
   if (now.encoding !== 'UTF8') {

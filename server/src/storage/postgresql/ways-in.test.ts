@@ -18,6 +18,7 @@ import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.t
 import { Connection } from './connection.ts';
 import { postgresqlLeaser } from './leaser.ts';
 import { openPostgresqlEngine } from './open.ts';
+import { prepareTables } from './tables.ts';
 
 let server: PostgresqlServer;
 before(async () => {
@@ -228,6 +229,25 @@ test('a column that sorts by a language is refused', async () => {
     'CREATE TABLE sorted (parent_path text, path text, key text COLLATE "en-x-icu", value bytea, PRIMARY KEY (path, key)); ALTER TABLE sorted OWNER TO vault',
   );
   await assert.rejects(works(server.url(), { table: 'sorted' }), /sorts by "en-x-icu": it needs COLLATE "C"/);
+});
+
+test('a table without the column "key" is refused', async () => {
+  await server.sql('CREATE TABLE orders (id int); ALTER TABLE orders OWNER TO vault');
+  await assert.rejects(works(server.url(), { table: 'orders' }), /"orders" has no text column "key"/);
+});
+
+test('a table that another node creates during the first statement is accepted', async (t) => {
+  const config = databaseConfig(server.url(), { table: 'raced' });
+  const connection = new Connection(config.address);
+  t.after(() => connection.close());
+  const run = connection.run.bind(connection);
+  // The transaction gives the first statement a snapshot from before the table.
+  await run('BEGIN ISOLATION LEVEL REPEATABLE READ', [], 30_000);
+  await run('SELECT 1', [], 30_000);
+  await works(server.url(), { table: 'raced' });
+  const first: typeof run = (...statement) => run(...statement).finally(() => run('COMMIT', [], 30_000));
+  t.mock.method(connection, 'run', first, { times: 1 });
+  await assert.doesNotReject(prepareTables(connection, config));
 });
 
 test('a table that grows is read by its index, however small it was at first', async () => {
