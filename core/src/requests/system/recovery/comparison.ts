@@ -11,6 +11,7 @@ import { localPrefix, type MountEntry, mountPrefix } from '../../../model/mounts
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
 import { eachMount } from '../../../model/mounts/walk.ts';
 import { childNames, childNamespace, type NamespaceEntry } from '../../../model/namespaces/registry.ts';
+import { eachKey } from '../../../storage/barrier/listing.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, type Store, type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
@@ -71,13 +72,7 @@ export async function* mountsOfNamespace(
 
 /** The keys in a folder. Without a trailing slash, `keys` is one key, which need not exist. */
 export async function* keysBelow(view: ReadTx, keys: string): AsyncGenerator<string> {
-  if (!keys.endsWith('/')) return yield keys;
-  for (
-    let page = await view.scan(keys, PAGE_KEYS_MAX);
-    page.length > 0;
-    page = await view.scan(keys, PAGE_KEYS_MAX, page.at(-1))
-  )
-    yield* page;
+  yield* keys.endsWith('/') ? eachKey(view, keys, PAGE_KEYS_MAX) : [keys];
 }
 
 /** The child namespaces that requests reach. */

@@ -144,7 +144,7 @@ export function inSameMount(comparison: Comparison, mount: MountEntry, path: str
 }
 
 /** The setting at a path, unless that names an item: `config` is also the name of a secret, if the snapshot has one. */
-export async function settingFor(
+async function settingFor(
   comparison: Comparison,
   mounts: Pair<MountEntry>,
   typed: string,
