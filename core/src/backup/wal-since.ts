@@ -1,21 +1,34 @@
-/** The WAL entries since a snapshot: from incremental backups as far as this cluster has dropped them, then from its own WAL. */
+/**
+ * The WAL entries since a snapshot: from incremental backups as far as this cluster has dropped them, then from its own WAL.
+ * Across a restore they lead to the restore point, or, if the restore undid the snapshot, to the last entry before the restore.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
+import { type RestoreLink, restoreLinksAfter, type WalPoint } from '../replication/dr/restores.ts';
+import { keyringIn, ownStrandedRows, walEntriesFrom } from '../replication/skeleton/stranded/rows.ts';
+import { listStranded } from '../replication/skeleton/stranded/set.ts';
 import { INCREMENT_NAME, type StateSink } from '../storage/archive/archive.ts';
 import { readMessages } from '../storage/archive/read.ts';
-import type { EncodedRecord, LogRecord, Position, Reading } from '../storage/ledger/ledger.ts';
+import type { EncodedRecord, LogRecord, Reading } from '../storage/ledger/ledger.ts';
 import { decodeRecord } from '../storage/ledger/wal/record.ts';
 import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
-import { type BackupFile, indexOf, type Point, pointOf } from './file-name.ts';
+import { type BackupFile, indexOf, lineageOf, type Point, pointOf } from './file-name.ts';
 import type { Source } from './source.ts';
 
 /** Moves on with each entry that `take` has got. */
 export type WalReader = {
-  position: Pick<Position, 'index' | 'hash'>;
+  position: WalPoint;
   readonly take: (record: LogRecord) => Promise<void>;
+  /** Gets the keyring of the stranded entries that follow. */
+  readonly useKeyring: (kept: Bytes) => void;
+  /** A restore has undone the snapshot and the entries so far. Those that follow change older data. */
+  readonly rewind: () => void;
 };
+
+/** The part of the history that ends in a restore. */
+type Leg = { readonly end: WalPoint; readonly resumed: WalPoint; readonly isUndone: boolean };
 
 const PAGE_BYTES_MAX = 256 * 1024;
 
@@ -31,15 +44,32 @@ export async function readWalSince(
   const { ledger } = deps.barrier;
   const hold = { needs: Math.max(ledger.oldest(), reader.position.index + 1) };
   const failures: unknown[] = [];
-  ledger.logReaders.add(hold);
-  try {
-    if (await readOwn(ledger, reader)) return true;
+  const reach = async (end: WalPoint | undefined, readLocal: () => Promise<boolean>) => {
+    if (await readLocal()) return true;
     for (const open of sources) {
       await open()
-        .then((source) => readFiles(deps, source, reader))
+        .then((source) => readFiles(deps, source, reader, end))
         .catch((failure: unknown) => failures.push(failure));
-      if (await readOwn(ledger, reader)) return true;
+      if (await readLocal()) return true;
     }
+    return false;
+  };
+  const crossRestores = async () => {
+    const { index } = reader.position;
+    const links = await deps.barrier.read((tx) => restoreLinksAfter(tx, index));
+    for (const { end, resumed, isUndone } of legsFrom(index, links)) {
+      if (!(await reach(end, () => readStranded(deps, reader, end)))) return false;
+      if (isUndone) reader.rewind();
+      reader.position = resumed;
+    }
+    return links.length > 0;
+  };
+  ledger.logReaders.add(hold);
+  try {
+    const own = () => readOwn(ledger, reader);
+    // The backups come before the restores, because a failover may have undone those.
+    if ((await reach(undefined, own)) || ((await crossRestores()) && (await reach(undefined, own))))
+      return true;
   } finally {
     ledger.logReaders.delete(hold);
   }
@@ -75,6 +105,42 @@ export async function readIncrement(
     .read((state) => readMessages(state, sha256, sink));
 }
 
+/** Oldest first. A restore that a later one has undone is passed over. */
+function legsFrom(index: number, links: readonly RestoreLink[]): readonly Leg[] {
+  const legs: Leg[] = [];
+  for (const { ended, restored, resumed } of links) {
+    if (resumed.index > (legs.at(-1)?.end.index ?? resumed.index)) continue;
+    const isUndone = restored.index < index;
+    legs.push({ end: isUndone ? ended : restored, resumed, isUndone });
+  }
+  return legs.reverse();
+}
+
+/** Reads towards `end` in the stranded sets of restores. Whether the reader is there. */
+async function readStranded({ barrier }: BackupDeps, reader: WalReader, end: WalPoint): Promise<boolean> {
+  const rows = ownStrandedRows(barrier);
+  for (const set of await barrier.read(listStranded)) {
+    const { index } = reader.position;
+    if (set.cause !== 'restore' || index >= end.index || index + 1 < set.from || index >= set.to) continue;
+    const keyring = await keyringIn(rows, set);
+    if (keyring !== undefined) reader.useKeyring(keyring);
+    // The hash of an entry is known from its successor, and that of the last one from the set.
+    let previous: LogRecord | undefined;
+    const pass = async (point: WalPoint) => {
+      if (previous?.index !== point.index || point.index > end.index) return;
+      if (previous.previousHash !== reader.position.hash) return;
+      await reader.take(previous);
+      reader.position = point;
+    };
+    for await (const record of walEntriesFrom(rows, set, index + 1)) {
+      await pass({ index: record.index - 1, hash: record.previousHash });
+      previous = record;
+    }
+    await pass(set.head);
+  }
+  return reader.position.hash === end.hash;
+}
+
 async function readOwn(ledger: Reading, reader: WalReader): Promise<boolean> {
   const head = ledger.head();
   if (reader.position.index >= head.index) return reader.position.hash === head.hash;
@@ -96,14 +162,42 @@ async function advance(reader: WalReader, records: readonly EncodedRecord[]): Pr
   }
 }
 
-async function readFiles(deps: BackupDeps, { destination, files }: Source, reader: WalReader): Promise<void> {
-  for (const file of await chainOf(deps.barrier.ledger, files, reader.position.index))
-    await readIncrement(deps, destination, file, (records) => advance(reader, records));
+/** Up to `end`, or else into this cluster's WAL. */
+async function readFiles(
+  deps: BackupDeps,
+  { destination, files }: Source,
+  reader: WalReader,
+  end: WalPoint | undefined,
+): Promise<void> {
+  const { ledger } = deps.barrier;
+  const isLast = async (file: BackupFile) =>
+    end
+      ? hasEntry(deps, destination, file, end)
+      : indexOf(file.to) + 1 >= ledger.unbrokenFrom() && isInWal(ledger, file.to);
+  const isWanted = ({ index }: EncodedRecord) => end === undefined || index <= end.index;
+  for (const file of await chainOf(isLast, files, reader.position.index))
+    await readIncrement(deps, destination, file, (records) => advance(reader, records.filter(isWanted)));
 }
 
-/** The increments from `index` into this cluster's WAL. They are found backwards, because a failover forks the files. */
+async function hasEntry(
+  deps: BackupDeps,
+  destination: Destination,
+  file: BackupFile,
+  entry: WalPoint,
+): Promise<boolean> {
+  if (file.to === pointOf(entry)) return true;
+  if (file.lineage !== lineageOf(deps.barrier)) return false;
+  if (indexOf(file.from ?? file.to) >= entry.index || indexOf(file.to) <= entry.index) return false;
+  let isFound = false;
+  await readIncrement(deps, destination, file, async (records) => {
+    isFound ||= records.some(({ hash }) => hash === entry.hash);
+  });
+  return isFound;
+}
+
+/** The incremental backups from `index` to one that `isLast`. They are found backwards, because a failover forks the files. */
 async function chainOf(
-  ledger: Reading,
+  isLast: (file: BackupFile) => Promise<boolean>,
   files: readonly BackupFile[],
   index: number,
 ): Promise<readonly BackupFile[]> {
@@ -112,7 +206,7 @@ async function chainOf(
   );
   const endingAt = new Map(steps.map((file) => [file.to, file]));
   for (const last of steps) {
-    if (indexOf(last.to) + 1 < ledger.unbrokenFrom() || !(await isInWal(ledger, last.to))) continue;
+    if (!(await isLast(last))) continue;
     const chain: BackupFile[] = [];
     for (let file = endingAt.get(last.to); file?.from !== undefined; file = endingAt.get(file.from)) {
       chain.push(file);

@@ -232,6 +232,35 @@ test('a restore to the time of a deletion has every acknowledged write', async (
   assert.deepEqual((await a.call('LIST', 'secret/')).keys, names);
 });
 
+test('a recovery follows the incremental backups across a restore, and names the credentials at a gap', async (t) => {
+  const { start, pass } = sites(t);
+  const a = await start('a');
+  const { core } = a.vault;
+  const roleId = (name: string) => `auth/approle/role/${name}/role-id`;
+  await a.call('POST', 'sys/auth/approle', { type: 'approle' });
+  for (const name of ['before', 'after'])
+    await a.call('POST', `auth/approle/role/${name}`, { role_id: name });
+  await withBackup(a);
+  const time = pass();
+  pass();
+  await a.call('POST', roleId('before'), { role_id: 'new-before' });
+  const file = fileOf(await snapshotOf(core));
+  await a.call('POST', 'secret/undone', { time: pass() });
+  await core.backups.beforeRestore();
+  await core.replication.restore({ file, force: false, seal: () => assert.fail('sealed') });
+  await a.task('run');
+  await a.call('POST', roleId('after'), { role_id: 'new-after' });
+  await a.call('DELETE', 'sys/auth/approle');
+  assert.deepEqual((await recover(a, time, 'auth/approle/')).notes, []);
+  for (const name of ['before', 'after'])
+    assert.equal((await a.call('GET', roleId(name))).role_id, `new-${name}`);
+
+  await a.call('DELETE', 'sys/auth/approle');
+  await a.ledger.truncateBefore(a.ledger.head().index);
+  const { regains } = await recover(a, time, 'auth/approle/');
+  assert.match(JSON.stringify(regains), /role\/after.*replaced or revoked since/);
+});
+
 test('the backups have the last writes before the restore of a snapshot', async (t) => {
   const { start, pass } = sites(t);
   const a = await withBackup(await start('a'));

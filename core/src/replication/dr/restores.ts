@@ -6,20 +6,44 @@
 import { EMPTY } from '../../base/bytes.ts';
 import type { EpochStart } from '../../model/logical/context.ts';
 import { mountsInCluster } from '../../model/mounts/table.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
-import type { Reading } from '../../storage/ledger/ledger.ts';
+import type { Position, Reading } from '../../storage/ledger/ledger.ts';
+
+export type WalPoint = Pick<Position, 'index' | 'hash'>;
+
+/** A restore in place breaks the WAL's hash chain: it ends at `ended`, and goes on at `resumed` with the data of `restored`. */
+export type RestoreLink = Readonly<Record<'ended' | 'restored' | 'resumed', WalPoint>>;
 
 /** Own entries outlast the next restore, and local ones reach the secondaries. */
 const OWN_NOTES = 'own/core/restores/';
 const NOTES = 'local/core/restores/';
 const COPY_NOTES = 'own/replication/copy/';
+const LINKS = 'own/core/restore-links/';
 const NOTES_MAX = 1000;
 const TIME_MAX = 10 ** 15 - 1;
 
 /** The newest comes first in the order of keys. */
 export function restoreNote(ledger: Reading, now: number): Entry {
   return { key: `${OWN_NOTES}${TIME_MAX - Math.floor(now)}@${ledger.epochs().at(-1)?.id}`, value: EMPTY };
+}
+
+export function putRestoreLink(tx: Tx, { ended, restored, resumed }: RestoreLink): void {
+  const point = ({ index, hash }: WalPoint) => ({ index, hash });
+  const link: RestoreLink = { ended: point(ended), restored: point(restored), resumed: point(resumed) };
+  putJson(tx, LINKS + (Number.MAX_SAFE_INTEGER - resumed.index), link);
+}
+
+/** Of the restores after the WAL entry `index`, newest first. */
+export async function restoreLinksAfter(tx: ReadTx, index: number): Promise<readonly RestoreLink[]> {
+  const links: RestoreLink[] = [];
+  for (const key of await tx.scan(LINKS, NOTES_MAX)) {
+    const link = await getJson<RestoreLink>(tx, key);
+    if (link === undefined || link.resumed.index <= index) break;
+    links.push(link);
+  }
+  return links;
 }
 
 /** When this cluster last restored a backup or snapshot; 0 for never. */

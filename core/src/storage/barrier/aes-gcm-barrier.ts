@@ -192,6 +192,10 @@ class AesGcmBarrier implements BarrierControl {
     return this.#roots().info;
   }
 
+  cipherTermMin(): number {
+    return this.#roots().cipherTermMin;
+  }
+
   heldRootKey(id: string): Bytes | undefined {
     return this.#roots().held(id)?.slice();
   }

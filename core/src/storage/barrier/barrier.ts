@@ -75,6 +75,8 @@ export interface BarrierControl extends Store {
   rootKey(): Bytes;
   /** Of the root key in memory. Refusal 503 while sealed. */
   rootKeyInfo(): RootKeyInfo;
+  /** What `cipher` has sealed under a lower term is revoked. 0 if no rotation has revoked anything. */
+  cipherTermMin(): number;
   /** A copy of the present root key, or of one that this cluster had before. Wipe it after use. */
   heldRootKey(id: string): Bytes | undefined;
   /** The same for the key that opens the keyring of another ledger, such as an earlier backup. */

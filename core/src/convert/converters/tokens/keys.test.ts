@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BATCH_KEYS_CHECK_MS } from '../../../model/tokens/imported/batch-keys.ts';
 import { IMPORTED_BATCH_KEY, IMPORTED_HMAC_KEY } from '../../../model/tokens/keys.ts';
+import { snapshotOf } from '../../../replication/testing/snapshot.ts';
 import { converted } from '../../../testing/convert/converted.ts';
 import { accepted, HOUR_MS, HOUR_NS, TokenSource } from '../../../testing/convert/token-source.ts';
+import { restore } from '../../../testing/performance/steps.ts';
+import { Regions } from '../../../testing/regions.ts';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
 
 const WINDOW = 'sys/import/batch-tokens';
@@ -65,6 +68,25 @@ test('a rotation that revokes batch tokens revokes the imported ones too', async
   assert.deepEqual(await accepted(a, tokens), ['batch']);
   await sites.settle(a.write('sys/rotate/root', { revoke_batch_tokens: true }));
   assert.deepEqual(await accepted(a, tokens), []);
+});
+
+test('imported and native batch tokens outlast a restore, unless a rotation has revoked them', async (t) => {
+  const s = new TokenSource();
+  const { site } = await converted(t, s);
+  const keys = (await entry(site, IMPORTED_BATCH_KEY)) ?? assert.fail();
+  const regions = new Regions();
+  const a = await regions.add('a');
+  await a.vault.core.store.transact(async (tx) => tx.put(IMPORTED_BATCH_KEY, keys));
+  const native = await a.write('auth/token/create', { type: 'batch', policies: ['default'] });
+  const tokens = { imported: s.batch(), native: native.text('auth.client_token') };
+  const snapshot = await regions.settle(snapshotOf(a.vault.core));
+  const valid = [];
+  for (const revoke_batch_tokens of [false, true, false]) {
+    await regions.settle(a.write('sys/rotate/root', { revoke_batch_tokens }));
+    await restore(regions, a, snapshot);
+    valid.push(await accepted(a, tokens));
+  }
+  assert.deepEqual(valid, [['imported', 'native'], [], []]);
 });
 
 test('an imported batch token promotes a DR secondary, where a lost deletion of the keys is put back', async (t) => {

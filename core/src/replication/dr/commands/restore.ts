@@ -16,6 +16,7 @@
 import { type Bytes, toHex, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
+import { deleteBatchKeys } from '../../../model/tokens/imported/batch-keys.ts';
 import type { ArchiveFile, ArchiveRead } from '../../../storage/archive/archive.ts';
 import { readState, type StateRead } from '../../../storage/archive/read.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -46,7 +47,7 @@ import {
 import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, Plan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
-import { COPY_NOTE, restoreNote } from '../restores.ts';
+import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { CLUSTER_KEY, mustBeSealedBy, originOf } from '../snapshot.ts';
@@ -282,10 +283,14 @@ async function restoreInPlace(
       await options.hooks.carry(beside);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await beside.transact((tx) => beside.rotate(tx, barrier.keyStatus().term));
+      // Native batch tokens stay revoked through the root key. Imported ones are older than any rotation, and have keys in the data.
+      if (barrier.cipherTermMin() > 0) await beside.transact((tx) => deleteBatchKeys(tx, env));
       if (ledger.features().includes(FAILOVER_FEATURE))
         await beside.transact((tx) => storeFirstUse(deps, tx, FAILOVER_FEATURE));
       if (shares === 'restored') await noteRestoredShares(env, ledger, beside);
       else if (isRekeyed && !(await beside.read(isSetReadOnly))) await keepRekeyBackup(barrier, beside);
+      const link = { ended: ledger.head(), restored: head, resumed: staged.ledger.head() };
+      await beside.transact(async (tx) => putRestoreLink(tx, link));
       if (beside.rootKeyInfo().id !== barrier.rootKeyInfo().id) throw new Refusal(503, ROTATED);
       beside.seal();
     },

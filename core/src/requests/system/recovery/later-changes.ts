@@ -40,6 +40,12 @@ const ENDS = 'It was created after the snapshot and does not return, so what it 
 const NEWER = 'It was created after the snapshot, and does not return.';
 const UNNAMED = 'This concerns paths in it that this token may not see.';
 const ALL_RETURN = 'Later changes are unknown: all that it granted in the snapshot applies again.';
+const UNDONE = 'A restore undid a later change to it, which may have replaced its credential or revoked it.';
+const MAY_BE_REPLACED =
+  'It applies again as in the snapshot, with any credential that it had then. It may have been replaced or revoked since.';
+
+/** For each mount, so that a large one leaves room in the report for the others of its namespace. */
+const UNVERIFIED_NAMED_MAX = 1000;
 
 /**
  * Refusal 403 when access would return at a path that the caller is denied, or may write only under constraints. Under a new name, the
@@ -63,8 +69,22 @@ export async function laterChanges(run: Run, at: RecoveringMount): Promise<reado
   if (grants && !later.isKnown) {
     remarks.push({ ...whole, effect: 'regains', reason: ALL_RETURN });
     if (!run.caller.acl.root) for await (const path of grantingPaths(run, at)) await mustAllow(path);
+    let [named, unnamed] = [0, 0];
+    for await (const { path, kind } of unverified(run, at)) {
+      if (named < UNVERIFIED_NAMED_MAX && !(await permits.on(policyPath(path)))?.capabilities.has('deny')) {
+        remarks.push({ path, kind, effect: 'regains', reason: MAY_BE_REPLACED });
+        named++;
+      } else unnamed++;
+    }
+    const reason = `Not listed: ${unnamed} more of its credentials and grants, which may have been replaced since.`;
+    if (unnamed > 0) remarks.push({ ...whole, effect: 'regains', reason });
   }
-  for (const found of [guardingChanges(run, at), newerData(run, at), escapedEntities(run, at)]) {
+  for (const found of [
+    guardingChanges(run, at),
+    undoneChanges(run, at),
+    newerData(run, at),
+    escapedEntities(run, at),
+  ]) {
     for await (const { path, kind, effect, reason } of found) {
       if (effect === 'regains' && grants) await mustAllow(path);
       const rule = await permits.on(policyPath(path));
@@ -107,6 +127,20 @@ async function* guardingChanges(run: Run, at: RecoveringMount): Remarks {
   }
 }
 
+/** Of a stranded set, a recovery takes only the revocations. */
+async function* undoneChanges(run: Run, at: RecoveringMount): Remarks {
+  if (!at.later.isKnown) return;
+  const table = keyTableOf(run.core.backends, at.mount);
+  const changesOf = entryChanges(run.core, run.live, at.past.view, at.mount);
+  for (const key of await run.history.undoneOf(at.past.mount)) {
+    await run.pace();
+    const [family, past] = [familyOf(table, key), await at.past.view.get(key)];
+    if (family === undefined || !sameEntry(past, await carried(at, family, key))) continue;
+    for (const one of await changesOf(key, past, undefined))
+      if (!RESTRICTING.includes(one.kind)) yield { ...one, effect: 'regains', reason: UNDONE };
+  }
+}
+
 /** Secrets, and the mounts and children of a namespace. */
 async function* newerData(run: Run, { mount, past, isCopy }: RecoveringMount): Remarks {
   const [rules, owner] = [new Rules(run.core), ownerFor(run.core, mount)];
@@ -142,6 +176,23 @@ async function* escapedEntities({ pace }: Run, { tx, mount, past }: RecoveringMo
         reason: 'It is disabled, but its user can log in to the copy.',
       };
     await pace();
+  }
+}
+
+/** What returns although its later writes are unknown, credentials first. The settings of an auth method hold the keys that it trusts. */
+async function* unverified(run: Run, at: RecoveringMount): AsyncGenerator<EntryChange> {
+  const { mount, past } = at;
+  const changesOf = entryChanges(run.core, run.live, past.view, mount);
+  const table = keyTableOf(run.core.backends, mount);
+  const settings = mount.table === 'auth' ? (['setting'] as const) : [];
+  const classes = ['credential', 'key-material', ...settings, 'grant'] as const;
+  for (const family of classes.flatMap((one) => familiesOf(run.core, mount, [one]))) {
+    for await (const key of keysBelow(past.view, family.keys)) {
+      await run.pace();
+      if (familyOf(table, key) !== family) continue;
+      const changes = await changesOf(key, await carried(at, family, key), undefined);
+      yield* changes.filter(({ kind }) => !RESTRICTING.includes(kind));
+    }
   }
 }
 

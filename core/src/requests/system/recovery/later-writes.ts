@@ -28,6 +28,7 @@ import {
   type NamespaceEntry,
   nameOf,
 } from '../../../model/namespaces/registry.ts';
+import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
@@ -35,7 +36,7 @@ import type { Core } from '../../kernel/core.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
 import { GUARDING } from './later-changes.ts';
-import { readStranded, type Taker } from './stranded-writes.ts';
+import { readStranded, type Taker, undoneKeys } from './stranded-writes.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
 /** With `isStaged` a recovery wrote it, before the mount served. */
@@ -45,6 +46,8 @@ type Followed = {
   readonly keys: KeyTable | undefined;
   readonly writes: Map<string, Write[]>;
   readonly stranded: Map<string, LaterWrite[]>;
+  /** Keys that decide access, with a later write that a restore has undone. */
+  readonly undone: Set<string>;
   /** The UUIDs in `writes`. */
   readonly writers: Set<string>;
   /** By UUID, the namespace in which each began. */
@@ -77,6 +80,9 @@ const WRITE_BYTES = 256;
 const NAMES_MAX = 10_000;
 const QUOTA = /^\w+\/(?:core|logical\/[^/]+)\/quotas\//;
 
+/** A restore has discarded the key of a WAL entry. */
+class LostKey extends Error {}
+
 export class LaterWrites {
   /** Filled by `readAll`. */
   readonly passcodes: UsedPasscodes;
@@ -91,6 +97,13 @@ export class LaterWrites {
   readonly #reader: WalReader;
   #open: ReturnType<Core['barrier']['openerOf']>;
   #hasAllStranded: Promise<boolean> | undefined;
+  /** For the keys that a restore has taken out of the keyring. */
+  #openStranded: ReturnType<Core['barrier']['openerOf']>;
+  /** Set once a restore has undone the snapshot: the mounts that were written to after it, whose two histories cannot be merged. */
+  #forked: Set<Followed> | undefined;
+  /** Later WAL entries may be those of this recovery. */
+  readonly #startIndex: number;
+  #readingUndone: Promise<void> | undefined;
   #isKnown = true;
   #bytes = 0;
 
@@ -98,13 +111,25 @@ export class LaterWrites {
     const { core, snapshot } = comparison;
     this.passcodes = new UsedPasscodes(core.env);
     this.#comparison = comparison;
-    this.#reader = { position: snapshot, take: (record) => this.#take(record) };
+    this.#startIndex = core.barrier.ledger.head().index;
+    this.#reader = {
+      position: snapshot,
+      take: (record) => this.#take(record),
+      useKeyring: (kept) => {
+        this.#openStranded = core.barrier.openerOf(kept);
+      },
+      rewind: () => {
+        this.#forked ??= new Set();
+        this.#purged.clear();
+      },
+    };
     for (const mount of mounts) {
       this.#followed.set(followedAs(mount), {
         keys: keyTableOf(core.backends, mount),
         writes: new Map(),
         stranded: new Map(),
         homes: new Map([[mount.uuid, mount.namespace]]),
+        undone: new Set(),
         writers: new Set(),
         moved: new Set(),
         names: new Set(),
@@ -120,7 +145,7 @@ export class LaterWrites {
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
       !followed.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
-    const isKnown = await this.#readWal();
+    const isKnown = (await this.#readWal()) && !this.#forked?.has(followed);
     if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
     const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : nothing();
     const elsewhere = new Map(ofCopies);
@@ -142,6 +167,12 @@ export class LaterWrites {
     return this.#followed.get(followedAs(mount))?.names ?? [];
   }
 
+  async undoneOf(mount: MountEntry): Promise<Iterable<string>> {
+    this.#readingUndone ??= this.#readUndone();
+    await this.#readingUndone;
+    return this.#followed.get(followedAs(mount))?.undone ?? [];
+  }
+
   /** Up to the present. False when some writes are unknown. */
   async readAll(): Promise<boolean> {
     const hasAllStranded = await this.#readStranded();
@@ -150,7 +181,10 @@ export class LaterWrites {
 
   #readWal(): Promise<boolean> {
     return this.#reading.run(async () => {
-      this.#isKnown &&= await this.#comparison.core.backups.walSince(this.#reader);
+      this.#isKnown &&= await this.#comparison.core.backups.walSince(this.#reader).catch((error: unknown) => {
+        if (error instanceof LostKey) return false;
+        throw error;
+      });
       return this.#isKnown;
     });
   }
@@ -161,6 +195,19 @@ export class LaterWrites {
       (key) => this.passcodes.takerOf(key) ?? this.#takerOfRevocation(key),
     );
     return this.#hasAllStranded;
+  }
+
+  async #readUndone(): Promise<void> {
+    const { core, snapshot, pace } = this.#comparison;
+    for await (const key of undoneKeys(core, snapshot.index)) {
+      await pace();
+      const { followed, below } = this.#locate(key);
+      const family = familyOf(followed?.keys, below);
+      if (!followed || !family || !GUARDING.includes(family.class) || followed.undone.has(below)) continue;
+      this.#mustHaveRoom();
+      followed.undone.add(below);
+      this.#bytes += WRITE_BYTES;
+    }
   }
 
   #takerOfRevocation(key: string): Taker | undefined {
@@ -197,6 +244,7 @@ export class LaterWrites {
       const isOwnData = family?.class === 'data' && !family.isFollowed && uuid === followed.last.uuid;
       if (isOwnData && value !== undefined) addName(followed, below);
       if (family === undefined || !(family.isFollowed || GUARDING.includes(family.class))) continue;
+      if (index <= this.#startIndex) this.#forked?.add(followed);
       const known = writes.get(below) ?? [];
       // A change of the layout deletes an entry below one prefix and stores it below the other.
       const last = known.at(-1);
@@ -269,14 +317,15 @@ export class LaterWrites {
   }
 
   async #plaintext(key: string, stored: Bytes): Promise<Bytes> {
-    const known = this.#open?.(key, stored);
+    const known = this.#open?.(key, stored) ?? this.#openStranded?.(key, stored);
     if (known !== undefined) return known;
     const { barrier } = this.#comparison.core;
     this.#open = barrier.openerOf(await barrier.read((tx) => barrier.keyringToKeep(tx)));
     const value = this.#open?.(key, stored);
-    if (value === undefined)
-      throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
-    return value;
+    if (value !== undefined) return value;
+    const restores = await barrier.read((tx) => restoreLinksAfter(tx, this.#reader.position.index));
+    if (restores.length > 0) throw new LostKey();
+    throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
   }
 }
 

@@ -3,6 +3,8 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { isPurgeStep } from '../../../model/mounts/deletions.ts';
+import { ownStrandedRows, walEntriesFrom } from '../../../replication/skeleton/stranded/rows.ts';
+import { listStranded } from '../../../replication/skeleton/stranded/set.ts';
 import type { Core } from '../../kernel/core.ts';
 import { lostChanges } from '../replication/stranded/lost-changes.ts';
 
@@ -13,6 +15,15 @@ const KEEPER_IS_AWAY =
   'the former primary keeps stranded writes, which may hold revocations, and is not connected: reconnect it, or give it up with "holdfast write sys/replication/dr/primary/revoke-secondary id=ID"';
 const DROP =
   'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID" (with -dr-token on a DR secondary)';
+
+/** The stored keys of the writes after the WAL entry `index` that this cluster's restores have undone. */
+export async function* undoneKeys({ barrier }: Core, index: number): AsyncGenerator<string> {
+  for (const set of await barrier.read(listStranded)) {
+    if (set.cause !== 'restore') continue;
+    for await (const { ops } of walEntriesFrom(ownStrandedRows(barrier), set, index + 1))
+      if (!isPurgeStep(ops)) yield* ops.map(({ key }) => key);
+  }
+}
 
 /** False when there may be more than any cluster has reported. Refusal 503 when a known stranded set cannot be read. */
 export async function readStranded(
