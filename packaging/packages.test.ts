@@ -23,7 +23,6 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { until } from '../tools/cluster/node.ts';
 import { freePort } from '../tools/cluster/ports.ts';
 import { ROOT } from '../tools/layers.ts';
 import { needPrograms } from '../tools/need.ts';
@@ -35,6 +34,7 @@ import { describedChart } from './testing/helm-chart.ts';
 import { buildImage } from './testing/image.ts';
 import { checkManual } from './testing/installed-manual.ts';
 import { NOBODY, npm, say } from './testing/programs.ts';
+import { until } from './testing/until.ts';
 
 const RELEASE = join(ROOT, 'release');
 const { version, commit } = origin();

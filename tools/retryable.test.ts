@@ -12,6 +12,7 @@ const PRELUDE = `import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { before, suite, test } from 'node:test';
 import { ClusterNode, until } from ${from('./cluster/node.ts')};
+import { until as untilPackaged } from ${from('../packaging/testing/until.ts')};
 import { must, Needs } from ${from('./need.ts')};
 const timeOut = () => until('nothing', async () => false, 0);
 const lose = () => assert.fail('an acknowledged write is lost');
@@ -50,6 +51,10 @@ const FINAL: Readonly<Record<string, readonly [code: string, report: RegExp]>> =
   'a program that rejects a result': [`test('a', () => must('false', []));`, /false/],
   'a crash that no assertion notices': [`test('a', () => server().then(crash));`, /UNEXPECTED EXIT: a /],
   'a timeout after a crash': [`test('a', () => server().then(crash).then(timeOut));`, /UNEXPECTED EXIT: a /],
+  'a timeout of a packaged server': [
+    `test('a', () => untilPackaged('it', async () => false, 0));`,
+    /may have exited/,
+  ],
 };
 
 function runPlanted(t: TestContext, code: string) {

@@ -46,7 +46,8 @@ export class Daemon {
     await until(
       () => `${this.#command.join(' ')} is ready:\n${this.#output}`,
       async () => {
-        if (child.exitCode !== null) throw new Error(`${program} has stopped:\n${this.#output}`);
+        if (child.exitCode !== null || child.signalCode !== null)
+          throw new Error(`${program} has stopped:\n${this.#output}`);
         return isReady().catch(() => false);
       },
     );
