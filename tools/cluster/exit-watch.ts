@@ -8,7 +8,7 @@ export const UNEXPECTED_EXIT = 'UNEXPECTED EXIT: ';
 const CRASH = /internal error; the server is stopping|a request worker exited and will be replaced.*Error\b/;
 const LOG_LENGTH_MAX = 2000;
 
-/** `or-abort` also excuses a crash of native code: LevelDB aborts on some damaged table files. */
+/** `or-abort` also excuses a crash of native code: LevelDB may abort on a table that is damaged while it is open. */
 export type MayExit = boolean | 'or-abort';
 
 export class ExitWatch {

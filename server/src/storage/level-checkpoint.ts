@@ -5,7 +5,7 @@
 import { link, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type FileSize, LostFile } from '@holdfast/core/storage/engine/volume';
-import { readManifest } from './level-manifest.ts';
+import { readManifest, tableName } from './level-manifest.ts';
 
 /** An attempt fails when a compaction ends during it, and deletes a file. */
 const ATTEMPTS_MAX = 10;
@@ -54,7 +54,7 @@ async function linkFiles(from: string, to: string, linkFile: Link): Promise<read
   const links = [
     linked(name, bytes),
     ...logs.map((log) => linked(log)),
-    ...[...tables].map(([number, table]) => linked(`${String(number).padStart(6, '0')}.ldb`, table.bytes)),
+    ...[...tables].map(([number, table]) => linked(tableName(number), table.bytes)),
   ];
   // After a failure the folder is deleted, so no link may still be under way.
   await Promise.allSettled(links);

@@ -23,7 +23,9 @@ const MASK_DELTA = 0xa282ead8;
 /** CRC-32C (Castagnoli), reflected. */
 const crc32c = crcOf(0x82f63b78);
 
-function mask(crc: number): number {
+/** The masked CRC that LevelDB stores in its logs and tables. */
+export function checksumOf(bytes: Buffer): number {
+  const crc = crc32c(bytes);
   return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0;
 }
 
@@ -36,7 +38,7 @@ export function encodeRecord(data: Buffer, offset: number, isFirst = true): Buff
   const record = Buffer.concat([Buffer.alloc(HEADER_BYTES), data.subarray(0, length)]);
   record.writeUInt16LE(length, 4);
   record.writeUInt8(isFirst ? (isLast ? FULL : FIRST) : isLast ? LAST : MIDDLE, 6);
-  record.writeUInt32LE(mask(crc32c(record.subarray(6))));
+  record.writeUInt32LE(checksumOf(record.subarray(6)));
   return isLast ? record : Buffer.concat([record, encodeRecord(data.subarray(length), 0, false)]);
 }
 
@@ -95,6 +97,6 @@ function recordAt(block: Buffer, at: number): { readonly type: number; readonly 
   const type = block.readUInt8(at + 6);
   const end = at + HEADER_BYTES + length;
   if (type < FULL || type > LAST || end > block.length) return undefined;
-  if (block.readUInt32LE(at) !== mask(crc32c(block.subarray(at + 6, end)))) return undefined;
+  if (block.readUInt32LE(at) !== checksumOf(block.subarray(at + 6, end))) return undefined;
   return { type, length };
 }

@@ -5,7 +5,7 @@
 import { Fault } from '@holdfast/core/base/refusal';
 import { BLOCK_BYTES, encodeRecord, FULL, HEADER_BYTES, LAST } from './level-log.ts';
 
-type TableFile = {
+export type TableFile = {
   readonly level: number;
   readonly bytes: number;
   readonly first: string;
@@ -27,7 +27,7 @@ const DELETED_FILE = 6;
 const NEW_FILE = 7;
 const LEVELS = 7;
 /** A sequence number and a type follow each key. */
-const KEY_SUFFIX_BYTES = 8;
+export const KEY_SUFFIX_BYTES = 8;
 
 /** The values behind each tag: `n` is a varint, `b` a varint length and as many bytes. */
 const VALUES: ReadonlyMap<number, string> = new Map([
@@ -40,6 +40,10 @@ const VALUES: ReadonlyMap<number, string> = new Map([
   [NEW_FILE, 'nnnbb'], // Level, file number, size, first key, last key.
   [9, 'n'], // Previous log number, which is always 0.
 ]);
+
+export function tableName(number: number): string {
+  return `${String(number).padStart(6, '0')}.ldb`;
+}
 
 /** Throws Fault for a manifest that LevelDB has not written. */
 export function readManifest(content: Buffer): Manifest {

@@ -37,6 +37,7 @@ import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { HeldFiles } from './held-files.ts';
+import { checkLevelTables, recordClose } from './level-check.ts';
 import { linkDatabase } from './level-checkpoint.ts';
 import { eraseDeleted } from './level-erase.ts';
 import {
@@ -122,6 +123,7 @@ async function open(
   options: LevelOptions,
 ): Promise<LevelEngine> {
   await prepareFolder(path);
+  await checkLevelTables(path);
   const sizes = sizesFor(await diskBytes(path));
   const { spare = new Spare(path) } = options;
   const folder = { path, isSynced, spare, sizes: isSmall ? { ...sizes, table: sizesFor(0).table } : sizes };
@@ -274,6 +276,7 @@ class LevelEngine implements StorageEngine {
     // The next start would have to read the log again.
     if (this.#torn === undefined && this.#failure === undefined) await this.#flush();
     await this.#database.close();
+    await recordClose(this.#folder.path);
   }
 
   async #commit(writes: readonly Write[], fence: FencingToken, need: Need, sync: boolean): Promise<void> {

@@ -112,7 +112,7 @@ export const rotPrimaryScenario: Scenario = {
     await a.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
     await a.site.node.stop('SIGKILL');
-    a.site.node.mayExit = 'or-abort';
+    a.site.node.mayExit = true;
     const { dataFolder } = a.site.node;
     const clean = `${dataFolder}.clean`;
     cpSync(dataFolder, clean, { recursive: true });
@@ -149,7 +149,6 @@ export const rotSecondaryScenario: Scenario = {
     await prepare(world, a, b, history, `rot-${world.seed}`, WRITES_FOR_PAGES);
     await b.site.restart();
     await prepare(world, a, b, history, `rot2-${world.seed}`);
-    b.site.node.mayExit = 'or-abort';
     const { dataFolder } = b.site.node;
     const clean = `${dataFolder}.clean`;
     const seen: Record<string, number> = {};
@@ -158,6 +157,8 @@ export const rotSecondaryScenario: Scenario = {
     cpSync(dataFolder, clean, { recursive: true });
     for (let round = 0; round < rounds; round++) {
       const running = world.random.chance(0.3);
+      // Tables are checked only when they are opened.
+      b.site.node.mayExit = running ? 'or-abort' : true;
       if (running) {
         await b.site.node.start();
         await b.site.unseal();
