@@ -1280,7 +1280,10 @@ const READY_PRIMARY: readonly Screen[] = [
       await frankfurt.must('DELETE', 'sys/mounts/invoices');
       return `/secrets/recover?snapshot=${data.snapshot_id}&path=invoices/`;
     },
-    act: (visitor) => visitor.see('Will be created'),
+    act: async (visitor) => {
+      await visitor.see('Will be created');
+      await visitor.page.getByText('Comparing', { exact: true }).waitFor({ state: 'hidden' });
+    },
   },
   { name: 'seal', route: '/seal', at: 'frankfurt' },
   { name: 'seal-dialog', route: '/seal', at: 'frankfurt', ...opened('Seal this node') },
