@@ -1,6 +1,16 @@
 /** The clusters of a replication set as they report each other, for the topology. A promotion records their IDs (`gap.ts`). */
 import { SECONDARIES_MAX } from '../../base/limits.ts';
-import { frame, list, mapped, type Of, shown, signed, struct } from '../link/frames/fields.ts';
+import {
+  defaulted,
+  frame,
+  list,
+  mapped,
+  type Of,
+  shown,
+  signed,
+  struct,
+  text,
+} from '../link/frames/fields.ts';
 import type { LinkedCluster, PerformanceDeps } from './deps.ts';
 
 export type SetMember = LinkedCluster & {
@@ -34,7 +44,11 @@ const MEMBER = struct({
 });
 
 /** A secondary sends itself, and a primary every member that it knows. */
-export const MEMBERS = frame(66, 'members', { members: list(SECONDARIES_MAX + 1, MEMBER) });
+export const MEMBERS = frame(66, 'members', {
+  members: list(SECONDARIES_MAX + 1, MEMBER),
+  /** Of a primary: every ID with an activation token, whether or not its secondary has connected. */
+  enrolledIds: defaulted(list(SECONDARIES_MAX, text), []),
+});
 export type Members = Of<typeof MEMBERS>;
 
 export function ownMember(deps: PerformanceDeps, secondaryId: string): SetMember {
@@ -62,10 +76,14 @@ export class MemberExchange {
     this.#received = members;
   }
 
-  async offer(members: readonly SetMember[], send: (frame: Members) => Promise<void>): Promise<void> {
-    const json = JSON.stringify(members);
+  async offer(
+    members: readonly SetMember[],
+    send: (frame: Members) => Promise<void>,
+    enrolledIds: readonly string[] = [],
+  ): Promise<void> {
+    const json = JSON.stringify([members, enrolledIds]);
     if (json === this.#sent) return;
     this.#sent = json;
-    await send({ kind: 'members', members });
+    await send({ kind: 'members', members, enrolledIds });
   }
 }

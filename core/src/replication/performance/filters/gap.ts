@@ -22,7 +22,7 @@ export type Gap = {
   readonly witnesses?: readonly string[] | undefined;
   /** The IDs that have since been served, paused, or given a filter by an operator. */
   readonly settled: readonly string[];
-  /** The clusters that have been served since, each with the hash of the position that it came from. */
+  /** The cluster that opened the gap, then those that have been served since, each with the hash of the position that it came from. */
   readonly members: readonly { readonly memberId: string; readonly from?: string | undefined }[];
 };
 

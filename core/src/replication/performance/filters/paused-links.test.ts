@@ -304,3 +304,91 @@ for (const by of ['failover', 'promotion'] as const) {
     assert.equal((await added.read('sys/mounts')).at('data.eu/'), undefined);
   });
 }
+
+/** `next` can take over from `a`. `writeUnconfirmed` writes a filter for the ID "new" that it misses. */
+async function withSuccessor(by: 'failover' | 'promotion') {
+  const { regions, a, b, clock } = await withFilter();
+  const next = by === 'failover' ? await addDrSecondary(regions, a, 'spare') : b;
+  const writeUnconfirmed = async () => {
+    await clock.advance(2000);
+    for (const site of [b, next]) regions.network.cut(a.address, site.address);
+    assert.equal((await regions.settle(a.send('update', `${FILTER}/new`, DENY_EU))).status, 204);
+  };
+  const takeOver = async () => {
+    await regions.settle(a.vault.close());
+    await regions.settle(
+      by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
+    );
+  };
+  return { regions, a, next, added: await regions.add('new'), writeUnconfirmed, takeOver };
+}
+
+for (const by of ['failover', 'promotion'] as const) {
+  for (const [trace, path, body] of [
+    ['an earlier filter', `${FILTER}/new`, { mode: 'deny', paths: ['kv/'] }],
+    ['an unused token', `${PERFORMANCE}/primary/secondary-token`, { id: 'new' }],
+  ] as const) {
+    test(`a future secondary whose filter is lost is paused if ${trace} names its ID (${by})`, async () => {
+      const { regions, a, next, added, writeUnconfirmed, takeOver } = await withSuccessor(by);
+      await regions.settle(a.write(path, body));
+      await writeUnconfirmed();
+      await takeOver();
+      await next.send('update', `${PERFORMANCE}/primary/revoke-secondary`, { id: 'new' });
+      await activate(regions, next, added, 'enable', 'new');
+      await assertPaused(regions, next, added, 'new');
+    });
+  }
+
+  test(`an ID that no remaining cluster knows needs a new token, which warns of the lost filter (${by})`, async () => {
+    const { regions, a, next, added, writeUnconfirmed, takeOver } = await withSuccessor(by);
+    await writeUnconfirmed();
+    const issued = await a.write(`${PERFORMANCE}/primary/secondary-token`, { id: 'new' });
+    await takeOver();
+    const body = { token: issued.text('wrap_info.token') };
+    assert.ok(
+      (await regions.settle(added.send('update', `${PERFORMANCE}/secondary/enable`, body))).status >= 400,
+    );
+    assert.match(
+      await activate(regions, next, added, 'enable', 'new'),
+      /write it again before you use this token/,
+    );
+    await regions.inStep(next, added);
+    // To `next`, this is a secondary that never had a filter (docs/decisions/0093-lost-filters.md).
+    assert.deepEqual(
+      [(await next.read(`${FILTER}/new`)).text('data.paths'), await paused(next)],
+      ['', undefined],
+    );
+  });
+}
+
+test('the filter of a revoked secondary is acknowledged only when no promotion can lose it', async () => {
+  const { regions, a, b } = await withFilter();
+  const c = await regions.add('c');
+  await regions.join(a, c);
+  // Neither learns of the revocation, so a promoted `c` would trust the report of `b`.
+  for (const site of [b, c]) regions.network.cut(a.address, site.address);
+  const write = async () => (await regions.settle(a.send('update', `${FILTER}/b`, DENY_EU))).status;
+  await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'b' });
+  assert.equal(await write(), 504);
+  await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'c' });
+  assert.equal(await write(), 204);
+});
+
+for (const id of ['a', 'b'] as const) {
+  test(`a former ${id === 'a' ? 'primary' : 'secondary'} that never followed the lost primary is paused`, async () => {
+    const { regions, clock, ...sites } = await withFilter();
+    const [lost, next] = [await regions.add('lost'), await regions.add('next')];
+    for (const site of [lost, next]) await regions.join(sites.a, site);
+    await regions.settle(sites.a.write(`${PERFORMANCE}/primary/demote`));
+    await regions.settle(lost.write(`${PERFORMANCE}/secondary/promote`));
+    await activate(regions, lost, next, 'update-primary', 'next');
+    await regions.inStep(lost, next);
+    await clock.advance(2000);
+    regions.network.cut(lost.address, next.address);
+    assert.equal((await regions.settle(lost.send('update', `${FILTER}/${id}`, DENY_EU))).status, 204);
+    await regions.settle(lost.vault.close());
+    await regions.settle(next.write(`${PERFORMANCE}/secondary/promote`));
+    await activate(regions, next, sites[id], 'update-primary', id);
+    await assertPaused(regions, next, sites[id], id);
+  });
+}

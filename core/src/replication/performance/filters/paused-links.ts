@@ -20,7 +20,7 @@ import { storeFirstUse } from '../../link/first-use.ts';
 import { hashAt } from '../../sync/fork.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Follow, Hello } from '../protocol/frames.ts';
-import { loadEpochs, SECONDARIES } from '../rows.ts';
+import { loadEpochs, SECONDARIES, type StoredEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { addMember, type Gap, isWitness, loadGap, memberOf, openGap, settleId } from './gap.ts';
 
@@ -173,8 +173,26 @@ async function isCleared(
   // A primary that this cluster never followed has acknowledged filters without regard to it.
   if (gap.cause === 'failover' && position !== undefined)
     return barrier.ledger.epochs().some(({ id }) => id === position.epoch.id);
+  const epochs = await loadEpochs(tx);
+  if (gap.cause === 'promotion' && missedLostPrimary(gap, epochs, memberId, epochId)) return false;
   const followed = epochId || (position && epoch.id);
-  return followed === undefined || (await loadEpochs(tx)).some(({ id }) => id === followed);
+  return followed === undefined || epochs.some(({ id }) => id === followed);
+}
+
+/**
+ * Whether a cluster last followed, or led, an epoch before that of the primary that the gap's promotion replaced. Its ID was new to
+ * that primary, which therefore acknowledged its filter without any confirmation.
+ */
+function missedLostPrimary(
+  gap: Gap,
+  epochs: readonly StoredEpoch[],
+  memberId: string,
+  epochId: string,
+): boolean {
+  const isOfPromoted = (one: StoredEpoch) => one.memberId === gap.members[0]?.memberId;
+  const lost = epochs.slice(0, epochs.findLastIndex(isOfPromoted)).findLastIndex((one) => !isOfPromoted(one));
+  const last = epochs.findLastIndex((one) => one.id === epochId || one.memberId === memberId);
+  return last >= 0 && last < lost;
 }
 
 async function hasLost(ledger: Reading, { epoch, index, hash }: Position): Promise<boolean> {

@@ -133,7 +133,8 @@ export class ChangeSender implements Sender<SessionView> {
           isPaused: !this.#feed.shipper.hasStarted && (await this.#isPaused()),
         };
         await this.session.send({ kind: 'pong', sent: frame.sent, ...facts });
-        await this.#members.offer(members(), (changed) => this.session.send(changed));
+        const ids = (await deps.barrier.read((tx) => SECONDARIES.list(tx))).map(({ id }) => id);
+        await this.#members.offer(members(), (changed) => this.session.send(changed), ids);
         return pinged(frame);
       }
       case 'members':

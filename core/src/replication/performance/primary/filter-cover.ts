@@ -6,8 +6,9 @@
  *
  * A secondary in its initial sync cannot be promoted, and counts among the others as soon as it cannot finish without the change.
  *
- * An ID without a secondary gets only a warning. Its activation here hands it the filter, which meets the first condition. A cluster
- * that takes over sends it nothing without a new activation token or a decision, unless that cluster has missed its revocation.
+ * An ID that never had a secondary here gets only a warning. Its activation here hands it the filter, which meets the first condition,
+ * so it is not held back. A cluster that takes over first needs a decision if it knows the ID, and a new activation token otherwise
+ * (docs/decisions/0093-lost-filters.md).
  */
 
 import { Refusal } from '../../../base/refusal.ts';
@@ -59,9 +60,7 @@ export async function awaitFilterCover(
   if (isSafe()) return [];
   const missing = unconfirmed().join(', ');
   const mayConnect = await barrier.read(
-    async (tx) =>
-      (await SECONDARIES.find(tx, id))?.usedBy !== undefined ||
-      (behind().length > 0 && (await wasRevoked(tx, id))),
+    async (tx) => (await SECONDARIES.find(tx, id))?.usedBy !== undefined || (await wasRevoked(tx, id)),
   );
   if (mayConnect) throw new Refusal(504, PERFORMANCE_TEXT.filterUnconfirmed(missing));
   return [PERFORMANCE_TEXT.futureFilterUnconfirmed(id, missing)];

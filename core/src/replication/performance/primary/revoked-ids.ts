@@ -1,4 +1,4 @@
-/** The IDs of revoked secondaries. A DR secondary that has missed a revocation would admit that secondary after a failover. */
+/** The IDs of revoked secondaries. A cluster that has missed a revocation and takes over would trust that secondary's report of its filter. */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 

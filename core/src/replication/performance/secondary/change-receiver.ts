@@ -261,7 +261,8 @@ export class ChangeReceiver extends PerformanceReceiver {
         await this.#flush();
         return super.take(frame);
       case 'members': {
-        const ids = frame.members.flatMap(({ secondaryId }) => secondaryId || []);
+        const seen = frame.members.flatMap(({ secondaryId }) => secondaryId || []);
+        const ids = [...new Set([...seen, ...frame.enrolledIds])];
         applier.addSiblings(ids.filter((id) => id !== this.#parts.secondaryId));
         return super.take(frame);
       }
