@@ -93,6 +93,8 @@ export async function enableSecondary(set: PerformanceSet, primary: Machine, reg
     machine.unsealKeys = [...new Set([...primary.unsealKeys, ...machine.unsealKeys])];
     if (token === undefined || !(await command(set, machine, 'secondary/enable', { token }))) return false;
   }
+  // After a promotion, the initial sync under the ID of an earlier token waits for a decision.
+  if (!set.environment.busy && (set.epochOn(primary)?.counter ?? 0) > 1) await resumePaused(set, primary);
   await until(region.world, INITIAL_SYNC_MS_MAX, () => mode() !== 'bootstrapping');
   return mode() === 'secondary' && (await generateRoot(machine));
 }
