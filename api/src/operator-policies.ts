@@ -1,0 +1,165 @@
+/**
+ * What the operators of a deployment may do. `ON_CALL_NEEDS` is the only list of the rights that the runbook takes: the policy, its copy
+ * in the manual and the doctor's check derive from it.
+ *
+ * No row reads a secret, writes a policy or a login, or creates a token, so the on-call token cannot extend its own life.
+ */
+
+export type OperatorCapability = 'read' | 'update' | 'delete' | 'list' | 'recover' | 'sudo';
+
+export type OnCallNeed = {
+  /** Completes "The token may …". */
+  readonly task: string;
+  /** As in a policy: `+` is one segment, and a final `*` any suffix. Each path occurs once. */
+  readonly path: string;
+  readonly capabilities: readonly OperatorCapability[];
+};
+
+const DR = 'sys/replication/dr';
+const PERFORMANCE = 'sys/replication/performance';
+const RAFT = 'sys/storage/raft';
+
+const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCapability[]>>>> = {
+  'fail over and switch over': {
+    [`${DR}/failover`]: ['update'],
+    [`${DR}/switchover`]: ['update'],
+    [`${DR}/secondary/promote`]: ['update'],
+    [`${DR}/primary/demote`]: ['update'],
+  },
+  'rejoin a cluster, and add or revoke a secondary': {
+    [`${DR}/follow`]: ['update'],
+    [`${DR}/failback`]: ['update'],
+    [`${DR}/secondary/update-primary`]: ['update'],
+    [`${DR}/secondary/generate-public-key`]: ['update'],
+    [`${DR}/primary/secondary-token`]: ['update', 'sudo'],
+    [`${DR}/primary/revoke-secondary`]: ['update'],
+    [`${DR}/lost-rekey/+`]: ['update'],
+    [`${DR}/primary/carried-rekey`]: ['update', 'sudo'],
+  },
+  // `stranded/+` leaves out `stranded/ID/records`, which has the values.
+  'recover lost writes': {
+    [`${DR}/revived*`]: ['read', 'update', 'sudo'],
+    [`${DR}/put-back*`]: ['read', 'update', 'sudo'],
+    [`${DR}/stranded`]: ['read', 'sudo'],
+    [`${DR}/stranded/+`]: ['read', 'delete', 'sudo'],
+    [`${DR}/secondary/stranded`]: ['read', 'sudo'],
+    [`${DR}/secondary/stranded/+`]: ['read', 'delete', 'sudo'],
+    [`${DR}/grace`]: ['read', 'delete', 'sudo'],
+  },
+  'control automatic failover and the write lease': {
+    [`${DR}/auto-failover*`]: ['read', 'update', 'sudo'],
+    [`${DR}/safety*`]: ['read', 'update', 'sudo'],
+    [`${DR}/hooks/test`]: ['update', 'sudo'],
+  },
+  'run the doctor and drills': {
+    [`${DR}/doctor`]: ['read', 'update', 'sudo'],
+    [`${DR}/doctor/*`]: ['read', 'update', 'sudo'],
+    [`${DR}/drill/*`]: ['read', 'update'],
+    [`${DR}/source`]: ['read'],
+    'sys/features': ['read'],
+    'sys/metrics': ['read'],
+  },
+  'run, verify and restore backups': {
+    [`${DR}/backup/status`]: ['read'],
+    [`${DR}/backup/files`]: ['update', 'sudo'],
+    [`${DR}/backup/run/+`]: ['update', 'sudo'],
+    [`${DR}/backup/verify/+`]: ['update', 'sudo'],
+    [`${DR}/backup/restore`]: ['update', 'sudo'],
+  },
+  // Mounts and namespaces need `sudo`, at any depth. By itself, `sudo` allows no operation.
+  'recover deleted items without reading them': {
+    [`${DR}/backup/load`]: ['update', 'sudo'],
+    [`${RAFT}/snapshot-load*`]: ['read', 'update', 'delete', 'list'],
+    'sys/recovery/*': ['read', 'update', 'delete'],
+    '*': ['recover', 'sudo'],
+  },
+  'inspect and repair a Raft cluster': {
+    'sys/ha-status': ['read'],
+    'sys/step-down': ['update', 'sudo'],
+    [`${RAFT}/configuration`]: ['read', 'update'],
+    [`${RAFT}/autopilot/state`]: ['read', 'update'],
+    [`${RAFT}/autopilot/configuration`]: ['read'],
+    [`${RAFT}/remove-peer`]: ['update'],
+  },
+  'repair damaged data and restart replication': {
+    'sys/replication/merkle-check': ['read', 'update'],
+    'sys/replication/reindex': ['update', 'sudo'],
+    'sys/replication/recover': ['update'],
+    [`${DR}/secondary/merkle-check`]: ['update'],
+    [`${DR}/secondary/reindex`]: ['update', 'sudo'],
+    [`${DR}/secondary/recover`]: ['update'],
+  },
+  'revoke credentials and seal a node': {
+    'auth/token/revoke-accessor': ['update'],
+    'sys/leases/revoke-prefix/*': ['update', 'sudo'],
+    'sys/seal': ['update', 'sudo'],
+  },
+  // While every audit device fails, no administrator can log in.
+  'disable a failing audit device': {
+    'sys/audit': ['read', 'sudo'],
+    'sys/audit/*': ['delete', 'sudo'],
+  },
+  'rotate the root key': {
+    'sys/rotate/root': ['update', 'sudo'],
+    'sys/key-status': ['read'],
+  },
+  'submit key shares for a rekey or a new token': {
+    'sys/rekey/init': ['read', 'update', 'delete'],
+    'sys/rekey/update': ['update'],
+    'sys/rekey/verify': ['read', 'update', 'delete'],
+    'sys/rekey-recovery-key/+': ['read', 'update', 'delete'],
+    'sys/generate-root/+': ['read', 'update', 'delete'],
+    [`${DR}/secondary/generate-operation-token/+`]: ['read', 'update', 'delete'],
+  },
+  'promote and rejoin performance clusters': {
+    [`${PERFORMANCE}/doctor`]: ['update', 'sudo'],
+    [`${PERFORMANCE}/secondary/promote`]: ['update'],
+    [`${PERFORMANCE}/secondary/update-primary`]: ['update'],
+    [`${PERFORMANCE}/primary/demote`]: ['update'],
+    [`${PERFORMANCE}/primary/secondary-token`]: ['update', 'sudo'],
+    [`${PERFORMANCE}/primary/revoke-secondary`]: ['update'],
+    [`${PERFORMANCE}/primary/paths-filter*`]: ['read', 'update', 'delete', 'list'],
+    [`${PERFORMANCE}/primary/dynamic-filter/+`]: ['read'],
+    [`${PERFORMANCE}/revived*`]: ['read', 'update', 'sudo'],
+    [`${PERFORMANCE}/put-back*`]: ['read', 'update', 'sudo'],
+    [`${PERFORMANCE}/stranded`]: ['read', 'sudo'],
+    [`${PERFORMANCE}/stranded/+`]: ['read', 'delete', 'sudo'],
+    [`${PERFORMANCE}/retained`]: ['read', 'sudo'],
+  },
+};
+
+export const ON_CALL_NEEDS: readonly OnCallNeed[] = Object.entries(TASKS).flatMap(([task, rules]) =>
+  Object.entries(rules).map(([path, capabilities]) => ({ task, path, capabilities })),
+);
+
+/** The name of the policy, and of the token role. */
+export const ON_CALL = 'on-call';
+export const ADMIN = 'admin';
+
+export const ON_CALL_POLICY: string = Object.entries(TASKS)
+  .map(([task, rules]) => {
+    const lines = Object.entries(rules).map(
+      ([path, capabilities]) => `path "${path}" { capabilities = ["${capabilities.join('", "')}"] }\n`,
+    );
+    return `# May ${task}.\n${lines.join('')}`;
+  })
+  .join('\n');
+
+export const ADMIN_POLICY = `# Whoever writes policies can grant themselves any right, so this policy withholds none.
+# Do not combine it with "${ON_CALL}", whose more specific rules would take precedence.
+path "*" {
+  capabilities          = ["create", "read", "update", "patch", "delete", "list", "recover", "subscribe", "sudo"]
+  subscribe_event_types = ["*"]
+}
+`;
+
+/** The body for `auth/token/roles/on-call`. Only an orphan batch token is valid on a DR secondary. */
+export const ON_CALL_ROLE = {
+  allowed_policies: [ON_CALL],
+  orphan: true,
+  renewable: false,
+  token_type: 'batch',
+} as const;
+
+/** The `ttl` for `auth/token/create/on-call`: 30 days, within the default `max_lease_ttl`. */
+export const ON_CALL_TTL = '720h';
