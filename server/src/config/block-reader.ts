@@ -34,7 +34,7 @@ export function parseSize(text: string): number | undefined {
 }
 
 /** What names have in common that Vault takes for the same. */
-function folded(name: string): string {
+export function folded(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 

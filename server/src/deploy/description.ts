@@ -1,0 +1,69 @@
+/** What a deployment's description says, with its defaults. `read-description.ts` has checked every name and path in it. */
+import type { Settings } from '@holdfast/core/backup/settings';
+import type { HclItem } from '@holdfast/core/base/hcl/ast';
+import { hostPortText } from '../config/address.ts';
+import type { Place, Placed } from '../config/place.ts';
+import type { SealStanza } from '../config/seal-stanza.ts';
+import type { WitnessConfig } from '../config/witness-stanza.ts';
+
+export type Description = {
+  readonly file: string;
+  /** An https origin. */
+  readonly publicAddr: string;
+  /** IP addresses and CIDR ranges. */
+  readonly loadBalancers: readonly string[];
+  /** The first one is the first primary. */
+  readonly sites: readonly [Site, Site];
+  readonly backup: Backup;
+  readonly witness: (Placed<WitnessConfig> & { readonly stanza: HclItem }) | undefined;
+  /** `config` and `data` may contain `{host}`. */
+  readonly directories: { readonly config: string; readonly data: string; readonly log: string };
+  /** The `file_path` of each audit device. */
+  readonly auditFiles: readonly string[];
+  readonly keyShares: number;
+  readonly keyThreshold: number;
+  /** Names of userpass users. */
+  readonly administrators: readonly string[];
+  readonly tls: {
+    readonly ca: 'generated' | 'external';
+    readonly ttlMs: number;
+    readonly extraNames: readonly string[];
+  };
+};
+
+export type Site = {
+  readonly name: string;
+  readonly place: Place;
+  /** Lowercase names or IP addresses. A site on Kubernetes has one: that of its service. */
+  readonly hosts: readonly string[];
+  readonly voters: number;
+  readonly kubernetes: { readonly image: string; readonly namespace: string } | undefined;
+  readonly ports: { readonly api: number; readonly cluster: number; readonly metrics: number };
+  readonly listenAddress: string | undefined;
+  /** The type of the first enabled seal, such as `shamir` or `awskms`. */
+  readonly sealType: string;
+  readonly seals: readonly (SealStanza & { readonly stanza: HclItem })[];
+  /** Further settings of the server. */
+  readonly config: readonly HclItem[];
+  /** Files that each node gets in its configuration directory, as absolute paths on this machine. */
+  readonly files: readonly Placed<string>[];
+};
+
+export type Backup = {
+  readonly place: Place;
+  /** For `sys/replication/dr/backup/config/NAME`, once `backupFields` has resolved the references among them. */
+  readonly fields: Readonly<Record<string, string | number | boolean>>;
+  readonly settings: Settings;
+};
+
+export function apiAddr(site: Site, host: string): string {
+  return `https://${hostPortText({ host, port: site.ports.api })}`;
+}
+
+export function clusterAddr(site: Site, host: string): string {
+  return `https://${hostPortText({ host, port: site.ports.cluster })}`;
+}
+
+export function directoryOf({ directories }: Description, kind: 'config' | 'data', host: string): string {
+  return directories[kind].replaceAll('{host}', host);
+}

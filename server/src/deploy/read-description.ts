@@ -1,0 +1,234 @@
+/** Reads a description. Unlike in a server's configuration, an unknown, repeated or ineffective setting is a mistake. */
+import { dirname, resolve } from 'node:path';
+import { HclError, type HclItem, type HclObject } from '@holdfast/core/base/hcl/ast';
+import { parseHcl } from '@holdfast/core/base/hcl/parse';
+import { API_PORT, CLUSTER_PORT } from '../config/address.ts';
+import { BlockReader } from '../config/block-reader.ts';
+import { readText } from '../config/load.ts';
+import { Findings, type Place, placeOf } from '../config/place.ts';
+import { readSeals } from '../config/seal-stanza.ts';
+import { readWitness } from '../config/witness-stanza.ts';
+import { readBackup } from './backup-block.ts';
+import type { Description, Site } from './description.ts';
+import { block, isNamed, nameOf, objectOf } from './hcl-items.ts';
+import * as names from './names.ts';
+
+/** What the top level sets for both sites, and a site for itself. */
+type Shared = Pick<Site, 'ports' | 'listenAddress' | 'seals' | 'config' | 'files'>;
+
+const DAY_MS = 86_400_000;
+const METRICS_PORT = 8210;
+const PORT_MAX = 65_535;
+const KEY_SHARES_MAX = 255;
+const VOTER_COUNTS = [3, 5, 7];
+const START = { line: 1, column: 1 };
+
+const SHARED_DEFAULTS: Shared = {
+  ports: { api: API_PORT, cluster: CLUSTER_PORT, metrics: METRICS_PORT },
+  listenAddress: undefined,
+  seals: [],
+  config: [],
+  files: [],
+};
+
+class StrictFindings extends Findings {
+  override warning(place: Place, message: string): void {
+    this.problem(
+      place,
+      message.replace(': this value is used', '').replace(' is read as ', ' must be written '),
+    );
+  }
+}
+
+/** Throws ConfigError with every mistake and its place. */
+export function readDescription(file: string): Description {
+  const findings = new StrictFindings();
+  const root = treeOf(file, findings);
+  const description = root && readTop(new BlockReader(file, root, '', findings));
+  findings.stopOnProblems();
+  if (description === undefined) throw new Error('a description without findings is incomplete');
+  return description;
+}
+
+function treeOf(file: string, findings: Findings): HclObject | undefined {
+  const text = readText(file, findings);
+  try {
+    return text === undefined ? undefined : parseHcl(text);
+  } catch (error) {
+    if (!(error instanceof HclError)) throw error;
+    findings.problem(placeOf(file, error.position), error.message);
+    return undefined;
+  }
+}
+
+function readTop(top: BlockReader): Description | undefined {
+  const { file, findings } = top;
+  const start = placeOf(file, START);
+  need(top, start, 'public_addr', 'the URL at which clients reach the load balancers');
+  need(top, start, 'load_balancers', 'the IP addresses from which the load balancers connect, or []');
+  const publicAddr = one(top, 'public_addr', names.ORIGIN);
+  const shared = readShared(top, SHARED_DEFAULTS);
+  const [first, second, third] = top.blocks('site', 1).map(({ labels: [label = ''], body, place }) => {
+    const name = names.checked('the name of a site', { value: label, place }, names.LABEL, findings) ?? '';
+    return readSite(new BlockReader(file, body, ` in site "${name}"`, findings), name, place, shared);
+  });
+  if (second === undefined || third !== undefined)
+    findings.problem(
+      (third ?? first)?.place ?? start,
+      'exactly two "site" blocks are required: the primary and its DR secondary',
+    );
+  const backupBlock = top.block('backup');
+  if (backupBlock === undefined)
+    findings.problem(start, 'a "backup" block is required: replication does not protect against deletions');
+  const backup = backupBlock && readBackup(backupBlock, top.blocks('backup', 0)[0]?.place ?? start);
+  const witness = readWitness(top);
+  const [stanza] = witness ? stanzas(top, 'witness') : [];
+  const directories = inBlock(top, 'directories', (reader) => ({
+    config: one(reader, 'config', names.HOST_PATH) ?? '/etc/holdfast',
+    data: one(reader, 'data', names.HOST_PATH) ?? '/var/lib/holdfast',
+    log: one(reader, 'log', names.PATH) ?? '/var/log/holdfast',
+  }));
+  const rest = {
+    loadBalancers: several(top, 'load_balancers', names.PROXY_RANGE, 0) ?? [],
+    witness: witness && stanza && { ...witness, stanza },
+    auditFiles: several(top, 'audit_files', names.AUDIT_PATH, 1) ?? [
+      `${directories.log}/audit.log`,
+      'stdout',
+    ],
+    ...readShares(top),
+    administrators: several(top, 'administrators', names.USER, 1) ?? ['admin'],
+    tls: inBlock(top, 'tls', readTls),
+  };
+  top.finish('refuse');
+  if (!publicAddr || !first || !second || !backup) return undefined;
+  return { file, publicAddr, sites: [first, second], backup, directories, ...rest };
+}
+
+function readSite(reader: BlockReader, name: string, place: Place, inherited: Shared): Site {
+  const shared = readShared(reader, inherited);
+  const pods = reader.block('kubernetes');
+  const listed = reader.list('hosts');
+  const nodes = pods
+    ? readKubernetes(pods, place)
+    : {
+        hosts: (listed && several(reader, 'hosts', names.HOST, 0)) ?? [],
+        voters: listed?.value.length ?? 0,
+        kubernetes: undefined,
+      };
+  const problem = (text: string, at = place) => reader.findings.problem(at, `site "${name}" ${text}`);
+  if ((pods === undefined) === (listed === undefined))
+    problem('needs either "hosts" or a "kubernetes" block');
+  else if (!VOTER_COUNTS.includes(nodes.voters)) {
+    const why = 'fewer survive no failure, and an even number survives no more failures than one node less';
+    problem(`needs 3, 5 or 7 nodes, not ${nodes.voters}: ${why}`, listed?.place);
+  }
+  if (shared.seals.length === 0) problem('needs a "seal" block; seal "shamir" {} means unsealing by hand');
+  if (new Set(Object.values(shared.ports)).size < 3) problem('needs three different ports');
+  if (pods && (shared.ports.api !== API_PORT || shared.ports.cluster !== CLUSTER_PORT))
+    problem(`needs the ports ${API_PORT} and ${CLUSTER_PORT}, which the Helm chart uses`);
+  reader.finish('refuse');
+  const sealType = shared.seals.find(({ disabled }) => !disabled)?.type ?? 'shamir';
+  return { name, place, ...nodes, ...shared, sealType };
+}
+
+function readKubernetes(reader: BlockReader, place: Place): Pick<Site, 'hosts' | 'voters' | 'kubernetes'> {
+  need(reader, place, 'address', 'the DNS name of the service of this site');
+  need(reader, place, 'image', names.IMAGE.wanted);
+  const nodes = {
+    hosts: [one(reader, 'address', names.HOST) ?? ''],
+    voters: reader.int('replicas', 0)?.value ?? 3,
+    kubernetes: {
+      image: one(reader, 'image', names.IMAGE) ?? '',
+      namespace: one(reader, 'namespace', names.LABEL) ?? 'vault',
+    },
+  };
+  reader.finish('refuse');
+  return nodes;
+}
+
+function readShared(reader: BlockReader, inherited: Shared): Shared {
+  const { file, findings } = reader;
+  const seals = stanzas(reader, 'seal').flatMap((stanza) =>
+    readSeals(new BlockReader(file, objectOf([stanza]), '', findings)).map((seal) => ({ ...seal, stanza })),
+  );
+  const config = reader.blocks('config', 0).flatMap(({ body }) => body.items);
+  const files = reader.list('files');
+  return {
+    ports: inBlock(reader, 'ports', (ports) => {
+      const port = (name: keyof Site['ports']) =>
+        ports.int(name, 1, PORT_MAX)?.value ?? inherited.ports[name];
+      return { api: port('api'), cluster: port('cluster'), metrics: port('metrics') };
+    }),
+    listenAddress: one(reader, 'listen_address', names.IP_ADDRESS) ?? inherited.listenAddress,
+    seals: seals.length > 0 ? seals : inherited.seals,
+    config: [
+      ...inherited.config.filter((item) => isNamed(item, 'hook') || !isNamed(item, ...config.map(nameOf))),
+      ...config,
+    ],
+    files: [
+      ...inherited.files,
+      ...(files?.value.map((path) => ({ value: resolve(dirname(file), path), place: files.place })) ?? []),
+    ],
+  };
+}
+
+function readShares(top: BlockReader): Pick<Description, 'keyShares' | 'keyThreshold'> {
+  const keyShares = top.int('key_shares', 1, KEY_SHARES_MAX)?.value ?? 5;
+  const majority = Math.floor(keyShares / 2) + 1;
+  return {
+    keyShares,
+    keyThreshold: top.int('key_threshold', Math.min(2, keyShares), keyShares)?.value ?? majority,
+  };
+}
+
+function readTls(reader: BlockReader): Description['tls'] {
+  const ttl = reader.duration('ttl');
+  // Apple's systems refuse a server certificate with a longer validity.
+  if (ttl !== undefined && (ttl.value < DAY_MS || ttl.value > 824 * DAY_MS))
+    reader.findings.problem(ttl.place, '"ttl" in "tls" must be from "1d" to "824d"');
+  return {
+    ca: reader.choice('ca', ['generated', 'external'])?.value ?? 'generated',
+    ttlMs: ttl?.value ?? 365 * DAY_MS,
+    extraNames: several(reader, 'extra_names', names.HOST, 0) ?? [],
+  };
+}
+
+function stanzas(reader: BlockReader, name: string): readonly HclItem[] {
+  return reader
+    .blocks(name, 1)
+    .map(({ labels, body, position }) => block([name, ...labels], body.items, position));
+}
+
+/** An absent block reads like an empty one. */
+function inBlock<T>(parent: BlockReader, name: string, read: (reader: BlockReader) => T): T {
+  const reader = parent.block(name) ?? new BlockReader(parent.file, objectOf([]), '', parent.findings);
+  const value = read(reader);
+  reader.finish('refuse');
+  return value;
+}
+
+function need(reader: BlockReader, place: Place, name: string, meaning: string): void {
+  if (reader.plain(name) === undefined) reader.findings.problem(place, `"${name}" is required: ${meaning}`);
+}
+
+function one(reader: BlockReader, name: string, kind: names.Kind): string | undefined {
+  return names.checked(`"${name}"`, reader.string(name), kind, reader.findings);
+}
+
+function several(
+  reader: BlockReader,
+  name: string,
+  kind: names.Kind,
+  countMin: 0 | 1,
+): readonly string[] | undefined {
+  const list = reader.list(name);
+  if (list === undefined) return undefined;
+  const { place } = list;
+  const values = list.value.flatMap(
+    (value) => names.checked(`each of "${name}"`, { value, place }, kind, reader.findings) ?? [],
+  );
+  const repeated = values.find((value, at) => values.indexOf(value) < at);
+  if (repeated !== undefined) reader.findings.problem(place, `"${name}" lists ${repeated} twice`);
+  if (list.value.length < countMin) reader.findings.problem(place, `"${name}" must not be empty`);
+  return values;
+}
