@@ -92,7 +92,7 @@ type Staged = {
 
 const RESTORING = 'the primary is restoring a snapshot';
 const OTHER_KEYS =
-  'the snapshot has other unseal keys than this server: restore it with -force (sys/storage/raft/snapshot-force), then unseal with the keys that it was taken under';
+  'the snapshot has other unseal keys than this server: it may be of another cluster. Restoring it with -force (sys/storage/raft/snapshot-force) replaces all data here, and needs the key shares or the key service that it was taken under';
 const OTHER_CLUSTER =
   'the snapshot is of another cluster of this performance replication set: restore it there. With -force this server becomes a copy of that cluster, and loses its own tokens, leases and local mounts';
 const REKEYED =

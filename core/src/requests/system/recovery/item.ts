@@ -131,7 +131,10 @@ export async function recoveringOf(
 }
 
 export function notInSnapshot(): Refusal {
-  return new Refusal(404, 'the snapshot has nothing at this path');
+  return new Refusal(
+    404,
+    'the snapshot has nothing at this path: check the path, or choose a time at which it existed',
+  );
 }
 
 /** Refusal 409 when the path no longer leads to the mount that was authorized. */

@@ -12,7 +12,7 @@ import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
 import { CommitShare } from './commit-share.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { LaterWrites } from './later-writes.ts';
-import { lacking, Permits } from './permits.ts';
+import { Permits } from './permits.ts';
 import { type Order, type Planned, planRecovery } from './plan.ts';
 import { Report } from './report.ts';
 import type { Outcome, Run, Task } from './task.ts';
@@ -178,7 +178,7 @@ async function attempt(run: Run, permits: Permits, task: Task, isEssential: bool
     if (!(await permits.allow(task.permits))) {
       if (isEssential)
         throw run.caller.acl.reaches(relativeTo(run.request.namespace, mountRequestPath(task.target)))
-          ? lacking(run, task.permits)
+          ? await permits.refusal(task.permits)
           : deniedByPolicy();
       return { result: 'refused', reason: 'permission denied' };
     }

@@ -44,15 +44,6 @@ export function namespacePermit(parent: Namespace | undefined, name: string): Pe
   return { namespace: parent, path: `sys/namespaces/${name}`, needs: OF_WHOLE };
 }
 
-/** Names the rules that a recovery needs, as a policy of the caller's namespace would have them. */
-export function lacking({ caller }: { readonly caller: Caller }, permits: readonly Permit[]): Refusal {
-  const rules = permits.map(
-    ({ namespace, path, needs }) =>
-      `${needs.map(quoted).join(' and ')} on ${quoted(relativeTo(caller.token.namespace, namespacePath(namespace) + path))}`,
-  );
-  return deniedByPolicy(`it needs ${[...new Set(rules)].join(', and ')}`);
-}
-
 /** A copy would serve what the API lock of its original holds back, or change what its own lock protects. */
 export async function refuseLocked(tx: ReadTx, namespace: Namespace | undefined): Promise<void> {
   if ((await liveChain(tx, namespace))?.some(({ lock }) => lock !== undefined))
@@ -103,6 +94,17 @@ export class Permits {
       if (!isAllowed) return false;
     }
     return true;
+  }
+
+  /** Names the rules that the caller lacks, as a policy of its namespace would have them. */
+  async refusal(permits: readonly Permit[]): Promise<Refusal> {
+    const rules = new Set<string>();
+    for (const permit of permits) {
+      if (await this.allow([permit])) continue;
+      const path = relativeTo(this.#caller.token.namespace, namespacePath(permit.namespace) + permit.path);
+      rules.add(`${permit.needs.map(quoted).join(' and ')} on ${quoted(path)}`);
+    }
+    return deniedByPolicy(`it needs ${[...rules].join(', and ')}`);
   }
 
   /** Whether the caller may learn that the path exists or existed. */

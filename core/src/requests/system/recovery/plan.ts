@@ -9,7 +9,7 @@ import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import type { Comparison } from './comparison.ts';
 import type { Differences } from './differences.ts';
 import { EXISTS, notInSnapshot } from './item.ts';
-import { lacking, mountPermit, namespacePermit, Permits } from './permits.ts';
+import { mountPermit, namespacePermit, Permits } from './permits.ts';
 import { Report } from './report.ts';
 import { select } from './selection.ts';
 import type { Task } from './task.ts';
@@ -49,7 +49,7 @@ export async function planRecovery(comparison: Comparison, ordered: Ordered): Pr
   const tasks: Task[] = [];
   for await (const task of selected.tasks) {
     if (!(await permits.show(task.permits[0])))
-      throw (await mayAsk(ordered, permits)) ? lacking(ordered, task.permits) : deniedByPolicy();
+      throw (await mayAsk(ordered, permits)) ? await permits.refusal(task.permits) : deniedByPolicy();
     add(tasks, task);
   }
   return { tasks, isWhole: true, total: 0 };

@@ -71,6 +71,13 @@ test('the copy of a policy needs the right to write its new name', async () => {
   assert.equal((await copy(WRITING)).status, 204);
 });
 
+test('a refusal names only the rule that is missing', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv' });
+  await a.write('kv/x', { v: 1 });
+  const past = (await world.snapshot(a)).as(await world.token(a, { 'kv/*': 'recover' }));
+  await assert.rejects(past.recover('kv/x', 'kv/y'), /it needs "read" on "kv\/x"(?!, and)/);
+});
+
 test('the copy of a key allows no use that the original refuses', async () => {
   const { world, a } = await RecoveryWorld.with({ transit: 'transit' });
   await a.write('transit/keys/hr', { exportable: true });

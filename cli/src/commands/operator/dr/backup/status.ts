@@ -47,7 +47,7 @@ function windowRows({ from, from_any_node, from_current_keys, nodes, warnings }:
     ['Recoverable from', from || 'none'],
     ...(nodes.length > 0 ? [['On any node, from', from_any_node || 'none']] : []),
     ...(from_current_keys === from ? [] : [['Current keys from', from_current_keys || 'none']]),
-    ...nodes.map(({ node, access }) => ['Node', `${node} ${NODE_ACCESS_TEXT[access]}`]),
+    ...nodes.map(({ node, access }) => ['Standby node', `${node} ${NODE_ACCESS_TEXT[access]}`]),
     ...warnings.map(({ message, remedy }) => ['WARNING', `${message} ${remedy}`]),
   ];
 }
