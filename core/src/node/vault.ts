@@ -104,6 +104,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       raft,
       ha,
       intervals: config.autopilot,
+      isChangingRole: () => replication.workflows.isRunning(),
       stepDown: () => node.stepDown(),
     });
 

@@ -88,7 +88,7 @@ export interface ReplicationControl {
   ownSighting(): Promise<Sighting | undefined>;
   peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
-  readonly workflows: Pick<Workflows, 'plan' | 'run' | 'reports'>;
+  readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
   /** Members that sys/health adds. */
   health(): Readonly<Record<string, unknown>>;
 

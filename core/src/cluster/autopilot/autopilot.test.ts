@@ -30,6 +30,7 @@ async function cluster(
   const raft = new MemoryRaft(...voters);
   const stoppedAt = new Map<string, number>();
   const sealed = new Set<string>();
+  const role = { isChanging: false };
   let pausedMs = 0;
   const monotonic = () => base.clock.monotonic() + pausedMs;
   const env = { ...base, clock: { now: base.clock.now, monotonic } };
@@ -52,6 +53,7 @@ async function cluster(
       raft: raft.of(id),
       ha,
       intervals,
+      isChangingRole: () => role.isChanging,
       stepDown: () => failOver(),
     });
     started.start();
@@ -68,6 +70,7 @@ async function cluster(
   return {
     raft,
     sealed,
+    role,
     env: base,
     failOver,
     configure,
@@ -308,6 +311,17 @@ test('an upgrade waits for enough new nodes, then moves the votes and the leader
   assert.deepEqual([raft.voters(), (await state()).leader], [['x', 'y', 'z'], 'z']);
   for (const id of ['a', 'b', 'c']) await raft.of('z').remove(id);
   assert.equal((await state()).upgrade_info?.status, 'idle');
+});
+
+test('an upgrade moves the leadership only after a running role change', async (t) => {
+  const { raft, role, seconds, state } = await cluster(t, THREE);
+  role.isChanging = true;
+  for (const id of ['x', 'y', 'z']) raft.add(newer(id));
+  await seconds(40);
+  assert.equal((await state()).leader, 'a');
+  role.isChanging = false;
+  await seconds(5);
+  assert.equal((await state()).leader, 'z');
 });
 
 test('an upgrade with zones moves the vote of each zone', async (t) => {

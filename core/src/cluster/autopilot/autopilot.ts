@@ -114,7 +114,7 @@ export class Autopilot implements AutopilotControl {
     for (const change of planChanges(servers, settings, upgrade)) {
       // Membership changes are not fenced, and this node may have been paused since the survey.
       await ha.confirmLease();
-      if (signal.aborted) return;
+      if (signal.aborted || (change.kind === 'step-down' && this.#deps.isChangingRole())) return;
       if (this.#loggedFailure === '') this.#log.write('info', LOG_LINES[change.kind], { id: change.id });
       await this.#apply(change);
     }

@@ -18,6 +18,8 @@ export type AutopilotDeps = {
   readonly store: Store;
   readonly raft: RaftCluster;
   readonly ha: Pick<HaState, 'members' | 'confirmLease' | 'multiplier'>;
+  /** A failover, switchover or rejoin is running, which a step-down would interrupt. */
+  readonly isChangingRole: () => boolean;
   readonly stepDown: () => Promise<void>;
 };
 

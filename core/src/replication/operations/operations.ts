@@ -23,6 +23,7 @@ import { Gauges } from './status/gauges.ts';
 import { PrimaryLocator } from './status/locator.ts';
 import { StatusReader } from './status/reader.ts';
 import { adoptLegacyPromotion, recordFormerPrimaryEnd } from './workflows/journal.ts';
+import { RoleChanges } from './workflows/role-changes.ts';
 import { createRpcHandler } from './workflows/rpc-handler.ts';
 import { Workflows } from './workflows/workflows.ts';
 
@@ -62,7 +63,8 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const autoFailover: FailoverDriver = new FailoverDriver(dr, readiness, (request) => workflows.run(request));
   const status = new StatusReader(dr, { peers, readiness, reindexer, autoFailover });
   const locator = new PrimaryLocator(dr, deps.outside, peers, status);
-  const workflows = new Workflows({ dr, history, hooks, peers, readiness, locator });
+  const roleChanges = new RoleChanges();
+  const workflows = new Workflows({ dr, roleChanges, history, hooks, peers, readiness, locator });
   const monitor = new PerformanceMonitor(performance, locator, deps);
   const components: readonly Component[] = [
     history,
@@ -103,7 +105,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     failoverObstacle: () => autoFailover.obstacle(),
     failOver: (claim) => autoFailover.failOver(claim),
     wouldFailOver: (outage) => autoFailover.observe(outage),
-    handleRpc: createRpcHandler({ dr, peers, readiness }),
+    handleRpc: createRpcHandler({ dr, peers, readiness, roleChanges }),
   };
   return {
     observer,

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
+import { testEnv } from '../../../base/testing/env.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { MemoryNetwork } from '../../../replication/testing/memory-network.ts';
 import { MemoryDisk, memoryEngine } from '../../../storage/engine/memory.ts';
 import { VolumeDisk } from '../../../storage/engine/testing/memory-volume.ts';
 import { copyStorage } from '../../../storage/ledger/copy/migration.ts';
@@ -8,7 +11,7 @@ import { openFolderEngine } from '../../../storage/ledger/folder/testing/store.t
 import { followLedger } from '../../../storage/ledger/open.ts';
 import { readSealEntries } from '../../../storage/seal/seal-entries.ts';
 import { sealsOf, TestKeyService } from '../../../storage/seal/testing/key-service.ts';
-import { errorsOf, logOf, RaftNodes } from '../../../testing/raft-nodes.ts';
+import { addressOf, errorsOf, logOf, RaftNodes, type RaftNodesOptions } from '../../../testing/raft-nodes.ts';
 import type { Node } from '../../../testing/several-nodes.ts';
 import { candidate } from '../../testing/memory-raft.ts';
 import { EmbeddedStore } from '../embedded-store.ts';
@@ -19,8 +22,11 @@ class OldCluster extends RaftNodes {
   readonly rows = new MemoryDisk();
   readonly engine = memoryEngine('raft', this.rows);
 
-  static async of(...names: readonly string[]): Promise<OldCluster> {
-    const raft = new OldCluster();
+  static of(...names: readonly string[]): Promise<OldCluster> {
+    return OldCluster.started(new OldCluster(), names);
+  }
+
+  static async started(raft: OldCluster, names: readonly string[]): Promise<OldCluster> {
     const { env } = raft;
     const seals = sealsOf(new TestKeyService(env).wrapper());
     raft.machine('lone').seals = seals;
@@ -139,6 +145,52 @@ test('a cluster converts once its last node is upgraded, and clients see no erro
   await assert.rejects(followLedger(raft.engine, raft.env), /format 4 .* this version cannot read/);
   await raft.close();
 });
+
+for (const side of ['primary', 'secondary']) {
+  test(`the conversion of a DR ${side} waits for a running switchover`, async () => {
+    const env = testEnv();
+    const network = new MemoryNetwork(env.timers);
+    const options: RaftNodesOptions = {
+      network: (address) => network.at(address),
+      unwrapAtPrimary: async ({ token }) =>
+        (await from.call(primary, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
+    };
+    const old = await OldCluster.started(new OldCluster(env, options), ['a', 'b', 'c']);
+    const other = new RaftNodes(env, options);
+    const sites = [
+      [old, old.node('a')],
+      [other, await other.startLone('x')],
+    ] as const;
+    const [[from, primary], [to, secondary]] = side === 'primary' ? sites : [sites[1], sites[0]];
+    const dr = 'sys/replication/dr';
+    await from.write(primary, 'sys/policy/dr', { policy: `path "${dr}/*" { capabilities = ["update"] }` });
+    const batch = await from.write(primary, 'auth/token/create-orphan', { type: 'batch', policies: ['dr'] });
+    await from.write(primary, `${dr}/primary/enable`);
+    const { json } = await from.write(primary, `${dr}/primary/secondary-token`, { id: 'second' });
+    await to.write(secondary, `${dr}/secondary/enable`, {
+      token: (json['wrap_info'] as Json)['token'],
+      primary_api_addr: addressOf(primary.name),
+    });
+    await old.settle(env.timers.sleep(10_000));
+
+    // The last node is upgraded when the primary calls back, and the link then stalls for longer than the copy takes.
+    const link = ['a.test:8201', 'x.test:8201'] as const;
+    network.onFrame = (_frame, dialler) => {
+      if (!dialler.startsWith(`${primary.name}.`)) return;
+      network.onFrame = undefined;
+      old.upgrade('c');
+      network.hold(...link);
+      void env.timers.sleep(4500).then(() => network.release(...link));
+    };
+    const switched = await to.write(secondary, `${dr}/switchover`, {
+      dr_operation_token: (batch.json['auth'] as Json)['client_token'],
+    });
+    assert.equal(switched.status, 200, JSON.stringify(switched.json));
+    await old.until('it is converted', () => old.isConverted());
+    await old.close();
+    await other.close();
+  });
+}
 
 test('a crash of all nodes at any step loses nothing', async () => {
   const steps: string[] = [];

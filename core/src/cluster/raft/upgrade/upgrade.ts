@@ -185,6 +185,7 @@ export class Upgrade implements ClusterStorage {
       if (gate.kind !== 'majority' || !isLate) return;
     }
     if (this.#preparation.report.state !== 'ready' || now < this.#freezeAt) return;
+    if (node.core.replication.workflows.isRunning()) return;
     this.#freezeAt = now + FREEZE_RETRY_MS * member.multiplier;
     await this.#paused(async () => {
       this.#wantsFreeze = true;

@@ -6,6 +6,7 @@ import type { ClusterHistory } from '../history/history.ts';
 import type { Hooks } from '../hooks/hooks.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
+import type { RoleChanges } from './role-changes.ts';
 
 export type WorkflowParts = {
   readonly dr: Dr;
@@ -13,5 +14,6 @@ export type WorkflowParts = {
   readonly hooks: Hooks;
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
+  readonly roleChanges: RoleChanges;
   readonly locator: PrimaryLocator;
 };

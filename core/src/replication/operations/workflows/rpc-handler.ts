@@ -38,7 +38,7 @@ import type { WorkflowParts } from './parts.ts';
 const PRIMARY = 'sys/replication/dr/primary';
 const UNKNOWN_SECONDARY = 'it does not know this secondary';
 
-type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness'>;
+type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness' | 'roleChanges'>;
 
 export function createRpcHandler(parts: Parts): RpcHandler {
   // A role change waits for this connection to end, so the connection must not wait for the change.
@@ -65,7 +65,7 @@ async function dispatch(
     case 'enroll':
       return enroll(dr, request, from);
     case 'hand-over':
-      return handOver(parts, request, from, signal);
+      return parts.roleChanges.during(() => handOver(parts, request, from, signal));
     case 'agree-failover':
       await saveAgreedLink(dr, (await successorIn(dr, request, from)).link);
       return null;

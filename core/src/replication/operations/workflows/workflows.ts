@@ -59,14 +59,20 @@ export class Workflows {
 
   /** Starts or resumes a run. Refusal 400 when the plan or the other cluster refuses, 503 when a fault interrupts it. */
   run(request: WorkflowRequest): Promise<Report> {
-    return this.#oneAtATime.run(async () => {
+    const work = async () => {
       const run = await (request.automatic ? this.#admitAutomatic(request) : this.#admit(request));
       if (run !== undefined) await this.#attempt(request, run);
       const [report] = await this.reports();
       if (report === undefined) throw new Refusal(503, TEXT.bootstrapping);
       if (run !== undefined && report.state === 'done') this.#announce(run, 'done', report.summary);
       return report;
-    });
+    };
+    return this.#parts.roleChanges.during(() => this.#oneAtATime.run(work));
+  }
+
+  /** Also on the primary of a switchover, until load balancers have had their time to find its successor. */
+  isRunning(): boolean {
+    return this.#parts.roleChanges.isRunning() || this.#parts.dr.forwarding.overlaps();
   }
 
   /** Newest first. The check of the public address may take seconds, so no workflow waits for it. */
