@@ -2,7 +2,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
+import { Cluster } from '../../tools/cluster/cluster.ts';
 import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
+import { Site } from '../../tools/cluster/site.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { must, needOpenBao } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
@@ -99,12 +101,15 @@ export class Server implements AsyncDisposable {
     const server = await Server.create(run, name, options);
     const { node } = server;
     await node.start();
-    const made = await server.client.json('PUT', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
-    server.keys = { share: made.keys[0], token: made.root_token };
-    await server.unseal();
+    const cluster = new Cluster(name, [new Site(node)]);
+    await cluster.initialize({ shares: 1, threshold: 1 });
+    server.keys = {
+      share: Buffer.from(cluster.keys[0] ?? '', 'base64').toString('hex'),
+      token: cluster.token,
+    };
     const answers = (path: string) =>
       until(`${name} answers ${path}`, async () => {
-        return (await node.call('GET', path, undefined, { token: made.root_token })).status === 200;
+        return (await node.call('GET', path, undefined, { token: cluster.token })).status === 200;
       });
     // Vault and OpenBao elect a leader first, and prepare a new mount in the background.
     await answers('sys/health');

@@ -4,9 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Answer, AnyJson, ApiOptions } from '../../tools/cluster/api.ts';
-import { type CliResult, runCli } from '../../tools/cluster/cli.ts';
+import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
+import { Cluster, type KeyShares } from '../../tools/cluster/cluster.ts';
 import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
+import { Site } from '../../tools/cluster/site.ts';
+
+export { Site };
 
 /** Whoever removes a site when all is over: a test, or a chaos run. */
 export type Cleanup = { after(end: () => Promise<void>): void };
@@ -24,70 +27,11 @@ export const W5 =
   'This cluster is having replication disabled. Vault will be unavailable for a brief period and will resume service shortly.';
 export const PATH_DISABLED = 'path disabled in replication DR secondary mode';
 
-export class Site {
-  readonly node: ClusterNode;
-  /** Base64 unseal keys that open this site now: the primary's once it follows one. */
-  keys: readonly string[] = [];
-  rootToken = '';
-  threshold = 0;
-
-  constructor(node: ClusterNode) {
-    this.node = node;
-  }
-
-  /** A call with the root token, unless `options.token` says otherwise (`''` sends none). */
-  call(method: string, path: string, body?: unknown, options: Partial<ApiOptions> = {}): Promise<Answer> {
-    const token = options.token ?? this.rootToken;
-    const { token: _, ...others } = options;
-    return this.node.call(method, path, body, { ...others, ...(token !== '' && { token }) });
-  }
-
-  /** Like `call`, and fails the test unless the status is 2xx. */
-  async must(
-    method: string,
-    path: string,
-    body?: unknown,
-    options: Partial<ApiOptions> = {},
-  ): Promise<AnyJson> {
-    const answer = await this.call(method, path, body, options);
-    assert.ok(
-      answer.status >= 200 && answer.status < 300,
-      `${method} ${path}: ${answer.status} ${answer.text}`,
-    );
-    return answer.json;
-  }
-
-  cli(
-    args: readonly string[],
-    options: { token?: string; stdin?: string; program?: 'holdfast' | 'vault' } = {},
-  ): Promise<CliResult> {
-    const { token = this.rootToken, ...others } = options;
-    return runCli(args, { env: this.node.clientEnv(token === '' ? undefined : token), ...others });
-  }
-
-  async unseal(keys: readonly string[] = this.keys): Promise<void> {
-    for (const key of keys.slice(0, this.threshold))
-      await this.must('PUT', 'sys/unseal', { key }, { token: '' });
-  }
-
-  async restart(): Promise<void> {
-    await this.node.stop('SIGTERM');
-    await this.node.start();
-    await this.unseal();
-  }
-
-  async drStatus(): Promise<AnyJson> {
-    return (await this.must('GET', 'sys/replication/dr/status', undefined, { token: '' })).data;
-  }
-}
-
-export type SiteOptions = Partial<NodeOptions> & {
-  readonly shares?: number;
-  readonly threshold?: number;
-  /** The stanza of an auto seal. The site's keys are then recovery keys. */
-  readonly seal?: string;
-  readonly strict?: boolean;
-};
+export type SiteOptions = Partial<NodeOptions> &
+  KeyShares & {
+    /** The stanza of an auto seal. The site's keys are then recovery keys. */
+    readonly seal?: string;
+  };
 
 /** A `static` seal with a new key. */
 export function staticSeal(keyId = 'one'): string {
@@ -122,22 +66,7 @@ export async function startSite(t: Cleanup, name: string, options: SiteOptions =
   });
   await node.start();
   const site = new Site(node);
-  site.threshold = options.threshold ?? 2;
-  const init = await site.must(
-    'PUT',
-    'sys/init',
-    options.seal === undefined
-      ? { secret_shares: options.shares ?? 3, secret_threshold: site.threshold }
-      : {
-          recovery_shares: options.shares ?? 3,
-          recovery_threshold: site.threshold,
-          recovery_strict: options.strict,
-        },
-    { token: '' },
-  );
-  site.keys = options.seal === undefined ? init.keys_base64 : init.recovery_keys_base64;
-  site.rootToken = init.root_token;
-  await site.unseal();
+  await new Cluster(name, [site]).initialize(options);
   return site;
 }
 

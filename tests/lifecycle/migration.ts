@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { saveSnapshot, startSource } from '../acceptance/convert/source.ts';
 import { promote } from '../acceptance/site.ts';
-import { SHARES, THRESHOLD } from './cluster.ts';
 import { type Deployment, DR } from './deployment.ts';
 import { eventually, Server } from './server.ts';
 import type { Migration } from './shapes.ts';
@@ -12,7 +11,7 @@ const ROUNDS_OF_WORK = 4;
 
 export async function migrate(deployment: Deployment, { from, by }: Migration): Promise<void> {
   const { world, clients } = deployment;
-  const { node, keys, rootToken } = await startSource(world, from, { shares: SHARES, threshold: THRESHOLD });
+  const { node, keys, rootToken } = await startSource(world, from, { shares: 3, threshold: 2 });
   const source = Object.assign(new Server(node), { keys, rootToken });
   await clients.populate(source);
   await work(deployment, source);
@@ -49,7 +48,7 @@ async function promoteStandby(deployment: Deployment, source: Server): Promise<v
     token: source.rootToken,
     interval: '2s',
   });
-  for (const key of source.keys.slice(0, THRESHOLD))
+  for (const key of source.keys.slice(0, primary.threshold))
     await door.must('POST', `${DR}/source/key`, { key }, { token: '' });
   await caughtUp(door);
   primary.use(source.keys, source.rootToken);

@@ -3,29 +3,15 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
-import { messageOf } from '@holdfast/api/values';
 import type { Answer, AnyJson, ApiOptions } from '../../tools/cluster/api.ts';
+import { eventually, POLL_MS, WAIT_MS_MAX } from '../../tools/cluster/cluster.ts';
 import { type ClusterNode, until } from '../../tools/cluster/node.ts';
-import { Site } from '../acceptance/site.ts';
+import { Site } from '../../tools/cluster/site.ts';
 
-const WAIT_MS_MAX = 90_000;
-const POLL_MS = 125;
+export { eventually };
+
 /** Unless a step explains it, a warning of damage is a failure even if the server repairs it. */
 const ALARM = /\[ERROR\]|\[WARN\].*(?:damaged|corrupt|being rebuilt)/;
-
-/** Repeats `attempt` until it no longer throws, and fails with its last error. */
-export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  let last = '';
-  const once = async () => {
-    try {
-      return { value: await attempt() };
-    } catch (error) {
-      last = messageOf(error);
-      return pause(POLL_MS, undefined);
-    }
-  };
-  return (await until(() => last, once, WAIT_MS_MAX)).value;
-}
 
 export class Server extends Site {
   /** Whether it runs a release. The faults of a release cannot be fixed, so its errors do not count. */
@@ -101,7 +87,7 @@ export class Server extends Site {
     );
   }
 
-  async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
+  override async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
     assert.ok(this.node.running, `${this.node.name} has exited by itself`);
     const hung = setTimeout(() => void this.node.retire(), WAIT_MS_MAX);
     const code = await this.node.stop(signal);

@@ -103,7 +103,7 @@ export async function setUp(deployment: Deployment): Promise<void> {
   // 0.2.0 fails most reads after it has converted a node with data. A migration is hardest into a whole cluster.
   const joinsAfter =
     shape.release || shape.migration ? 'init' : world.random.pick(['init', 'data', 'replication']);
-  await onAll((cluster) => cluster.initialize());
+  await onAll((cluster) => cluster.bootstrap());
   if (joinsAfter === 'init') await onAll(grow);
   if (shape.migration === undefined) await clients.populate(await primary.active());
   else await migrate(deployment, shape.migration);

@@ -41,6 +41,10 @@ export type NodeOptions = {
   readonly launch?: Launch;
 };
 
+/** A node whose `holdfast.hcl` is already in its folder. The fields repeat what that file says. */
+export type ExistingNode = Pick<NodeOptions, 'name' | 'folder' | 'host' | 'dataFolder' | 'launch'> &
+  Pick<ClusterNode, 'apiPort' | 'clusterPort' | 'tls'>;
+
 /** How the server process is started. */
 export type Launch = {
   /** Program and arguments that run the server program as their last arguments (`prlimit`, `strace -D`). */
@@ -108,12 +112,12 @@ export class ClusterNode {
   #last: ChildProcess | undefined;
   #retired = false;
 
-  private constructor(options: NodeOptions, apiPort: number, clusterPort: number, tls: TlsFiles) {
+  constructor(options: ExistingNode) {
     this.name = options.name;
     this.folder = options.folder;
-    this.apiPort = apiPort;
-    this.clusterPort = clusterPort;
-    this.tls = tls;
+    this.apiPort = options.apiPort;
+    this.clusterPort = options.clusterPort;
+    this.tls = options.tls;
     this.host = options.host ?? '127.0.0.1';
     this.launch = options.launch ?? {};
     this.dataFolder = options.dataFolder ?? join(options.folder, 'data');
@@ -124,7 +128,8 @@ export class ClusterNode {
     mkdirSync(options.folder, { recursive: true, mode: 0o700 });
     const { host = '127.0.0.1', authority } = options;
     const tls = await writeTlsFiles(options.folder, { hosts: [host], ...(authority && { authority }) });
-    const node = new ClusterNode(options, options.apiPort ?? (await freePort()), await freePort(), tls);
+    const apiPort = options.apiPort ?? (await freePort());
+    const node = new ClusterNode({ ...options, apiPort, clusterPort: await freePort(), tls });
     const storage = options.storage ?? 'raft';
     writeFileSync(
       node.configFile,

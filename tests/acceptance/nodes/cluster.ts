@@ -5,9 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
-import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
+import type { Answer } from '../../../tools/cluster/api.ts';
+import { Cluster } from '../../../tools/cluster/cluster.ts';
 import { activeOf, ClusterNode, healthOf, type NodeOptions, until } from '../../../tools/cluster/node.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import { type Cleanup, Site } from '../site.ts';
+
+export { insist };
 
 /** Nodes of one cluster: the keys and the root token of each are those of all. */
 export type Nodes = {
@@ -38,27 +42,12 @@ export async function startNodes(
 export async function initialize(sites: readonly Site[]): Promise<void> {
   const [first] = sites;
   assert.ok(first !== undefined);
-  const shares = { secret_shares: 3, secret_threshold: 2 };
-  const { keys_base64: keys, root_token: rootToken } = await insist(first, 'sys/init', shares);
-  for (const site of sites) {
-    Object.assign(site, { keys, rootToken, threshold: shares.secret_threshold });
-    await unseal(site);
-  }
+  await new Cluster(first.node.name, sites).initialize();
   await insist(first, 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
 }
 
 export async function unseal(site: Site): Promise<void> {
   for (const key of site.keys.slice(0, site.threshold)) await insist(site, 'sys/unseal', { key });
-}
-
-/** Calls, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
-export async function insist(site: Site, path: string, body: unknown, method = 'PUT'): Promise<AnyJson> {
-  const { status, text, json } = await until(`${site.node.name} takes ${path}`, async () => {
-    const answer = await site.call(method, path, body);
-    return answer.status !== 503 && answer;
-  });
-  assert.ok(status < 300, `${path}: ${status} ${text}`);
-  return json;
 }
 
 export async function startNode(

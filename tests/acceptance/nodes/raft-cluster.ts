@@ -1,14 +1,13 @@
-/** A cluster of real nodes with Raft storage, removed when the test ends. */
-import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { Cluster } from '../../../tools/cluster/cluster.ts';
 import { activeOf, type ClusterNode, until } from '../../../tools/cluster/node.ts';
 import { createRaftNodes, type RaftOptions, voterCount } from '../../../tools/cluster/raft.ts';
 import { needEtcd } from '../../../tools/need.ts';
 import { type Cleanup, Site } from '../site.ts';
-import { insist, unseal } from './cluster.ts';
+import { insist } from './cluster.ts';
 
 export type RaftSites = {
   readonly sites: readonly Site[];
@@ -53,20 +52,7 @@ export async function startRaftCluster(
   options: RaftSiteOptions = {},
 ): Promise<RaftSites> {
   const raft = await startRaftNodes(t, cluster, count, options);
-  const [first] = raft.sites;
-  assert.ok(first !== undefined);
-  const isAuto = (await sealStatus(first)).recovery_seal === true;
-  const shares = isAuto
-    ? { recovery_shares: 3, recovery_threshold: 2 }
-    : { secret_shares: 3, secret_threshold: 2 };
-  const init = await insist(first, 'sys/init', shares);
-  const keys = isAuto ? init.recovery_keys_base64 : init.keys_base64;
-  for (const site of raft.sites) {
-    Object.assign(site, { keys, rootToken: init.root_token, threshold: 2 });
-    await until(`${site.node.name} has found its cluster`, async () => (await sealStatus(site)).initialized);
-    if (!isAuto) await unseal(site);
-    await becomesUnsealed(site);
-  }
+  await new Cluster(cluster, raft.sites).initialize();
   await hasVoters(raft, count);
   await insist(await raft.active(), 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   return raft;

@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { runCli } from '../../../tools/cluster/cli.ts';
+import { Cluster } from '../../../tools/cluster/cluster.ts';
 import { ClusterNode, until } from '../../../tools/cluster/node.ts';
+import { Site } from '../../../tools/cluster/site.ts';
 
 export type SealedServer = {
   readonly node: ClusterNode;
@@ -67,9 +69,9 @@ export async function sealedServer(
     await node.start();
   };
   await node.start();
-  const init = await node.call('PUT', 'sys/init', { recovery_shares: 1, recovery_threshold: 1 });
-  assert.equal(init.status, 200, init.text);
-  const token: string = init.json.root_token;
+  const cluster = new Cluster(node.name, [new Site(node)]);
+  await cluster.initialize({ shares: 1, threshold: 1 });
+  const { token } = cluster;
   await active();
   assert.equal((await node.call('PUT', 'cubbyhole/kept', { a: 'b' }, { token })).status, 204);
   const rotation = await node.call('PUT', 'sys/rotate/root', {}, { token });

@@ -1,6 +1,6 @@
 /** The key holders replace their unseal keys or recovery keys. Once no cluster runs a release, that replaces the root key too. */
 import assert from 'node:assert/strict';
-import { type Cluster, SHARES, THRESHOLD } from '../cluster.ts';
+import type { Cluster } from '../cluster.ts';
 import { replaceRootKey } from '../root-key.ts';
 import type { Server } from '../server.ts';
 import type { Step } from '../step.ts';
@@ -20,11 +20,11 @@ export const rekey: Step = {
 async function replaceShares(primary: Cluster, server: Server): Promise<void> {
   const path = primary.seal === '' ? 'sys/rekey' : 'sys/rekey-recovery-key';
   let answer = await server.must('PUT', `${path}/init`, {
-    secret_shares: SHARES,
-    secret_threshold: THRESHOLD,
+    secret_shares: primary.keys.length,
+    secret_threshold: primary.threshold,
   });
   const { nonce } = answer;
-  for (const key of primary.keys.slice(-THRESHOLD))
+  for (const key of primary.keys.slice(-primary.threshold))
     answer = await server.must('PUT', `${path}/update`, { key, nonce });
   assert.ok(answer.complete, 'a quorum of shares did not complete the rekey');
   primary.use(answer.keys_base64);
