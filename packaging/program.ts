@@ -4,9 +4,10 @@
  */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative } from 'node:path';
+import { ASSETS } from '@holdfast/server/deploy/assets';
 import { HARDENING_FLAGS } from '@holdfast/server/process/hardening';
 import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
 import { type OutputChunk, rolldown } from 'rolldown';
@@ -26,6 +27,7 @@ export async function buildProgram(origin: Origin): Promise<void> {
   const started = Date.now();
   const modules = new Map<string, Module>();
   let parts: ReadonlyMap<string, string> | undefined;
+  const assets = Object.entries(ASSETS).map(([name, path]) => [name, readFileSync(join(ROOT, path), 'utf8')]);
   const bundle = await rolldown({
     cwd: ROOT,
     platform: 'node',
@@ -48,7 +50,12 @@ export async function buildProgram(origin: Origin): Promise<void> {
         },
       },
     ],
-    transform: { define: { HOLDFAST_BUILD: JSON.stringify(origin) } },
+    transform: {
+      define: {
+        HOLDFAST_BUILD: JSON.stringify(origin),
+        HOLDFAST_ASSETS: JSON.stringify(Object.fromEntries(assets)),
+      },
+    },
     // The commands stand in one file, so most of their imports need not be dynamic.
     checks: { ineffectiveDynamicImport: false },
   });
@@ -124,7 +131,7 @@ type State = readonly [path: string, bytes: number, changed: number];
 
 /** Size and time of each file of ours, for `bin/holdfast.cjs`. A file that changed during the build has no size. */
 function states(modules: readonly string[], started: number): readonly State[] {
-  return [...modules, join(ROOT, 'package-lock.json')]
+  return [...modules, ...['package-lock.json', ...Object.values(ASSETS)].map((path) => join(ROOT, path))]
     .filter((path) => isAbsolute(path) && !path.includes('/node_modules/'))
     .map((path) => {
       const { size, mtimeMs } = statSync(path);

@@ -50,6 +50,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   'namespace patch': () => import('./namespace/patch.ts').then((m) => m.namespacePatch),
   'namespace unlock': () => import('./namespace/unlock.ts').then((m) => m.namespaceUnlock),
   operator: () => import('./operator.ts').then((m) => m.operator),
+  'operator deploy generate': () => import('./operator/deploy/generate.ts').then((m) => m.deployGenerate),
   'operator deploy': () => import('./operator/deploy.ts').then((m) => m.deploy),
   'operator diagnose': () => import('./operator/diagnose.ts').then((m) => m.diagnose),
   'operator dr': () => import('./operator/dr.ts').then((m) => m.dr),

@@ -1,5 +1,5 @@
-# Values of HashiCorp's Helm chart for each cluster of a DR pair: three nodes with Raft storage, TLS and auto-unseal.
-# Add site-a.yaml or site-b.yaml. docs/kubernetes.md has the commands.
+# The values of HashiCorp's Helm chart that all sites share. The deployment generator adds the image, the address, the number of
+# replicas and the server's configuration. docs/kubernetes.md has the commands.
 global:
   tlsDisable: false
 
@@ -7,11 +7,6 @@ injector:
   enabled: false
 
 server:
-  image:
-    # Built by `npm run release` and `docker build`. Put its name in your registry here.
-    repository: holdfast
-    tag: latest
-
   # The chart's hook waits 5 s before SIGTERM, and the server drains requests for up to 10 s.
   terminationGracePeriodSeconds: 30
 
@@ -22,6 +17,10 @@ server:
   # balancers public addresses, where anyone could initialize the new cluster.
   service:
     type: LoadBalancer
+    # Keeps HAProxy's address, from which alone the servers accept the PROXY protocol.
+    externalTrafficPolicy: Local
+    # A pod is not ready before it is initialized.
+    publishNotReadyAddresses: true
     annotations:
       service.beta.kubernetes.io/aws-load-balancer-internal: "true"
       service.beta.kubernetes.io/azure-load-balancer-internal: "true"
@@ -29,16 +28,15 @@ server:
     standby:
       enabled: false
 
-  # The certificate names 127.0.0.1 (for `kubectl exec`), vault-active (for joins), vault.NAMESPACE.svc (for `helm test`) and the
-  # site's address. ca.crt has the CAs of both sites.
+  # The secret holds the files of nodes/ADDRESS and secrets/nodes/ADDRESS.
   volumes:
     - name: tls
       secret: { secretName: vault-tls }
   volumeMounts:
     - { name: tls, mountPath: /vault/tls, readOnly: true }
   extraEnvironmentVars:
-    VAULT_CACERT: /vault/tls/ca.crt
-    SSL_CERT_FILE: /vault/tls/ca.crt
+    VAULT_CACERT: /vault/tls/ca.pem
+    NODE_EXTRA_CA_CERTS: /vault/tls/ca.pem
 
   # Ready means unsealed, also on a DR secondary. Unlike the chart's default, this starts no process.
   readinessProbe:
@@ -46,29 +44,6 @@ server:
 
   ha:
     enabled: true
-    replicas: 3
     raft:
       enabled: true
       setNodeId: true
-      config: |
-        cluster_name = "{{ .Values.site }}"
-        ui           = true
-
-        listener "tcp" {
-          address         = "[::]:8200"
-          cluster_address = "[::]:8201"
-          tls_cert_file   = "/vault/tls/tls.crt"
-          tls_key_file    = "/vault/tls/tls.key"
-        }
-
-        storage "raft" {
-          path = "/vault/data"
-
-          retry_join {
-            auto_join             = "provider=k8s namespace={{ .Release.Namespace }} label_selector=\"app.kubernetes.io/instance={{ .Release.Name }},component=server\""
-            leader_tls_servername = "vault-active"
-            leader_ca_cert_file   = "/vault/tls/ca.crt"
-          }
-        }
-
-        service_registration "kubernetes" {}

@@ -1,10 +1,12 @@
 /** What a deployment's description says, with its defaults. `read-description.ts` has checked every name and path in it. */
+
 import type { Settings } from '@holdfast/core/backup/settings';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';
 import { hostPortText } from '../config/address.ts';
 import type { Place, Placed } from '../config/place.ts';
 import type { SealStanza } from '../config/seal-stanza.ts';
 import type { WitnessConfig } from '../config/witness-stanza.ts';
+import { hostOf } from './names.ts';
 
 export type Description = {
   readonly file: string;
@@ -20,6 +22,8 @@ export type Description = {
   readonly directories: { readonly config: string; readonly data: string; readonly log: string };
   /** The `file_path` of each audit device. */
   readonly auditFiles: readonly string[];
+  /** Origins. */
+  readonly alertmanagers: readonly string[];
   readonly keyShares: number;
   readonly keyThreshold: number;
   /** Names of userpass users. */
@@ -55,6 +59,10 @@ export type Backup = {
   readonly fields: Readonly<Record<string, string | number | boolean>>;
   readonly settings: Settings;
 };
+
+export function publicHost({ publicAddr }: Description): string {
+  return hostOf(publicAddr) ?? '';
+}
 
 export function apiAddr(site: Site, host: string): string {
   return `https://${hostPortText({ host, port: site.ports.api })}`;

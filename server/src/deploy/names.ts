@@ -48,6 +48,11 @@ export const ORIGIN: Kind = {
   },
 };
 
+export const ALERTMANAGER: Kind = {
+  wanted: 'a URL without a path, such as "https://alerts.example.com:9093"',
+  parse: (text) => ORIGIN.parse(text.replace(/^http:/i, 'https:')) && new URL(text).origin,
+};
+
 export const LABEL = matching(
   /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/,
   'up to 63 lowercase letters, digits and "-"',

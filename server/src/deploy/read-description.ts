@@ -95,6 +95,7 @@ function readTop(top: BlockReader): Description | undefined {
       `${directories.log}/audit.log`,
       'stdout',
     ],
+    alertmanagers: several(top, 'alertmanagers', names.ALERTMANAGER, 0) ?? [],
     ...readShares(top),
     administrators: several(top, 'administrators', names.USER, 1) ?? ['admin'],
     tls: inBlock(top, 'tls', readTls),

@@ -1,9 +1,16 @@
-/** X.509 certificates of a replication set: its own authority and the leaves that nodes show each other. */
+/** X.509 certificates of a replication set or a deployment: its own authority and the leaves that nodes show each other. */
 
-import { randomBytes, webcrypto } from 'node:crypto';
+import { createPrivateKey, createPublicKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Certificate, CertificateCurve } from '@holdfast/core/base/crypto';
+
+type Subject = {
+  readonly commonName: string;
+  readonly dnsNames: readonly string[];
+  readonly privateKey: Bytes;
+  readonly curve: CertificateCurve;
+};
 
 /** Key and signature go together: a hash of the curve's strength. */
 const ALGORITHMS = {
@@ -54,6 +61,8 @@ export async function createLeaf(
   options: {
     commonName: string;
     dnsNames: readonly string[];
+    /** PKCS#8. By default a key is generated. */
+    privateKey?: Bytes;
     notBefore: number;
     notAfter: number;
     curve?: CertificateCurve;
@@ -69,7 +78,9 @@ export async function createLeaf(
     false,
     ['sign'],
   );
-  const keys = await webcrypto.subtle.generateKey(key, true, ['sign', 'verify']);
+  const keys = await (options.privateKey
+    ? imported(options.privateKey, key)
+    : webcrypto.subtle.generateKey(key, true, ['sign', 'verify']));
   const certificate = await x509.X509CertificateGenerator.create(
     {
       serialNumber: serial(),
@@ -81,18 +92,7 @@ export async function createLeaf(
       publicKey: keys.publicKey,
       signingKey,
       extensions: [
-        new x509.BasicConstraintsExtension(false, undefined, true),
-        new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-        new x509.ExtendedKeyUsageExtension([
-          x509.ExtendedKeyUsage.serverAuth,
-          x509.ExtendedKeyUsage.clientAuth,
-        ]),
-        new x509.SubjectAlternativeNameExtension(
-          options.dnsNames.map((value) => ({
-            type: isIP(value) === 0 ? ('dns' as const) : ('ip' as const),
-            value,
-          })),
-        ),
+        ...(await leafExtensions(options.dnsNames)),
         await x509.SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
         await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey, false, webcrypto),
       ],
@@ -100,6 +100,62 @@ export async function createLeaf(
     webcrypto,
   );
   return { certificate: new Uint8Array(certificate.rawData), privateKey: await exported(keys.privateKey) };
+}
+
+/** A PKCS#10 request for a leaf like those of `createLeaf`. */
+export async function createRequest({ commonName, dnsNames, privateKey, curve }: Subject): Promise<Bytes> {
+  const x509 = await library();
+  const { key, signature } = ALGORITHMS[curve];
+  const request = await x509.Pkcs10CertificateRequestGenerator.create(
+    {
+      name: [{ CN: [commonName] }],
+      keys: await imported(privateKey, key),
+      signingAlgorithm: signature,
+      extensions: await leafExtensions(dnsNames),
+    },
+    webcrypto,
+  );
+  return new Uint8Array(request.rawData);
+}
+
+/** Whether `der` is a valid request with the key and extensions that `createRequest` would give it. */
+export async function isRequestFor(der: Uint8Array, subject: Subject): Promise<boolean> {
+  const { Pkcs10CertificateRequest } = await library();
+  const wanted = new Pkcs10CertificateRequest(new Uint8Array(await createRequest(subject)));
+  try {
+    const found = new Pkcs10CertificateRequest(new Uint8Array(der));
+    const hasExtensions = wanted.extensions.every((extension, at) => extension.equal(found.extensions[at]));
+    return hasExtensions && (await found.verify(webcrypto)) && found.publicKey.equal(wanted.publicKey);
+  } catch {
+    // The library says only by throwing that the bytes are no request.
+    return false;
+  }
+}
+
+async function leafExtensions(dnsNames: readonly string[]) {
+  const x509 = await library();
+  return [
+    new x509.BasicConstraintsExtension(false, undefined, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
+    new x509.SubjectAlternativeNameExtension(
+      dnsNames.map((value) => ({
+        type: isIP(value) === 0 ? ('dns' as const) : ('ip' as const),
+        value,
+      })),
+    ),
+  ];
+}
+
+async function imported(
+  pkcs8: Bytes,
+  algorithm: webcrypto.EcKeyImportParams,
+): Promise<webcrypto.CryptoKeyPair> {
+  const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
+  return {
+    privateKey: key.toCryptoKey(algorithm, true, ['sign']),
+    publicKey: createPublicKey(key).toCryptoKey(algorithm, true, ['verify']),
+  };
 }
 
 async function exported(key: webcrypto.CryptoKey): Promise<Bytes> {

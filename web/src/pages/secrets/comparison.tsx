@@ -1,11 +1,12 @@
 /** What differs between two versions of a secret, key by key. */
+import { diffLines } from '@holdfast/api/line-diff';
 import '../../components/daily.css';
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
 import { useState } from 'react';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { Card, Empty, ErrorNotice, Loading, Table, Tag, type Tone } from '../../components/page.tsx';
-import { type Change, type Difference, diffDocuments, diffLines, escapedText } from './diff.ts';
+import { type Change, type Difference, diffDocuments, escapedText } from './diff.ts';
 import { hasInvisible } from './document.ts';
 import type { Mount } from './mounts.ts';
 import { versionIn } from './use-secret.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diffDocuments, diffLines } from './diff.ts';
+import { diffLines } from '@holdfast/api/line-diff';
+import { diffDocuments } from './diff.ts';
 
 test('each key is added, removed, changed or the same, and what differs comes first', () => {
   const found = diffDocuments({ a: '1', b: '2', c: '3' }, { b: '2', c: '4', d: '5' });

@@ -16,7 +16,7 @@ export async function givenDeployment(
   args: readonly string[],
   out: string,
 ): Promise<{ readonly description: Description; readonly folder: string }> {
-  const file = String(exactly(1, args));
+  const file = exactly(1, args);
   // Not static imports: clients start without loading any of the server.
   const { readDescription } = await import('@holdfast/server/deploy/read-description');
   const { deploymentFolder } = await import('@holdfast/server/deploy/layout');

@@ -1,0 +1,66 @@
+/** The files that a run of the generator wants, beside those that the directory has. Nothing is written here. */
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
+import { ConfigError, Findings } from '../config/place.ts';
+import { LAYOUT } from './layout.ts';
+
+/**
+ * A `key` is written once, and never replaced or removed. An `adopted` file has the content that was found, if any. A `derived`
+ * one follows from the description and the keys.
+ */
+export type Wanted = {
+  readonly content: Buffer;
+  readonly kind: 'key' | 'adopted' | 'derived';
+  readonly reason: string;
+};
+
+export class Draft {
+  readonly folder: string;
+  readonly files = new Map<string, Wanted>();
+  readonly findings = new Findings();
+  /** What the operator has to know or do. */
+  readonly notes: string[] = [];
+  /** Hosts without a usable certificate from the external CA. */
+  readonly unsigned: string[] = [];
+  /** No earlier run has written files that hosts may have. Only then are a CA and seal keys generated. */
+  readonly isNew: boolean;
+
+  constructor(folder: string) {
+    this.folder = folder;
+    this.isNew = ![LAYOUT.lock, LAYOUT.node(''), LAYOUT.nodeSecrets(''), LAYOUT.keyShare(1)].some((path) =>
+      this.has(path),
+    );
+  }
+
+  has(path: string): boolean {
+    return existsSync(join(this.folder, path));
+  }
+
+  /** Undefined only if the file does not exist: an unreadable key must not count as a missing one. */
+  read(path: string): Buffer | undefined {
+    try {
+      return readFileSync(join(this.folder, path));
+    } catch (error) {
+      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+      throw this.refusal(path, `cannot be read: ${messageOf(error)}`);
+    }
+  }
+
+  want(path: string, content: string | Buffer, kind: Wanted['kind'] = 'derived', reason = ''): void {
+    this.files.set(path, { content: Buffer.from(content), kind, reason });
+  }
+
+  problem(path: string, text: string): void {
+    this.findings.outsideProblem(this.refusal(path, text).message);
+  }
+
+  refusal(path: string, text: string): ConfigError {
+    return new ConfigError([`${join(this.folder, path)} ${text}`]);
+  }
+}
+
+export function checksum(content: string | Uint8Array): string {
+  return hash('sha256', content);
+}

@@ -1,0 +1,146 @@
+/** The hardened configuration of a node. It uses only settings that 0.3.0 knows, so that an upgrade can be rolled back. */
+import { isIP } from 'node:net';
+import type { HclItem } from '@holdfast/core/base/hcl/ast';
+import { hostPortText } from '../config/address.ts';
+import { parseConfig } from '../config/load.ts';
+import { ConfigError, Findings, placeOf } from '../config/place.ts';
+import { apiAddr, clusterAddr, type Description, directoryOf, type Site } from './description.ts';
+import {
+  block,
+  isNamed,
+  itemsOf,
+  type Line,
+  linesText,
+  nameOf,
+  positionOf,
+  printItems,
+  settings,
+} from './hcl-items.ts';
+import { HELM, NODE_FILES } from './layout.ts';
+import { usesGeneratedKey } from './seal-keys.ts';
+
+/** What the loader says of a file or variable that only the host has. */
+const ONLY_ON_THE_HOST = /\b(?:ENOENT|EACCES)\b|refers to the variable \w+, which is not set/;
+
+/** `keyId` is that of the site's generated seal key. What the server's loader objects to goes to `findings`. */
+export function nodeConfig(
+  description: Description,
+  site: Site,
+  host: string,
+  keyId: string,
+  findings: Findings,
+): string {
+  const { file, publicAddr, loadBalancers, witness } = description;
+  const folder = site.kubernetes ? HELM.files : directoryOf(description, 'config', host);
+  const bound = site.listenAddress ?? (site.kubernetes ? '::' : isIP(host) ? host : '0.0.0.0');
+  const listening = (port: number) =>
+    settings({
+      address: hostPortText({ host: bound, port }),
+      // Also on the metrics listener, which would otherwise open a second cluster port.
+      cluster_address: hostPortText({ host: bound, port: site.ports.cluster }),
+      tls_cert_file: `${folder}/${NODE_FILES.certificate}`,
+      tls_key_file: `${folder}/${NODE_FILES.key}`,
+    });
+  const extended = (ours: readonly HclItem[], theirs: readonly HclItem[]) => {
+    const taken = theirs.filter((item) => isNamed(item, ...ours.map(nameOf)));
+    for (const item of taken)
+      findings.problem(
+        placeOf(file, positionOf(item)),
+        `"config" cannot set "${nameOf(item)}", which is generated`,
+      );
+    return [...ours, ...theirs.filter((item) => !taken.includes(item))];
+  };
+  const extra = (name: string) =>
+    site.config.filter((item) => isNamed(item, name)).flatMap(({ value }) => itemsOf(value));
+  const hardened = settings({
+    ...(loadBalancers.length > 0 && {
+      proxy_protocol_behavior: 'allow_authorized',
+      proxy_protocol_authorized_addrs: loadBalancers,
+    }),
+    disable_replication_status_endpoints: true,
+    redact_addresses: true,
+    redact_cluster_name: true,
+    redact_version: true,
+  });
+  const key = settings({
+    current_key_id: keyId,
+    current_key: `file://${folder}/${NODE_FILES.sealKey(keyId)}`,
+  });
+  const generated = [
+    ...settings({
+      cluster_name: site.name,
+      // The Helm chart sets both in the environment.
+      ...(!site.kubernetes && { api_addr: apiAddr(site, host), cluster_addr: clusterAddr(site, host) }),
+      public_addr: publicAddr,
+      ...(!site.config.some((item) => isNamed(item, 'ui')) && { ui: true }),
+      strict_parsing: true,
+      enable_unauthenticated_access: [],
+    }),
+    block(['storage', 'raft'], extended(raftItems(description, site, host, folder), extra('raft'))),
+    block(['listener', 'tcp'], extended([...listening(site.ports.api), ...hardened], extra('listener'))),
+    block(
+      ['listener', 'tcp'],
+      [
+        ...listening(site.ports.metrics),
+        block(['telemetry'], settings({ unauthenticated_metrics_access: true, metrics_only: true })),
+      ],
+    ),
+    ...site.seals.map((seal) =>
+      usesGeneratedKey(seal)
+        ? block(['seal', 'static'], [...key, ...itemsOf(seal.stanza.value)], positionOf(seal.stanza))
+        : seal.stanza,
+    ),
+    ...(witness ? [witness.stanza] : []),
+    ...(site.kubernetes ? [block(['service_registration', 'kubernetes'], [])] : []),
+  ];
+  const lines = printItems(
+    extended(
+      generated,
+      site.config.filter((item) => !isNamed(item, 'raft', 'listener')),
+    ),
+  );
+  validate(lines, site, findings);
+  return linesText(lines);
+}
+
+function raftItems(description: Description, site: Site, host: string, folder: string): readonly HclItem[] {
+  const join = (target: Readonly<Record<string, string>>) =>
+    block(['retry_join'], settings({ ...target, leader_ca_cert_file: `${folder}/${NODE_FILES.ca}` }));
+  if (site.kubernetes) {
+    const query = `provider=k8s namespace=${site.kubernetes.namespace} label_selector="${HELM.pods}"`;
+    return [...settings({ path: HELM.data }), join({ auto_join: query, leader_tls_servername: host })];
+  }
+  return [
+    ...settings({ path: directoryOf(description, 'data', host), node_id: host }),
+    ...site.hosts
+      .filter((peer) => peer !== host)
+      .map((peer) => join({ leader_api_addr: apiAddr(site, peer) })),
+  ];
+}
+
+/** Reports each error and warning of the server's loader at the line of the description that caused it. */
+function validate(lines: readonly Line[], site: Site, findings: Findings): void {
+  for (const complaint of complaintsAbout(linesText(lines), site)) {
+    const [, line, message = complaint] = /^[^: ]+:(\d+):\d+: (.*)$/s.exec(complaint) ?? [];
+    const from = lines[Number(line) - 1]?.from;
+    findings.problem(from ? placeOf(site.place.file, from) : site.place, message);
+  }
+}
+
+function complaintsAbout(text: string, { kubernetes }: Site): readonly string[] {
+  const pod = kubernetes && {
+    VAULT_K8S_NAMESPACE: kubernetes.namespace,
+    VAULT_K8S_POD_NAME: `${HELM.release}-0`,
+    KUBERNETES_SERVICE_HOST: 'kubernetes.default.svc',
+    KUBERNETES_SERVICE_PORT: '443',
+  };
+  const found = new Findings();
+  const complaints: string[] = [];
+  try {
+    parseConfig([{ file: NODE_FILES.config, text }], pod ?? {}, found);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    complaints.push(...error.problems);
+  }
+  return [...complaints, ...found.warnings].filter((complaint) => !ONLY_ON_THE_HOST.test(complaint));
+}

@@ -1,0 +1,129 @@
+/** Everything that `deploy generate` would change. Every refusal is made here, before a file is written. */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, relative } from 'node:path';
+import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import { messageOf } from '@holdfast/api/values';
+import { authorityOf, certify } from './certificates.ts';
+import { type Change, changesOf, replacement } from './changes.ts';
+import type { Description, Site } from './description.ts';
+import { checksum, Draft } from './draft.ts';
+import { haproxyConfig } from './haproxy.ts';
+import { helmValues } from './helm.ts';
+import { hostFiles } from './host-files.ts';
+import { GENERATED_NOTICE, LAYOUT, NODE_FILES } from './layout.ts';
+import { checkChanges, type LockedSite, lockFiles, readLock, sealNames } from './lock.ts';
+import { FILE_NAME } from './names.ts';
+import { nodeConfig } from './node-config.ts';
+import { prometheusFiles } from './prometheus.ts';
+import { sealKeyOf } from './seal-keys.ts';
+
+export type Options = {
+  readonly now: number;
+  readonly overwrites: boolean;
+  readonly renewsAll: boolean;
+  readonly changesSeal: boolean;
+};
+
+export type Plan = Pick<Draft, 'isNew' | 'notes' | 'unsigned'> & { readonly changes: readonly Change[] };
+
+/** As a Kubernetes secret. */
+const FILE_BYTES_MAX = 1024 * 1024;
+
+/** Throws ConfigError. */
+export async function planFiles(description: Description, folder: string, options: Options): Promise<Plan> {
+  const draft = new Draft(folder);
+  const lock = readLock(draft);
+  if (!draft.isNew && !draft.has(LAYOUT.caKey) && !draft.has(LAYOUT.nodeSecrets('')))
+    throw draft.refusal(
+      LAYOUT.secrets,
+      'lacks the keys of the deployment in this directory, as in a git clone: restore it from your copy. For a new deployment, use an empty directory',
+    );
+  if (lock !== undefined) checkChanges(description, lock, options.changesSeal, draft);
+  draft.findings.stopOnProblems();
+
+  const issuing = { ...options, description, draft };
+  const authority = await authorityOf(issuing, lock?.ca ?? '');
+  const sites = description.sites.map((site, at) => draftSite(description, site, lock?.sites[at], draft));
+  draft.findings.stopOnProblems();
+  for (const site of description.sites)
+    for (const host of site.hosts) await certify(issuing, authority, site, host);
+  const nodeCas = sites.flatMap(({ hosts }) => hosts.map((host) => `${LAYOUT.node(host)}/${NODE_FILES.ca}`));
+  if (authority.bundle !== '')
+    for (const path of [...nodeCas, LAYOUT.haproxyCa, LAYOUT.prometheusCa])
+      draft.want(path, authority.bundle);
+  draft.want(LAYOUT.haproxy, haproxyConfig(description));
+  for (const [path, text] of Object.entries(prometheusFiles(description))) draft.want(path, text);
+  draft.want(LAYOUT.policy(ADMIN), ADMIN_POLICY);
+  draft.want(LAYOUT.policy(ON_CALL), ON_CALL_POLICY);
+  draft.findings.stopOnProblems();
+
+  const changes = changesOf(draft, lock?.files ?? {}, options.overwrites);
+  draft.findings.stopOnProblems();
+  const tracked = [...draft.files].filter(([, { kind }]) => kind !== 'key');
+  const locks = lockFiles({
+    ca: authority.kind === 'generated' ? authority.certificate.fingerprint256 : (lock?.ca ?? ''),
+    dataDirectory: description.directories.data,
+    sites,
+    files: Object.fromEntries(tracked.map(([path, { content }]) => [path, checksum(content)])),
+  }).flatMap(([path, text]) => replacement(draft, path, Buffer.from(text)));
+  const { isNew, notes, unsigned } = draft;
+  return { isNew, notes, unsigned, changes: [...changes, ...locks] };
+}
+
+function draftSite(
+  description: Description,
+  site: Site,
+  before: LockedSite | undefined,
+  draft: Draft,
+): LockedSite {
+  const key = sealKeyOf(site, before?.sealKey ?? '', draft);
+  const secrets = suppliedFiles(site, draft);
+  if (key !== undefined) secrets.set(NODE_FILES.sealKey(key.id), Buffer.from(key.text));
+  const installed = [
+    NODE_FILES.config,
+    NODE_FILES.ca,
+    NODE_FILES.certificate,
+    NODE_FILES.key,
+    ...secrets.keys(),
+  ];
+  for (const host of site.hosts) {
+    for (const [name, content] of secrets) draft.want(`${LAYOUT.nodeSecrets(host)}/${name}`, content);
+    const config = nodeConfig(description, site, host, key?.id ?? '', draft.findings);
+    if (site.kubernetes) {
+      draft.want(LAYOUT.helm(site.name), helmValues(site, host, site.kubernetes.image, config));
+      continue;
+    }
+    const files = {
+      [NODE_FILES.config]: GENERATED_NOTICE + config,
+      ...hostFiles(description, host, installed),
+    };
+    for (const [name, text] of Object.entries(files)) draft.want(`${LAYOUT.node(host)}/${name}`, text);
+  }
+  return {
+    name: site.name,
+    hosts: site.hosts,
+    seals: sealNames(site),
+    sealKey: key?.id ?? before?.sealKey ?? '',
+  };
+}
+
+/** Those of `files`, by name. All count as secrets. */
+function suppliedFiles(site: Site, { findings, folder }: Draft): Map<string, Buffer> {
+  const files = new Map<string, Buffer>();
+  for (const { value: path, place } of site.files) {
+    const name = basename(path);
+    try {
+      if (FILE_NAME.parse(name) === undefined) throw new Error(`its name must be ${FILE_NAME.wanted}`);
+      if (files.has(name) || Object.values(NODE_FILES).some((own) => own === name))
+        throw new Error('a node has another file of that name');
+      if (relative(folder, path) === LAYOUT.caKey) throw new Error('the key of the CA belongs on no host');
+      const stats = statSync(path);
+      if (!stats.isFile() || stats.size > FILE_BYTES_MAX)
+        throw new Error('it is not a regular file of at most 1 MiB');
+      files.set(name, readFileSync(path));
+    } catch (error) {
+      findings.problem(place, `"files" cannot include ${JSON.stringify(name)}: ${messageOf(error)}`);
+    }
+  }
+  return files;
+}
