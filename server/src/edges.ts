@@ -28,6 +28,7 @@ function ownPaths(config: ServerConfig): readonly string[] {
   return [
     storage.kind === 'embedded' ? storage.path : undefined,
     ...sources,
+    ...(config.secretFiles ?? []),
     ...listeners.flatMap(({ tls }) => [tls?.certFile, tls?.keyFile, tls?.clientCaFile]),
     ...(config.hooks ?? []).flatMap(filesOfHook),
     log.file,

@@ -4,6 +4,7 @@
  * case, `-` and `_` make no difference (`MaxLeaseTTL`), and the last of several equal names counts.
  */
 
+import { pemText } from '@holdfast/api/pem';
 import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
@@ -12,6 +13,10 @@ import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseDuration } from '@holdfast/core/base/time';
 import { type Findings, type Place, type Placed, placeOf } from './place.ts';
+import { type References, resolveReference } from './references.ts';
+
+/** `file` is the one that a reference has named. */
+export type Secret = Placed<string> & { readonly file?: string | undefined };
 
 const SIZE_UNIT: Readonly<Record<string, number>> = {
   '': 1,
@@ -43,15 +48,47 @@ export class BlockReader {
   readonly #where: string;
   /** Names that were asked for, by their folded form. */
   readonly #known = new Map<string, string>();
+  readonly #references: References | undefined;
   readonly file: string;
   readonly findings: Findings;
 
-  /** `where` ends a message, such as ` in listener "tcp"`; '' at the top of the file. */
-  constructor(file: string, object: HclObject, where: string, findings: Findings) {
+  /** `where` ends a message, such as ` in listener "tcp"`; '' at the top of the file. Without `references`, secrets stay as written. */
+  constructor(file: string, object: HclObject, where: string, findings: Findings, references?: References) {
+    this.#references = references;
     this.file = file;
     this.#object = object;
     this.#where = where;
     this.findings = findings;
+  }
+
+  /** The reader of a block inside this one. */
+  inner(body: HclObject, where: string): BlockReader {
+    return new BlockReader(this.file, body, where, this.findings, this.#references);
+  }
+
+  /** A text that may be a reference. */
+  secret(name: string, kind: 'text' | 'url' = 'text'): Secret | undefined {
+    const written = this.given(name);
+    return written && this.resolved(name, written, kind);
+  }
+
+  /**
+   * Earlier versions took a reference for the secret itself, so one that leads nowhere does not stop an initialized node. It
+   * never was a valid URL.
+   */
+  resolved(name: string, written: Placed<string>, kind: 'text' | 'url' = 'text'): Secret {
+    const { place } = written;
+    const found = this.#references && resolveReference(written.value, this.#references.environment);
+    if (found === undefined) return written;
+    const value = found.kind === 'value' ? pemText(found.bytes).trim() : '';
+    if (found.kind === 'value' && value !== '') {
+      if (found.file !== undefined) this.#references?.files.add(found.file);
+      return { value, place, file: found.file };
+    }
+    const problem = `"${name}"${this.#where} ${found.kind === 'value' ? 'refers to a value that is empty' : found.problem}`;
+    if (kind === 'url') this.findings.problem(place, problem);
+    else this.findings.restriction(place, problem);
+    return written;
   }
 
   string(name: string): Placed<string> | undefined {
@@ -176,7 +213,7 @@ export class BlockReader {
       this.findings.problem(second.place, `only one "${name}" block is permitted${this.#where}`);
     }
     if (first === undefined) return undefined;
-    return new BlockReader(this.file, first.body, ` in "${name}"${this.#where}`, this.findings);
+    return this.inner(first.body, ` in "${name}"${this.#where}`);
   }
 
   /** A setting of Vault that has no effect here: accepted with a warning that says why. */

@@ -54,7 +54,7 @@ export function readConsul(reader: BlockReader) {
     type: 'consul',
     address: text('address'),
     scheme: reader.choice('scheme', ['http', 'https', ''])?.value,
-    token: text('token'),
+    token: reader.secret('token')?.value.trim(),
     name: text('service') ?? 'vault',
     serviceAddress: reader.string('service_address')?.value.trim(),
     tags: reader.list('service_tags')?.value ?? [],

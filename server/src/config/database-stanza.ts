@@ -35,7 +35,7 @@ export function readDatabase(reader: BlockReader): DatabaseStanza {
   return {
     kind: 'postgresql',
     type: 'postgresql',
-    connectionUrl: reader.string('connection_url'),
+    connectionUrl: reader.secret('connection_url', 'url'),
     table: reader.string('table')?.value || 'vault_kv_store',
     haTable: haEnabled ? haTable : undefined,
     createTables: reader.bool('skip_create_table')?.value !== true,

@@ -70,12 +70,13 @@ export function readEtcd(reader: BlockReader): EtcdStanza {
 
 export function readEtcdAccess(reader: BlockReader, defaults: Pick<EtcdAccess, 'sync'>): AccessStanza {
   const text = (name: string) => reader.string(name)?.value ?? '';
+  const secret = (name: string) => reader.secret(name)?.value ?? '';
   const segments = (reader.given('path')?.value ?? 'vault').split('/').filter((segment) => segment !== '');
   return {
     texts: {
       ...{ address: text('address'), etcd_api: text('etcd_api') },
       ...{ discovery_srv: text('discovery_srv'), discovery_srv_name: text('discovery_srv_name') },
-      ...{ username: text('username'), password: text('password') },
+      ...{ username: secret('username'), password: secret('password') },
     },
     path: `/${segments.map((segment) => `${segment}/`).join('')}`,
     sync: reader.bool('sync')?.value ?? defaults.sync,

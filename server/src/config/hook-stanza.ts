@@ -2,7 +2,7 @@
 import { HOOK_EVENT_TYPES, HOOK_TIMEOUT_MS_MAX, type HookEventType } from '@holdfast/api/hooks';
 import { isObject } from '@holdfast/api/values';
 import { didYouMean } from '@holdfast/core/base/suggest';
-import { BlockReader } from './block-reader.ts';
+import type { BlockReader } from './block-reader.ts';
 import { type Findings, type Place, placeText } from './place.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -48,14 +48,14 @@ export function readHooks(file: BlockReader): readonly HookConfig[] {
     const type = (labels[0] ?? '').toLowerCase();
     const refuse: Refuse = (message) => void file.findings.problem(place, `hook "${type}": ${message}`);
     if (type !== 'http' && type !== 'exec') return refuse('the type must be "http" or "exec"') ?? [];
-    const reader = new BlockReader(file.file, body, ` in hook "${type}"`, file.findings);
+    const reader = file.inner(body, ` in hook "${type}"`);
     const name = reader.given('name')?.value ?? type;
     if (!NAME.test(name)) refuse('"name" must have up to 64 letters, digits, ".", "-" and "_"');
     const timeoutMs = reader.duration('timeout')?.value ?? TIMEOUT_MS[type];
     if (timeoutMs === 0 || timeoutMs > HOOK_TIMEOUT_MS_MAX)
       refuse('"timeout" must be above 0 and at most "5m"');
     const events = readEvents(reader, refuse);
-    const target = type === 'http' ? readHttp(reader, refuse) : readExec(reader, refuse);
+    const target = type === 'http' ? readHttp(reader, place, refuse) : readExec(reader, refuse);
     reader.finish('refuse');
     return target === undefined ? [] : { ...target, place, name, events, timeoutMs };
   });
@@ -85,11 +85,16 @@ function readEvents(reader: BlockReader, refuse: Refuse): readonly HookEventType
   return HOOK_EVENT_TYPES.filter((type) => namesOf(type).some((name) => wanted.includes(name)));
 }
 
-function readHttp(reader: BlockReader, refuse: Refuse): HttpHookConfig | undefined {
+function readHttp(reader: BlockReader, place: Place, refuse: Refuse): HttpHookConfig | undefined {
   const given = (name: string) => reader.given(name)?.value;
-  const url = URL.parse(given('url') ?? '');
-  const [text, file] = [given('secret'), given('secret_file')];
-  const headers = readMap(reader, 'headers', refuse).map(([name, value]) => [name.toLowerCase(), value]);
+  const url = URL.parse(reader.secret('url', 'url')?.value ?? '');
+  const [inline, file] = [reader.secret('secret'), given('secret_file')];
+  const headers = readMap(reader, 'headers', refuse).map(([name, written]) => {
+    const { value } = reader.resolved(name, { value: written, place });
+    if (value !== written && !isText(value, MAPS.headers.value))
+      refuse(`"headers" has an invalid value for "${name}"`);
+    return [name.toLowerCase(), value];
+  });
   const tls = {
     caFile: given('tls_ca_file'),
     certFile: given('tls_cert_file'),
@@ -101,8 +106,9 @@ function readHttp(reader: BlockReader, refuse: Refuse): HttpHookConfig | undefin
   if (url.protocol === 'http:' && Object.values(tls).some(Boolean))
     refuse('TLS settings need an https "url"');
   if (!tls.certFile !== !tls.keyFile) refuse('set both "tls_cert_file" and "tls_key_file", or neither');
-  const secret = text ? { text } : file ? { file } : undefined;
-  if (secret === undefined || (text && file))
+  const path = inline?.file ?? file;
+  const secret = path ? { file: path } : inline && { text: inline.value };
+  if (secret === undefined || (inline && file))
     return refuse('set either "secret" or "secret_file", to sign the requests');
   return { type: 'http', url: url.href, secret, headers: Object.fromEntries(headers), tls };
 }

@@ -54,13 +54,14 @@ export function parseConfig(
   check?: typeof checkMachine,
 ): ServerConfig {
   let settings: Settings = { listeners: [] };
+  const files = new Set<string>();
   let unread = findings.any;
   let empty = true;
   for (const { file, text } of sources) {
     try {
       const root = parseHcl(text);
       if (root.items.length > 0) empty = false;
-      settings = mergeSettings(settings, readSettings(file, root, findings));
+      settings = mergeSettings(settings, readSettings(file, root, findings, { environment, files }));
     } catch (error) {
       if (!(error instanceof HclError)) throw error;
       findings.problem(placeOf(file, error.position), error.message);
@@ -78,7 +79,10 @@ export function parseConfig(
   if (unread) findings.stopOnProblems();
   check?.(settings, environment, findings);
   const names = sources.map(({ file }) => file);
-  return assemble(settings, names, environment, findings);
+  return {
+    ...assemble(settings, names, environment, findings),
+    ...(files.size > 0 && { secretFiles: [...files] }),
+  };
 }
 
 function filesOf(path: string, findings: Findings): readonly string[] {

@@ -3,7 +3,7 @@ import { certificatesPem } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { AUTO_JOIN_DEFAULTS, type JoinTarget, type JoinTls } from '@holdfast/core/model/ha/join-target';
 import { parseAutoJoin } from '../raft/discovery/auto-join.ts';
-import { BlockReader } from './block-reader.ts';
+import type { BlockReader } from './block-reader.ts';
 import type { Findings, Place, Placed } from './place.ts';
 
 export type RaftSettings = {
@@ -50,7 +50,7 @@ const IGNORED: Readonly<Record<string, string>> = {
 export function readRaft(reader: BlockReader): RaftSettings {
   for (const [setting, why] of Object.entries(IGNORED)) reader.ignored(setting, why);
   const retryJoin = reader.blocksOrJson('retry_join').flatMap(({ body, place }) => {
-    const block = new BlockReader(reader.file, body, ' in "retry_join"', reader.findings);
+    const block = reader.inner(body, ' in "retry_join"');
     const target = readTarget(block, place);
     block.finish();
     return target ?? [];
@@ -76,7 +76,7 @@ export function leaderOrigin(text: string): string | undefined {
 function readTarget(block: BlockReader, place: Place): JoinTarget | undefined {
   const { findings } = block;
   const address = block.given('leader_api_addr');
-  const query = block.given('auto_join');
+  const query = block.secret('auto_join');
   const scheme = block.choice('auto_join_scheme', ['http', 'https', ''])?.value || AUTO_JOIN_DEFAULTS.scheme;
   const port = block.int('auto_join_port', 0, 65_535)?.value || AUTO_JOIN_DEFAULTS.port;
   const tls = readTls(block, place);
@@ -112,7 +112,7 @@ function readTls(block: BlockReader, place: Place): JoinTls {
     serverName: text('leader_tls_servername').trim(),
     caCert: certificate('leader_ca_cert'),
     clientCert: certificate('leader_client_cert'),
-    clientKey: text('leader_client_key'),
+    clientKey: block.secret('leader_client_key')?.value ?? '',
     caCertFile: text('leader_ca_cert_file'),
     clientCertFile: text('leader_client_cert_file'),
     clientKeyFile: text('leader_client_key_file'),

@@ -5,7 +5,7 @@
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { inClusterServer, NOT_IN_A_POD } from '../outside/kubernetes/api.ts';
 import type { Environment } from './assemble.ts';
-import { BlockReader } from './block-reader.ts';
+import type { BlockReader } from './block-reader.ts';
 import { type ConsulConfig, type ConsulStanza, consulOf, readConsul } from './consul-stanza.ts';
 import type { Findings, Place } from './place.ts';
 
@@ -50,7 +50,7 @@ function readStanza(file: BlockReader): RegistrationStanza | undefined {
     findings.restriction(place, `${NAME} type "${type}" is unknown${hint}`);
     return undefined;
   }
-  const reader = new BlockReader(file.file, block.body, ` in ${NAME} "${type}"`, findings);
+  const reader = file.inner(block.body, ` in ${NAME} "${type}"`);
   const stanza = type === 'consul' ? readConsul(reader) : readPod(reader);
   reader.finish();
   return stanza && { place, ...stanza };

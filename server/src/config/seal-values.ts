@@ -1,10 +1,11 @@
 /** The values of one seal, from its stanza and the environment. No message repeats the value of a secret. */
+
 import { createHash } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
 import { withoutMark } from '@holdfast/api/text';
-import { messageOf, parseBool } from '@holdfast/api/values';
+import { parseBool } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
 import type { Placed } from './place.ts';
+import { type Resolved, readSecretFile, resolveReference } from './references.ts';
 
 export type SealSetting = {
   /** The first that is set counts. */
@@ -20,11 +21,6 @@ export type SealSources = {
   /** Another seal has the same type. A variable without the seal's name then only fills in what the stanza leaves out. */
   readonly sharesVariables: boolean;
 };
-
-const PATH_CHARACTERS_MAX = 512;
-/** A longer one that names no file may be a key in base64, and the status shows problems without a token. */
-const SHOWN_PATH_CHARACTERS_MAX = 128;
-const FILE_BYTES_MAX = 1024 * 1024;
 
 export class SealValues<Name extends string> {
   readonly problems: { readonly setting: Name; readonly text: string; readonly lacksFile: boolean }[] = [];
@@ -50,14 +46,8 @@ export class SealValues<Name extends string> {
   bytes(name: Name): Buffer | undefined {
     const written = this.#written(name)?.text;
     if (written === undefined) return undefined;
-    const [, scheme, rest = ''] = /^(env|file|string):\/\/(.*)$/s.exec(written) ?? [];
-    if (scheme === undefined) return Buffer.from(written);
-    if (scheme === 'string') return Buffer.from(rest);
-    if (scheme === 'file') return this.file(name, rest.trim());
-    const value = this.environment[rest.trim()];
-    return value
-      ? Buffer.from(value)
-      : this.problem(name, `refers to the variable ${rest}, which is not set`);
+    const resolved = resolveReference(written, this.environment);
+    return resolved === undefined ? Buffer.from(written) : this.#take(name, resolved);
   }
 
   text(name: Name): string | undefined {
@@ -90,21 +80,7 @@ export class SealValues<Name extends string> {
   }
 
   file(name: Name, path: string): Buffer | undefined {
-    // Probably the content of the file, which the system's error would repeat.
-    if (path.length > PATH_CHARACTERS_MAX || path.includes('\n'))
-      return this.problem(name, 'is not a file path');
-    try {
-      const stats = statSync(path);
-      if (!stats.isFile() || stats.size > FILE_BYTES_MAX)
-        throw new Error('not a regular file of at most 1 MiB');
-      const content = readFileSync(path);
-      this.#files.update(`${content.length}:`).update(content);
-      return content;
-    } catch (error) {
-      const reason = messageOf(error);
-      const shown = path.length > SHOWN_PATH_CHARACTERS_MAX ? reason.split(':')[0] : reason;
-      return this.problem(name, `names a file that cannot be read: ${shown}`, true);
-    }
+    return this.#take(name, readSecretFile(path));
   }
 
   missing(name: Name): undefined {
@@ -119,6 +95,13 @@ export class SealValues<Name extends string> {
     const from = variable === undefined ? '' : ` (from ${variable})`;
     this.problems.push({ setting: name, text: `"${name}"${from} ${what}`, lacksFile });
     return undefined;
+  }
+
+  #take(name: Name, resolved: Resolved): Buffer | undefined {
+    if (resolved.kind === 'problem') return this.problem(name, resolved.problem, resolved.lacksFile);
+    const { bytes, file } = resolved;
+    if (file !== undefined) this.#files.update(`${bytes.length}:`).update(bytes);
+    return bytes;
   }
 
   #written(name: Name): { readonly text: string; readonly variable?: string } | undefined {

@@ -24,6 +24,8 @@ export type LogConfig = {
 export type ServerConfig = {
   /** The files and folders it was read from. */
   readonly sources: readonly string[];
+  /** The files that `file://` references name, except those of seals. Absent when there are none. */
+  readonly secretFiles?: readonly string[];
   readonly storage: StorageConfig;
   /** Absent for the default. */
   readonly entryBytesMax?: number;

@@ -14,6 +14,7 @@ import { type HookConfig, readHooks } from './hook-stanza.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
 import type { Findings, Placed } from './place.ts';
+import type { References } from './references.ts';
 import { type RegistrationStanza, readRegistration } from './registration-stanza.ts';
 import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
 import { readFence } from './safety-settings.ts';
@@ -123,8 +124,13 @@ const IGNORED: Readonly<Record<string, string>> = {
 const NEEDLESS = ['license_path', 'license_entitlement', 'reporting', 'disable_sentinel_trace', 'sentinel'];
 
 /** Reads the tree of one file. Mistakes and warnings go to `findings`. */
-export function readSettings(file: string, root: HclObject, findings: Findings): Settings {
-  const reader = new BlockReader(file, root, '', findings);
+export function readSettings(
+  file: string,
+  root: HclObject,
+  findings: Findings,
+  references?: References,
+): Settings {
+  const reader = new BlockReader(file, root, '', findings, references);
   const rawEndpoint = reader.bool('raw_storage_endpoint');
   // Vault's own name of it in the program, which it takes too.
   const rawEndpointOld = reader.bool('enable_raw_endpoint');
@@ -225,7 +231,7 @@ function readStorages(reader: BlockReader, findings: Findings): StorageStanza | 
   );
   const [first, second] = all;
   if (second !== undefined) findings.problem(second.block.place, 'only one storage block is permitted');
-  return first && readStorage(first.name, first.block, reader.file, findings);
+  return first && readStorage(first.name, first.block, reader);
 }
 
 function readGroups(reader: BlockReader, findings: Findings): Placed<readonly string[]> | undefined {

@@ -2,10 +2,10 @@
 import type { Block } from '@holdfast/core/base/hcl/blocks';
 import { ENTRY_BYTES_CONFIGURED_MAX } from '@holdfast/core/base/limits';
 import { didYouMean } from '@holdfast/core/base/suggest';
-import { BlockReader } from './block-reader.ts';
+import type { BlockReader } from './block-reader.ts';
 import { type DatabaseStanza, type PostgresqlConfig, readDatabase } from './database-stanza.ts';
 import { type EtcdConfig, type EtcdStanza, readEtcd } from './etcd-stanza.ts';
-import type { Findings, Place, Placed } from './place.ts';
+import type { Place, Placed } from './place.ts';
 import { type RaftSettings, readRaft } from './raft-stanza.ts';
 
 export type MemoryType = 'inmem' | 'inmem_ha' | 'inmem_transactional' | 'inmem_transactional_ha';
@@ -84,9 +84,9 @@ export const WAY_TO_RAFT =
 export function readStorage(
   name: string,
   block: Block & { readonly place: Place },
-  file: string,
-  findings: Findings,
+  root: BlockReader,
 ): StorageStanza | undefined {
+  const { findings } = root;
   const written = block.labels[0] ?? '';
   const label = written.toLowerCase();
   if (label !== written) findings.warning(block.place, `${name} type "${written}" is read as "${label}"`);
@@ -98,7 +98,7 @@ export function readStorage(
     findings.problem(block.place, `storage type "${label}" ${why}`);
     return undefined;
   }
-  const reader = new BlockReader(file, block.body, ` in ${name} "${type}"`, findings);
+  const reader = root.inner(block.body, ` in ${name} "${type}"`);
   const apiAddr = reader.string('redirect_addr') ?? reader.string('advertise_addr');
   reader.string('advertise_addr');
   const common = {

@@ -7,7 +7,7 @@ import { DEFAULTS, mergeSettings, type Settings, urlOf } from '@holdfast/core/ba
 import { didYouMean } from '@holdfast/core/base/suggest';
 import { CALL_MS_MAX } from '@holdfast/core/replication/dr/witness/store';
 import { hostPortText } from './address.ts';
-import { BlockReader } from './block-reader.ts';
+import type { BlockReader } from './block-reader.ts';
 import { parseDatabaseAddress } from './database-address.ts';
 import type { PostgresqlConfig } from './database-stanza.ts';
 import { type EtcdAccess, etcdAccessOf, readEtcdAccess } from './etcd-stanza.ts';
@@ -32,6 +32,8 @@ type Problem = (text: string) => void;
 /** As the default of etcd's `request_timeout`. Callers give up sooner, but a connection that opens late serves the next call. */
 const REQUEST_TIMEOUT_MS = 5000;
 
+const S3_SECRETS = ['aws_access_key_id', 'aws_secret_access_key', 'aws_session_token'];
+
 const READERS = new Map([
   ['etcd', readEtcd],
   ['postgresql', readPostgresql],
@@ -47,7 +49,7 @@ const INAPPLICABLE = [
 ];
 
 export function readWitness(root: BlockReader): Placed<WitnessConfig> | undefined {
-  const { file, findings } = root;
+  const { findings } = root;
   const [block, second] = root.blocks('witness', 1);
   if (block === undefined) return undefined;
   if (second !== undefined) findings.problem(second.place, 'only one witness block is permitted');
@@ -59,7 +61,7 @@ export function readWitness(root: BlockReader): Placed<WitnessConfig> | undefine
     findings.problem(place, `the witness type must be "etcd", "postgresql" or "s3", not "${type}"${hint}`);
     return undefined;
   }
-  const reader = new BlockReader(file, block.body, ` in witness "${type}"`, findings);
+  const reader = root.inner(block.body, ` in witness "${type}"`);
   const value = read(reader, (text) => findings.problem(place, `witness "${type}": ${text}`));
   if (value?.type === 'etcd' && reader.plain('request_timeout') && value.requestTimeoutMs > CALL_MS_MAX) {
     findings.warning(
@@ -102,7 +104,7 @@ function readEtcd(reader: BlockReader, problem: Problem): WitnessConfig | undefi
 }
 
 function readPostgresql(reader: BlockReader, problem: Problem): WitnessConfig | undefined {
-  const url = reader.string('connection_url')?.value.trim();
+  const url = reader.secret('connection_url', 'url')?.value.trim();
   const table = reader.given('table')?.value ?? 'holdfast_witness';
   const createTables = reader.bool('skip_create_table')?.value !== true;
   if (!url) {
@@ -133,7 +135,12 @@ function readS3(reader: BlockReader, problem: Problem): WitnessConfig | undefine
     .filter(([name]) => name.startsWith('aws_') || name === 'path_prefix')
     .map(([name, unset]) => [
       name,
-      (typeof unset === 'string' ? reader.string(name) : reader.bool(name))?.value,
+      (S3_SECRETS.includes(name)
+        ? reader.secret(name)
+        : typeof unset === 'string'
+          ? reader.string(name)
+          : reader.bool(name)
+      )?.value,
     ]);
   try {
     const bucket = mergeSettings({ ...DEFAULTS, storage_type: 'aws-s3' }, Object.fromEntries(given));

@@ -21,7 +21,7 @@ export function loadMigration(file: string, environment: Environment): Migration
   const text = readText(file, findings);
   findings.stopOnProblems();
   const root = parsed(file, text ?? '', findings);
-  const reader = new BlockReader(file, root, '', findings);
+  const reader = new BlockReader(file, root, '', findings, { environment, files: new Set() });
   // Vault needs it to make the destination of type "raft" a cluster.
   reader.string('cluster_addr');
   const source = readStanza(reader, 'storage_source', environment, findings);
@@ -53,7 +53,7 @@ function readStanza(
   const [block, second] = reader.blocks(name, 1);
   if (block === undefined) findings.problem(placeOf(reader.file, TOP), `a "${name}" block must be given`);
   if (second !== undefined) findings.problem(second.place, `only one "${name}" block is permitted`);
-  const stanza = block && readStorage(name, block, reader.file, findings);
+  const stanza = block && readStorage(name, block, reader);
   const storage = storageOf(stanza, environment, findings);
   if (storage?.kind === 'memory' && block !== undefined) {
     findings.problem(block.place, `${name} "${storage.type}" keeps no data when no server is running`);

@@ -1,0 +1,45 @@
+/** `env://VARIABLE`, `file://PATH` and `string://TEXT` in the place of a secret. No message repeats a secret. */
+import { readFileSync, statSync } from 'node:fs';
+import { messageOf } from '@holdfast/api/values';
+import type { Environment } from './assemble.ts';
+
+/** `problem` continues a sentence that begins with the name of the setting. */
+export type Resolved =
+  | { readonly kind: 'value'; readonly bytes: Buffer; readonly file?: string }
+  | { readonly kind: 'problem'; readonly problem: string; readonly lacksFile?: true };
+
+/** Of one reading of a configuration. `files` collects the paths that its references have named. */
+export type References = { readonly environment: Environment; readonly files: Set<string> };
+
+const PATH_CHARACTERS_MAX = 512;
+/** A longer one that names no file may be a key in base64, and the status shows problems without a token. */
+const SHOWN_PATH_CHARACTERS_MAX = 128;
+const FILE_BYTES_MAX = 1024 * 1024;
+
+/** Undefined for a text that is no reference. */
+export function resolveReference(written: string, environment: Environment): Resolved | undefined {
+  const [, scheme, rest = ''] = /^(env|file|string):\/\/(.*)$/s.exec(written) ?? [];
+  if (scheme === undefined) return undefined;
+  if (scheme === 'string') return { kind: 'value', bytes: Buffer.from(rest) };
+  if (scheme === 'file') return readSecretFile(rest.trim());
+  const value = Object.hasOwn(environment, rest.trim()) && environment[rest.trim()];
+  return value
+    ? { kind: 'value', bytes: Buffer.from(value) }
+    : { kind: 'problem', problem: `refers to the variable ${rest}, which is not set` };
+}
+
+export function readSecretFile(file: string): Resolved {
+  // Probably the content of the file, which the system's error would repeat.
+  if (file.length > PATH_CHARACTERS_MAX || file.includes('\n'))
+    return { kind: 'problem', problem: 'is not a file path' };
+  try {
+    const stats = statSync(file);
+    if (!stats.isFile() || stats.size > FILE_BYTES_MAX)
+      throw new Error('not a regular file of at most 1 MiB');
+    return { kind: 'value', bytes: readFileSync(file), file };
+  } catch (error) {
+    const reason = messageOf(error);
+    const shown = file.length > SHOWN_PATH_CHARACTERS_MAX ? reason.split(':')[0] : reason;
+    return { kind: 'problem', problem: `names a file that cannot be read: ${shown}`, lacksFile: true };
+  }
+}
