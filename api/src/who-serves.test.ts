@@ -5,6 +5,8 @@ import { type StatusAnswer, sightingOf, statusOfHealth, whoServes, writersIn } f
 const seen = (name: string, data: Record<string, unknown>) =>
   sightingOf({ cluster_name: name, cluster_id: '', api_address: `https://${name}` }, { data });
 
+const HARDENED = { cluster_name: 'a', cluster_id: 'id-a', api_address: '' };
+
 test('of two primaries the later epoch serves, and the other is named', () => {
   const { summary } = whoServes(
     [1, 2].map((counter) => seen(`p${counter}`, { mode: 'primary', epoch: { counter } })),
@@ -45,8 +47,28 @@ test('a cluster that serves outside the replication set counts as a writer', () 
     data: { mode: 'primary', write_lease: { state: 'lapsed', stop_reads } },
   });
   assert.deepEqual([writes(lapsed(false)), writes(lapsed(true))], [true, false]);
-  assert.equal(writes(statusOfHealth(200, { replication_dr_mode: 'primary' })), true);
-  assert.equal(writes(statusOfHealth(503, { replication_dr_mode: 'primary' })), false);
+  assert.equal(writes(statusOfHealth(HARDENED, 200, { replication_dr_mode: 'primary' })), true);
+  assert.equal(writes(statusOfHealth(HARDENED, 503, { replication_dr_mode: 'primary' })), false);
   const { summary } = whoServes([sightingOf(cluster, { data: { mode: 'disabled' } })]);
   assert.equal(summary, 'a (https://a) serves now, outside this replication set.');
+});
+
+test('the redacted health of a cluster gives its state, and no more than it knows', () => {
+  const health = {
+    cluster_name: '',
+    cluster_id: 'id-a',
+    replication_dr_mode: 'primary',
+    replication_dr_set_id: 'set',
+    replication_dr_epoch: { counter: 2 },
+  };
+  const seen = (status: number, more = {}) =>
+    sightingOf(HARDENED, statusOfHealth(HARDENED, status, { ...health, ...more }), 'set');
+  assert.deepEqual([seen(200).state, seen(200).epoch], ['serving', 2]);
+  assert.equal(seen(503).state, 'replaced');
+  assert.equal(seen(503, { write_lease_lapsed: true }).state, 'out-of-service');
+  assert.equal(seen(503, { storage_problem: 'the database is unreachable' }).state, 'unreachable');
+  assert.equal(seen(200, { replication_dr_set_id: 'other' }).state, 'left');
+  assert.equal(seen(472, { replication_dr_mode: 'secondary', cluster_id: 'id-b' }).state, 'unreachable');
+  const secondary = seen(472, { replication_dr_mode: 'secondary' });
+  assert.match(whoServes([{ ...secondary, last_index: 7 }, secondary]).summary, /unknown which DR secondary/);
 });

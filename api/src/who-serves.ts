@@ -8,6 +8,9 @@ export type StatusAnswer = {
   readonly errors?: unknown;
 };
 
+/** Vault's error on a listener with `disable_replication_status_endpoints`; its UI looks for it. */
+export const STATUS_CLOSED = 'disabled path';
+
 const STATES: ReadonlyMap<unknown, Sighting['state']> = new Map([
   ['primary', 'serving'],
   ['fenced', 'replaced'],
@@ -61,11 +64,36 @@ export function sightingOf(
 }
 
 /** What the answer of sys/health says in place of the status, which a listener can turn off. */
-export function statusOfHealth(status: number, health: Readonly<Record<string, unknown>>): StatusAnswer {
+export function statusOfHealth(
+  cluster: Cluster,
+  status: number,
+  health: Readonly<Record<string, unknown>>,
+): StatusAnswer {
   if (health['sealed'] === true) return { errors: 'it is sealed' };
-  const mode = health['replication_dr_mode'];
-  const fenced = mode === 'primary' && status === 503;
-  return { data: { mode, cluster_name: health['cluster_name'], ...(fenced && { role: 'fenced' }) } };
+  const { replication_dr_mode: mode, cluster_name, cluster_id } = health;
+  const isLapsed = health['write_lease_lapsed'] === true;
+  const refuses = mode === 'primary' && status === 503;
+  // A node without its database answers 503 too, and does not know its role.
+  if (refuses && !isLapsed && health['storage_problem']) return {};
+  // With a redacted name, only the ID shows that the address leads to another cluster. A writer counts whoever it is.
+  if (
+    cluster_name === '' &&
+    cluster.cluster_id !== '' &&
+    cluster_id !== cluster.cluster_id &&
+    mode === 'secondary'
+  )
+    return {};
+  return {
+    data: {
+      mode,
+      cluster_name,
+      cluster_id: health['replication_dr_set_id'],
+      epoch: health['replication_dr_epoch'],
+      last_wal: health['last_wal'],
+      serving: { this_cluster: mode === 'primary' && !refuses, cluster_id },
+      ...(isLapsed ? { write_lease: { stop_reads: true, state: 'lapsed' } } : refuses && { role: 'fenced' }),
+    },
+  };
 }
 
 export function whoServes(sightings: readonly Sighting[]): WhoServes {
@@ -76,11 +104,7 @@ export function whoServes(sightings: readonly Sighting[]): WhoServes {
     ...inState('left').filter(({ serves }) => serves),
   ];
   if (first === undefined) {
-    const [best] = inState('standby').toSorted(
-      (one, other) => (other.last_index ?? 0) - (one.last_index ?? 0),
-    );
-    const advice =
-      best === undefined ? '' : ` The DR secondary with the highest WAL index is ${placeOf(best)}.`;
+    const advice = failoverAdvice(inState('standby'));
     return { serving: null, summary: `No reachable cluster is serving.${advice}`, clusters };
   }
   const { cluster_name, cluster_id, api_address } = first;
@@ -114,6 +138,16 @@ export function servingUrl(apiAddress: string): string | undefined {
 
 export function placeOf({ cluster_name, cluster_id, api_address }: Cluster): string {
   return `${cluster_name || cluster_id}${api_address && ` (${api_address})`}`;
+}
+
+function failoverAdvice(secondaries: readonly Sighting[]): string {
+  const [best, ...others] = secondaries.toSorted(
+    (one, other) => (other.last_index ?? 0) - (one.last_index ?? 0),
+  );
+  if (best === undefined) return '';
+  return others.some(({ last_index }) => last_index === null)
+    ? ' It is unknown which DR secondary has the highest WAL index: read the status of each.'
+    : ` The DR secondary with the highest WAL index is ${placeOf(best)}.`;
 }
 
 function isSameWriterAs({ cluster_id, state }: Sighting): (other: Sighting) => boolean {

@@ -4,7 +4,7 @@
  */
 import type { Client } from './client/client.ts';
 import type { Flags, FlagValues } from './flags/flag.ts';
-import { detailedFlag, fieldFlag, formatFlag, httpFlags } from './flags/standard-flags.ts';
+import { detailedFlag, fieldFlag, formatFlag, httpFlags, sharedDrTokenFlag } from './flags/standard-flags.ts';
 import type { Host } from './host.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -100,6 +100,16 @@ export function group(declared: {
   return { ...command({ ...declared, run: async () => 1 }), group: true };
 }
 
+/** Every replication command takes -dr-token. Unless it declares the flag itself, `connect` sends that token in place of the caller's. */
+export function takesSharedDrToken({ name, flags, group }: Command): boolean {
+  return !group && /^operator (?:dr |performance |raft snapshot save$)/.test(name) && !('dr-token' in flags);
+}
+
+/** Without the flags for HTTP and output. */
+export function ownFlags(of: Command): Flags {
+  return takesSharedDrToken(of) ? { ...of.flags, ...sharedDrTokenFlag } : of.flags;
+}
+
 /** All flags of a command in the groups in which its help lists them. */
 export function flagGroups(of: Command): readonly (readonly [string, Flags])[] {
   if (of.group || of.passthrough) return [];
@@ -110,6 +120,7 @@ export function flagGroups(of: Command): readonly (readonly [string, Flags])[] {
   };
   const groups: (readonly [string, Flags])[] = [['HTTP Options', httpFlags]];
   if (Object.keys(output).length > 0) groups.push(['Output Options', output]);
-  if (Object.keys(of.flags).length > 0) groups.push([of.flagsTitle, of.flags]);
+  const own = ownFlags(of);
+  if (Object.keys(own).length > 0) groups.push([of.flagsTitle, own]);
   return groups;
 }

@@ -8,7 +8,7 @@ import { parseBool } from '@holdfast/api/values';
 import type { HttpFlags } from './client/connect.ts';
 import { ignoresNamespace, isRootOnly, namespacePath } from './client/namespace.ts';
 import type { Call, Command } from './command.ts';
-import { flagGroups } from './command.ts';
+import { flagGroups, takesSharedDrToken } from './command.ts';
 import { find, load } from './commands/registry.ts';
 import { variable } from './environment.ts';
 import { Failure, Generated, HelpWanted, RequestError } from './failure.ts';
@@ -185,6 +185,14 @@ const WAYS_OUT: readonly (readonly [RegExp, string])[] = [
     /\* this cluster is fenced: /,
     '"{program} operator dr follow" rejoins this cluster as a DR secondary of the current primary in one step.',
   ],
+  [
+    /\* disabled path$/m,
+    'This listener shows the replication status only to a valid token. Yours is missing, has expired, or is unknown to this cluster.\nSet VAULT_TOKEN to the on-call token, another token of the root namespace, or a DR operation token from "{program} operator dr token".',
+  ],
+  [
+    /\/v1\/sys\/(?:rekey[\w-]*\/(?:init|update|verify)|generate-root\/|\S+\/generate-operation-token\/)\S*\nCode: 403\./,
+    'This server accepts key shares only with a token whose policy grants this path. Set VAULT_TOKEN to the on-call token.\nWithout a valid one, add "rekey", "generate-root" or "generate-operation-token" to enable_unauthenticated_access on the active node, and send it SIGHUP.',
+  ],
   // Only at the end of the text: a command with other flags for TLS has added its own remedy.
   [
     /x509: certificate signed by unknown authority$/,
@@ -233,6 +241,7 @@ function callOf(
   const given = flags as unknown as HttpFlags;
   const http = ignoresNamespace(found.name) ? withoutNamespace(screen, given, parsed.given) : given;
   const invocation = { program, command: found.name, given: parsed.given };
+  let drToken: Promise<string> | undefined;
   return {
     host,
     terminal: screen,
@@ -242,7 +251,13 @@ function callOf(
     flags,
     field: typeof flags['field'] === 'string' ? flags['field'] : '',
     nonInteractive: flags['non-interactive'] === true,
-    connect: async () => (await import('./client/connect.ts')).connect(host, screen, http, invocation),
+    async connect() {
+      const client = await (await import('./client/connect.ts')).connect(host, screen, http, invocation);
+      if (!takesSharedDrToken(found) || !flags['dr-token']) return client;
+      const { secretOf } = await import('./commands/operator/dr/secret-flag.ts');
+      drToken ??= secretOf({ host }, String(flags['dr-token']), 'DR operation token');
+      return client.with({ token: await drToken });
+    },
     connectWithoutToken: async () =>
       (await import('./client/connect.ts')).connectWithoutToken(host, screen, http, invocation),
   };

@@ -1,5 +1,5 @@
 /** The CLI reference, from the records that `-help` prints. */
-import type { Command } from '@holdfast/cli/command';
+import { type Command, ownFlags } from '@holdfast/cli/command';
 import { loginMethods } from '@holdfast/cli/commands/login/methods';
 import type { Flag, Flags } from '@holdfast/cli/flags/flag';
 import { defaultText, listedFlags, PLACEHOLDERS } from '@holdfast/cli/flags/help';
@@ -97,11 +97,12 @@ export function helpText(help: string): string {
   return paragraphs(blocks).replaceAll('```\n\n```text\n', '\n');
 }
 
-function commandText({ name, help, flags, output }: Command): string {
+function commandText(command: Command): string {
+  const { name, help, output } = command;
   return paragraphs([
     `## ${code(name)}`,
     helpText(help),
-    flagTable(name === 'server' ? serverFlags() : flags),
+    flagTable(name === 'server' ? serverFlags() : ownFlags(command)),
     output.length === 0
       ? ''
       : `[Output flags](../cli.md#output-flags): ${output.map((flag) => code(`-${flag}`)).join(', ')}.`,

@@ -53,7 +53,7 @@ type Request = {
 type Upload = { readonly length: number; open(): Readable };
 
 /** A 404 that does not mean "nothing is there". */
-const EXPLAINED = /not in Holdfast|only available in root namespace|\* namespace not found/;
+const EXPLAINED = /not in Holdfast|only available in root namespace|\* namespace not found|\* disabled path/;
 
 export class Client {
   readonly settings: ClientSettings;

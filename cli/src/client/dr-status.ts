@@ -1,10 +1,17 @@
 /** Reads sys/replication/dr/status as the type that the API declares. */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
+import { STATUS_CLOSED } from '@holdfast/api/who-serves';
 import { compactJson } from '../output/json.ts';
+import { ApiError } from './errors.ts';
 import type { Secret } from './secret.ts';
 
 export const DR_STATUS = 'sys/replication/dr/status';
 
 export function drStatusIn(secret: Secret | undefined): ReportedStatus {
   return JSON.parse(compactJson(secret?.data ?? {}));
+}
+
+/** Whether the listener shows the status only to a valid token, and the request had none. */
+export function isStatusClosed(error: unknown): boolean {
+  return error instanceof ApiError && error.status === 404 && error.message.includes(STATUS_CLOSED);
 }

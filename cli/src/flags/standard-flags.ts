@@ -115,3 +115,7 @@ export const formatFlag = flags({
 export const detailedFlag = flags({
   detailed: { kind: 'bool', env: 'DETAILED', usage: 'Show details for each item, where available.' },
 });
+
+export const sharedDrTokenFlag = flags({
+  'dr-token': { kind: 'string', usage: 'Token to send in place of your own; "-" reads it from stdin.' },
+});

@@ -3,7 +3,7 @@ import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { utcOf } from '@holdfast/api/time';
 import type { Client } from '../client/client.ts';
-import { DR_STATUS, drStatusIn } from '../client/dr-status.ts';
+import { DR_STATUS, drStatusIn, isStatusClosed } from '../client/dr-status.ts';
 import { lagText, PERFORMANCE_STATUS, performanceStatusIn } from '../client/performance-status.ts';
 import type { ExitCode } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
@@ -23,6 +23,8 @@ export type SealStatus = {
   /** The status of both types of replication, where it was asked for. */
   readonly dr?: ReportedStatus;
   readonly performance?: PerformanceStatus;
+  /** The listener hides both from this caller. */
+  readonly isClosed?: true;
 };
 
 /**
@@ -35,6 +37,7 @@ export async function sealStatus(client: Client, seal: TreeMap, forTable: boolea
     const dr = drStatusIn(await client.read(DR_STATUS));
     return { ...status, dr, performance: performanceStatusIn(await client.read(PERFORMANCE_STATUS)) };
   } catch (error) {
+    if (isStatusClosed(error)) return { ...status, isClosed: true };
     // Other servers than this one may not have it.
     if (error instanceof RequestError) return status;
     throw error;
@@ -64,7 +67,13 @@ export function sealStatusField(terminal: Terminal, status: SealStatus, field: s
   return printMapField(terminal, fields, field, 'seal status');
 }
 
-function rows({ seal, leader, dr, performance }: SealStatus): readonly (readonly [string, string])[] {
+function rows({
+  seal,
+  leader,
+  dr,
+  performance,
+  isClosed,
+}: SealStatus): readonly (readonly [string, string])[] {
   const sealed = seal.get('sealed') === true;
   const recovery = seal.get('recovery_seal') === true ? 'Recovery ' : '';
   const all: (readonly [string, string])[] = [['Seal Type', textOf(seal.get('type'))]];
@@ -89,7 +98,7 @@ function rows({ seal, leader, dr, performance }: SealStatus): readonly (readonly
     all.push(['Removed From Cluster', goValue(seal.get('removed_from_cluster'))]);
   const ha = leader.get('ha_enabled') === true;
   all.push(['HA Enabled', String(ha)]);
-  if (ha && !sealed) all.push(...leaderRows(leader));
+  if (ha && !sealed) all.push(...leaderRows(leader, isClosed ? 'unknown' : '<none>'));
   if (seal.get('recovery_strict') === true) all.push(['Strict Recovery Keys', 'true']);
   if (seal.has('seal_reason')) all.push(['Seal Reason', textOf(seal.get('seal_reason'))]);
   if (seal.get('unsealed_with_recovery_keys') === true)
@@ -98,6 +107,7 @@ function rows({ seal, leader, dr, performance }: SealStatus): readonly (readonly
   if (problem !== '') all.push(['Storage Problem', problem]);
   if (seal.get('storage_damaged') === true) all.push(['Storage Damaged', 'true']);
   if (seal.get('isolated_copy') === true) all.push(['Isolated Copy', 'true: no replication and no backups']);
+  if (isClosed) all.push(['Replication', 'unknown: this listener needs a valid token in VAULT_TOKEN']);
   return [
     ...all,
     ...counterRows(seal, leader),
@@ -149,7 +159,8 @@ function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, 
   ];
 }
 
-function leaderRows(leader: TreeMap): readonly (readonly [string, string])[] {
+/** `noAddress` stands for an empty address, which a hardened listener may have redacted. */
+function leaderRows(leader: TreeMap, noAddress: string): readonly (readonly [string, string])[] {
   const self = leader.get('is_self') === true;
   const all: (readonly [string, string])[] = [
     ['HA Cluster', textOf(leader.get('leader_cluster_address'))],
@@ -157,7 +168,7 @@ function leaderRows(leader: TreeMap): readonly (readonly [string, string])[] {
   ];
   const since = textOf(leader.get('active_time'));
   if (self && since !== '' && since !== NEVER) all.push(['Active Since', goRfc3339(since)]);
-  if (!self) all.push(['Active Node Address', textOf(leader.get('leader_address')) || '<none>']);
+  if (!self) all.push(['Active Node Address', textOf(leader.get('leader_address')) || noAddress]);
   if (leader.get('performance_standby') === true) {
     all.push(['Performance Standby Node', 'true']);
     all.push([

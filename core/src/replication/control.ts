@@ -17,6 +17,7 @@ import type { ConvertedOptions, Restored, RestoreOptions } from './dr/commands/r
 import type { Forwarding } from './dr/forwarding.ts';
 import type { KeyGuard } from './dr/keys/key-guard.ts';
 import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
+import type { StatusCaller } from './dr/operation-token.ts';
 import type { Mode } from './dr/role.ts';
 import type { WriteGuard } from './dr/safety/write-guard.ts';
 import type { SourceOptions } from './dr/source/settings.ts';
@@ -143,6 +144,8 @@ export interface ReplicationControl {
       readonly memory?: Memory;
     },
   ): Promise<Caller | 'operation-token'>;
+  /** Whether a hardened listener shows the status to this token. The node must be unsealed. */
+  mayReadStatus(caller: StatusCaller): Promise<boolean>;
   /** Stranded sets that this cluster keeps (R14), and the changes in one of them: keys, never values. */
   strandedSets(): Promise<readonly StrandedSet[]>;
   strandedChanges(id: string, from: number, limit: number): Promise<readonly StrandedChange[] | undefined>;

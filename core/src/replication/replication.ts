@@ -19,7 +19,7 @@ import { createDr } from './dr/dr.ts';
 import { fencedText } from './dr/fencing/fence.ts';
 import { createRekeyGuard } from './dr/keys/rekey-guard.ts';
 import { createLostRekey } from './dr/keys/settle-rekey.ts';
-import { deleteOperationToken, storeOperationToken } from './dr/operation-token.ts';
+import { deleteOperationToken, mayReadStatus, storeOperationToken } from './dr/operation-token.ts';
 import { protectionBy } from './dr/protection.ts';
 import { mustAllow } from './dr/role.ts';
 import { fenceIn, PUBLIC_KEY_KEY } from './dr/rows.ts';
@@ -173,6 +173,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     restoreConverted: (options) => restorer.restoreConverted(options),
     authorizeDrOperation: (token, path, body, asked) =>
       authorizeDrRequest(dr, { token, path, body, ...asked }, () => follows(dr)),
+    mayReadStatus: (caller) => mayReadStatus(dr.deps, caller, dr.state.role() === 'primary'),
     strandedSets: () => barrier.read(listStranded),
     strandedChanges: (id, from, limit) => barrier.read((tx) => readStranded(tx, id, from, limit)),
     exportStranded: (id, page, wanted) => exportStranded(barrier, id, page, wanted),

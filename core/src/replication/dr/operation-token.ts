@@ -10,7 +10,7 @@ import type { Env } from '../../base/env.ts';
 import { TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { Memory } from '../../base/memory.ts';
 import { paceOf } from '../../base/pace.ts';
-import { badRequest, permissionDenied } from '../../base/refusal.ts';
+import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
 import type { AccessQuestion, Acl } from '../../model/policy/acl.ts';
@@ -117,6 +117,41 @@ export async function authorizeDrOperation(
     // No DR operation wraps its answer.
     if (!isGranted(caller.acl, { ...question, wrapTtlMs: undefined }, request.sudo)) throw permissionDenied();
     return caller;
+  });
+}
+
+export type StatusCaller = {
+  readonly token: string;
+  readonly remoteAddress: string;
+  readonly memory: Memory;
+};
+
+/**
+ * Whether a hardened listener shows the status to this token. No policy is asked: the status is public by default, and tokens that were
+ * prepared for a failover name only its own paths. A tenant's token does not count. Nor does one with a use limit, such as a wrapping
+ * token, because no use is spent here.
+ */
+export async function mayReadStatus(
+  { barrier, env }: { readonly barrier: BarrierControl; readonly env: Env },
+  { token, remoteAddress, memory }: StatusCaller,
+  isPrimary: boolean,
+): Promise<boolean> {
+  if (token.length > TOKEN_TEXT_BYTES_MAX) return false;
+  if (await isOperationToken(barrier, env, token)) return true;
+  // Its holder has promoted this cluster, and reads the report.
+  if (isPrimary && (await isOperationToken(barrier, env, token, SPENT_TOKEN_KEY))) return true;
+  return barrier.read(async (tx) => {
+    const entry = await lookupToken(tx, { env, cipher: barrier.cipher }, token);
+    if (entry === undefined || entry.namespace !== undefined || entry.numUses !== 0) return false;
+    if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return false;
+    // It refuses the token of a disabled entity.
+    return callerOf(tx, memory, entry, token, paceOf(env)).then(
+      () => true,
+      (failure: unknown) => {
+        if (failure instanceof Refusal && failure.status === 403) return false;
+        throw failure;
+      },
+    );
   });
 }
 

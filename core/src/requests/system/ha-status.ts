@@ -4,18 +4,33 @@ import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftServer } from '../../model/ha/raft.ts';
 import { heartbeatOf, upgradeVersionOf } from '../../model/ha/raft.ts';
 import type { Json } from '../../model/logical/request.ts';
+import { redactedFields } from '../kernel/authorization/status-reader.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import { requireToken } from './required-token.ts';
 
 const read: SystemHandler<typeof sysHaStatus> = async (context) => {
   const { core } = context;
-  if (core.nodeState() !== 'dr-secondary') await requireToken(context);
+  const isOpen = core.nodeState() === 'dr-secondary';
+  if (!isOpen) await requireToken(context);
+  const redacted = isOpen ? await redactedFields(core, context.request) : [];
   const [members, servers] = await Promise.all([core.ha.members(), core.raft?.servers()]);
   const nodes =
     servers?.flatMap((server) => raftRowOf(core, server, members)) ??
     members.map((member) => rowOf(core, member));
-  return { data: { nodes }, topLevel: true };
+  return { data: { nodes: nodes.map((row) => redactedRow(row, redacted)) }, topLevel: true };
 };
+
+/** It would show an anonymous caller what sys/leader and sys/health hide. */
+function redactedRow(row: Json, redacted: readonly string[]): Json {
+  return {
+    ...row,
+    ...(redacted.includes('leader_address') && { hostname: '', api_address: '', cluster_address: '' }),
+    ...(redacted.includes('version') && {
+      version: '',
+      ...('upgrade_version' in row && { upgrade_version: '' }),
+    }),
+  };
+}
 
 /** Going by the servers leaves out the heartbeat of a node that was removed. */
 function raftRowOf(core: Core, server: RaftServer, members: readonly Member[]): readonly Json[] {

@@ -20,8 +20,8 @@ export const drEvents = command({
 Usage: {program} operator dr events [options]
 
   Lists the events of this cluster, oldest first: role changes, peer
-  disconnects and reconnects, failovers, backups and drills. No token is
-  required.
+  disconnects and reconnects, failovers, backups and drills. Only a hardened
+  listener requires a token.
 
       $ {program} operator dr events -limit=20
 `,
@@ -51,8 +51,8 @@ export const drLag = command({
 Usage: {program} operator dr lag [options]
 
   Shows the maximum lag per minute, or per longer interval in a long window. A
-  primary shows each secondary; a secondary shows its own lag. No token is
-  required.
+  primary shows each secondary; a secondary shows its own lag. Only a hardened
+  listener requires a token.
 
       $ {program} operator dr lag -window=6h
 `,
@@ -86,7 +86,8 @@ Usage: {program} operator dr topology [options]
 
   Shows each cluster of the replication set with its state, its nodes, its lag
   in WAL entries, and when its Merkle root last matched the primary's. The
-  primary sees every link, a secondary only its own. No token is required.
+  primary sees every link, a secondary only its own. Only a hardened listener
+  requires a token.
 
       $ {program} operator dr topology
 `,

@@ -7,10 +7,17 @@ import { readFileSync } from 'node:fs';
 import type { Reported, ReportedStatus } from '@holdfast/api/dr-status';
 import type { Cluster, Sighting, WhoServes } from '@holdfast/api/failover';
 import { utcOf } from '@holdfast/api/time';
-import { sightingOf, whoServes, writersIn } from '@holdfast/api/who-serves';
+import {
+  type StatusAnswer,
+  sightingOf,
+  statusOfHealth,
+  whoServes,
+  writersIn,
+} from '@holdfast/api/who-serves';
 import { cachePath, writeCache } from '../../../cache-folder.ts';
 import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
+import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError } from '../../../client/errors.ts';
 import { tlsFiles } from '../../../client/tls-files.ts';
 import type { BaseCall } from '../../../command.ts';
@@ -41,7 +48,8 @@ export async function findWhoServes(call: BaseCall, client: Client): Promise<Who
       await Promise.all(clusters.map((seen) => (seen.state === 'unreachable' ? sight(client, seen) : seen))),
     );
   } catch (error) {
-    const found = error instanceof RequestError ? await askKnown(call, client) : undefined;
+    const found =
+      error instanceof RequestError && !isStatusClosed(error) ? await askKnown(call, client) : undefined;
     if (found === undefined) throw error;
     return found;
   }
@@ -80,6 +88,7 @@ export async function orSayWhoServes<T>(
     return await asked;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
+    if (isStatusClosed(error)) throw new Failure(2, `${what}: ${error.message}`);
     const found = await (error.message.includes('Vault is sealed')
       ? findWhoServes(call, client).catch(() => undefined)
       : askKnown(call, client));
@@ -122,9 +131,22 @@ async function sight(client: Client, cluster: Cluster, setId = ''): Promise<Sigh
       followRedirects: false,
       transport,
     });
-    return sightingOf(cluster, { data: await askDr<ReportedStatus>(other, 'status') }, setId);
+    return sightingOf(cluster, await publicStatus(other, cluster), setId);
   } catch (error) {
     return sightingOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
+  }
+}
+
+async function publicStatus(client: Client, cluster: Cluster): Promise<StatusAnswer> {
+  try {
+    return { data: await askDr<ReportedStatus>(client, 'status') };
+  } catch (error) {
+    if (!isStatusClosed(error)) throw error;
+    const { status, body } = await client.request('GET', 'sys/health').catch((refusal: unknown) => {
+      if (refusal instanceof ApiError) return refusal;
+      throw refusal;
+    });
+    return statusOfHealth(cluster, status, JSON.parse(body));
   }
 }
 

@@ -13,7 +13,7 @@ import { decodeModern, newOtp } from '../operation-token.ts';
 import { WHOSE_KEYS } from './token-hint.ts';
 
 const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
-const ATTEMPT = `${CEREMONY}/attempt`;
+export const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
 const LOOK_MS = 500;
 

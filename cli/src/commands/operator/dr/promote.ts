@@ -11,7 +11,7 @@ import { utcOf } from '@holdfast/api/time';
 import { splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
-import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
+import { DR_STATUS, drStatusIn, isStatusClosed } from '../../../client/dr-status.ts';
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
@@ -19,9 +19,9 @@ import { askShown } from '../../../input/hidden.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { askDr, checksText } from './answers.ts';
+import { askDr, checksText, plain } from './answers.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
-import { makeToken } from './make-token.ts';
+import { RoleChangeToken } from './role-change-token.ts';
 import { failingChecks } from './status.ts';
 import { NEEDS_WITHOUT_WITNESS, WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 
@@ -75,38 +75,35 @@ Usage: {program} operator dr promote [options]
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
-    const status = await readStatus(client);
-    sayVerdict(call, status);
-    refuseUnlessAllowed(status, call.flags.force);
-    if (!call.flags['without-witness']) await refuseWithoutWitness(client, status);
-    sayWhatIsKnown(call, status);
-    sayWhatFails(call, status);
-    const danger = primaryRuns(status)
-      ? warningOf(status, call.program)
-      : await splitBrainWarning(client, status);
-    if (danger !== '') await warnOfPrimary(call, danger, call.flags.yes);
-    const given =
-      call.flags['dr-token'] === '-' ? (await call.host.stdin.readAll()).trim() : call.flags['dr-token'];
-    const token = given === '' ? await makeToken(call, client) : given;
-    const address = call.flags['primary-cluster-addr'];
-    const body = {
-      dr_operation_token: token,
-      force: call.flags.force,
-      ...(call.flags['without-witness'] && { without_witness: true }),
-      ...(address === '' ? {} : { primary_cluster_addr: address }),
-    };
+    const flag = call.flags['dr-token'];
+    const token = new RoleChangeToken(call, client, 'failover', async () =>
+      flag === '-' ? (await call.host.stdin.readAll()).trim() : flag,
+    );
     try {
+      const status = await orFail('Error reading replication status', token.read(readStatus));
+      sayVerdict(call, status);
+      refuseUnlessAllowed(status, call.flags.force);
+      if (!call.flags['without-witness']) await refuseWithoutWitness(token.reader, status);
+      sayWhatIsKnown(call, status);
+      sayWhatFails(call, status);
+      const danger = primaryRuns(status)
+        ? warningOf(status, call.program)
+        : await splitBrainWarning(token.reader, status);
+      if (danger !== '') await warnOfPrimary(call, danger, call.flags.yes);
+      const address = call.flags['primary-cluster-addr'];
+      const body = {
+        dr_operation_token: await token.get(),
+        force: call.flags.force,
+        ...(call.flags['without-witness'] && { without_witness: true }),
+        ...(address === '' ? {} : { primary_cluster_addr: address }),
+      };
       const answer = await orFail('Error promoting', client.write(`${SECONDARY}/promote`, body));
       if (answer !== undefined) printWarnings(call.terminal, answer);
     } catch (error) {
-      // Leave no token behind that nobody knows.
-      if (given === '')
-        await client
-          .write(`${SECONDARY}/operation-token/delete`, { dr_operation_token: token })
-          .catch(() => {});
+      await token.discard();
       throw error;
     }
-    const promoted = await waitForPrimary(client);
+    const promoted = await waitForPrimary(token.reader);
     const epoch = promoted.epoch?.counter ?? 'n/a';
     call.terminal.output(`Success! This cluster is the primary, in epoch ${epoch}.`);
     return 0;
@@ -114,8 +111,18 @@ Usage: {program} operator dr promote [options]
 });
 
 async function readStatus(client: Client): Promise<ReportedStatus> {
-  const secret = await orFail('Error reading replication status', client.forPreflight().read(DR_STATUS));
-  return drStatusIn(secret);
+  return drStatusIn(await client.read(DR_STATUS));
+}
+
+/** The promotion deletes the operation token, so a hardened listener may show no more than the health. */
+async function readRole(client: Client): Promise<ReportedStatus> {
+  try {
+    return await readStatus(client);
+  } catch (error) {
+    if (!isStatusClosed(error)) throw error;
+    const health = await client.json('GET', 'sys/health');
+    return plain({ mode: health.get('replication_dr_mode'), epoch: health.get('replication_dr_epoch') });
+  }
 }
 
 /** Throws Failure 2 when the server would refuse, before anybody gives a key. */
@@ -238,7 +245,7 @@ async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): 
 async function waitForPrimary(client: Client): Promise<ReportedStatus> {
   for (let waits = 0; waits < WAITS_MAX; waits += 1) {
     try {
-      const data = drStatusIn(await client.read(DR_STATUS));
+      const data = await readRole(client);
       if (data.mode === 'primary') return data;
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

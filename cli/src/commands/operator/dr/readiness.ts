@@ -16,7 +16,8 @@ Usage: {program} operator dr readiness [options]
   recovery point (RPO): a failover may lose the writes after that time. Each
   readiness check reports "go" (pass), "warn" or "stop" (fail), with a reason
   and a remedy. The "equality" check compares the Merkle roots of primary and
-  secondary. No token is required. The exit code is 2 if a check fails.
+  secondary. Only a hardened listener requires a token. The exit code is 2 if
+  a check fails.
 
       $ {program} operator dr readiness
 `,

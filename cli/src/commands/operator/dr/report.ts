@@ -20,7 +20,7 @@ Usage: {program} operator dr report [options] [NUMBER]
 
   Shows the latest report of this cluster, or the one with the given number:
   when the role changed, the former primary, any data loss, and the next
-  steps. No token is required.
+  steps. Only a hardened listener requires a token.
 
       $ {program} operator dr report
       $ {program} operator dr report -list

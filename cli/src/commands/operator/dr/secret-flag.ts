@@ -11,10 +11,11 @@ export const LINE = {
 
 export const DR_TOKEN_FLAG = {
   kind: 'string',
-  usage: 'DR operation token, required on a DR secondary. "-" reads it from stdin.',
+  usage:
+    'DR operation token or batch token, for a DR secondary. "-" reads it from stdin. The default is your token.',
 } as const;
 
-export async function secretOf(call: BaseCall, flag: string, name: string): Promise<string> {
+export async function secretOf(call: Pick<BaseCall, 'host'>, flag: string, name: string): Promise<string> {
   if (flag !== '-') return pastedText(flag);
   return pastedText(await askHidden(call.host, { ...LINE, text: `${name} (will be hidden): ` }));
 }
@@ -24,4 +25,9 @@ export type DrTokenCall = BaseCall & { readonly flags: { readonly 'dr-token': st
 /** '' without the flag. */
 export function drTokenOf(call: DrTokenCall): Promise<string> {
   return secretOf(call, call.flags['dr-token'], 'DR operation token');
+}
+
+/** Of the tokens that a primary issues, only these authorize operations on a DR secondary. */
+export function isBatchToken(token: string): boolean {
+  return /^(?:hv)?b\./.test(token);
 }

@@ -14,7 +14,8 @@ Usage: {program} operator dr serving [options]
   Queries every cluster of the replication set and shows which one is the
   active primary. Sealed and fenced servers respond too. If the server is
   down, the command uses the addresses cached by an earlier "status" or
-  "serving". No token is required. The exit code is 2 if no cluster is active.
+  "serving". Only a hardened listener requires a token. The exit code is 2 if
+  no cluster is active.
 
       $ {program} operator dr serving
 `,

@@ -1,12 +1,6 @@
 /** `operator dr status`: the state, the lag, and what may be done now. What may be done only the server knows. */
 
-import type {
-  CommandStatus,
-  PromotionStatus,
-  Reported,
-  ReportedStatus,
-  SecondaryLink,
-} from '@holdfast/api/dr-status';
+import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
 import { utcOf } from '@holdfast/api/time';
 import type { SourceStatus } from '@holdfast/api/warm-standby';
@@ -21,6 +15,7 @@ import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
+import { commandsText } from './allowed-commands.ts';
 import { checksText } from './answers.ts';
 import { autoFailoverRows } from './auto-failover/print.ts';
 import { clusterOf, orSayWhoServes, remember } from './known-clusters.ts';
@@ -28,18 +23,6 @@ import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
-
-/**
- * What is allowed without replication. The status of such a cluster is Vault's to the letter and names no commands;
- * a test compares this with the table of the server.
- */
-const ALLOWED_WHEN_DISABLED: readonly string[] = [
-  'enable-primary',
-  'generate-public-key',
-  'enable-secondary',
-  'reindex',
-  'merkle-check',
-];
 
 export const drStatus = command({
   name: 'operator dr status',
@@ -50,7 +33,7 @@ Usage: {program} operator dr status [options]
   Shows the name and role of this cluster, the active primary, the replication
   lag and possible data loss on promotion (RPO), and whether a primary is
   protected by a secondary. Also lists which operations are allowed now, and
-  why the others are not. No token is required.
+  why the others are not. Only a hardened listener requires a token.
 
       $ {program} operator dr status
 `,
@@ -83,14 +66,8 @@ Usage: {program} operator dr status [options]
       call.terminal.output(`\n${table([SECONDARY_HEADER, ...secondaries.map(secondaryRow)])}`);
     const checks = failingChecks(data);
     if (checks.length > 0) call.terminal.output(`\n${table([CHECK_HEADER, ...checks.map(checkRow)])}`);
-    const named = (data.commands ?? []).map(commandRow);
-    const commands =
-      named.length === 0 && disabled ? ALLOWED_WHEN_DISABLED.map((name) => [name, 'yes', '-']) : named;
-    if (commands.length > 0) {
-      const { rows: short, notes } = withNotes(commands);
-      call.terminal.output(`\n${table([COMMAND_HEADER, ...short])}`);
-      if (notes.length > 0) call.terminal.output(`\n${notes.map((note) => wrap(note)).join('\n')}`);
-    }
+    const commands = await commandsText(client, data);
+    if (commands !== '') call.terminal.output(`\n${commands}`);
     if (data.fenced && !rejoinsByItself(data))
       call.terminal.output(`\n${rejoinSteps(call.program, client.settings.transport.tls.names)}`);
     return 0;
@@ -396,32 +373,4 @@ function checksOf(status: ReportedStatus): readonly Reported<Check>[] {
 
 function clustersIn(status: ReportedStatus): readonly Cluster[] {
   return [status.serving ?? {}, ...(status.secondaries ?? [])].map(clusterOf);
-}
-
-const COMMAND_HEADER = ['Command', 'Allowed', 'Why not'];
-
-function commandRow(row: Reported<CommandStatus>): readonly string[] {
-  const allowed = row.allowed === true;
-  const forcible = row.forcible === true;
-  const shown = allowed ? 'yes' : forcible ? 'with force' : 'no';
-  return [textOf(row.command), shown, allowed ? '-' : textOf(row.reason)];
-}
-
-/** A longer text stands once below the table: it would be told again and again, or make the table too wide. */
-const REPEATED_LENGTH_MAX = 60;
-const SINGLE_LENGTH_MAX = 100;
-
-function withNotes(rows: readonly (readonly string[])[]): {
-  readonly rows: readonly (readonly string[])[];
-  readonly notes: readonly string[];
-} {
-  const texts = rows.map((row) => row[2] ?? '');
-  const lengthMax = (text: string) =>
-    texts.indexOf(text) === texts.lastIndexOf(text) ? SINGLE_LENGTH_MAX : REPEATED_LENGTH_MAX;
-  const notes = [...new Set(texts.filter((text) => text.length > lengthMax(text)))];
-  const short = rows.map(([name = '', allowed = '', reason = '']) => {
-    const at = notes.indexOf(reason);
-    return [name, allowed, at < 0 ? reason : `see (${at + 1})`];
-  });
-  return { rows: short, notes: notes.map((text, at) => `(${at + 1}) ${text}`) };
 }

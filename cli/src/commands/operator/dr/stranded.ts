@@ -76,7 +76,10 @@ Usage: {program} operator dr stranded [options] [ID]
 async function noSets(client: Client): Promise<string> {
   const status = await client.read(DR_STATUS).catch(() => undefined);
   const elsewhere = strandedElsewhere(drStatusIn(status));
-  return [`There are no stranded writes${elsewhere.length === 0 ? '' : ' here'}.`, ...elsewhere].join('\n');
+  return [
+    `There are no stranded writes${elsewhere.length === 0 && status !== undefined ? '' : ' here'}.`,
+    ...elsewhere,
+  ].join('\n');
 }
 
 /** One column per field, in the order in which the server names them. */

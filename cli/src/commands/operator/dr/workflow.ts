@@ -17,9 +17,9 @@ import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { askDr, checksText, hanging } from './answers.ts';
 import { findWhoServes, orSayWhoServes, servingText, writersSeenFromHere } from './known-clusters.ts';
-import { makeToken } from './make-token.ts';
 import { afterHooks, printReport } from './report.ts';
-import { drTokenOf, LINE, secretOf } from './secret-flag.ts';
+import { RoleChangeToken } from './role-change-token.ts';
+import { drTokenOf, isBatchToken, LINE, secretOf } from './secret-flag.ts';
 import { tokenHint } from './token-hint.ts';
 import { NEEDS_WITHOUT_WITNESS, type WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 
@@ -31,7 +31,7 @@ export const WORKFLOW_FLAGS = flags({
   'dr-token': {
     kind: 'string',
     usage:
-      'DR operation token or batch token; "-" reads a line from stdin. Without it the command prompts for key shares.',
+      'DR operation token or batch token; "-" reads a line from stdin. Without it the command uses your token if that is a batch token that allows it, or prompts for key shares.',
   },
   'dry-run': {
     kind: 'bool',
@@ -78,15 +78,26 @@ type WorkflowCall = BaseCall & {
 export async function runWorkflow(workflow: Workflow, call: WorkflowCall): Promise<ExitCode> {
   exactly(0, call.args);
   const client = await call.connect();
-  const quiet = client.forPreflight();
-  const writers = workflow === 'failover' ? otherPrimaries(quiet) : [];
-  const planned = await orSayWhoServes(
-    call,
-    quiet,
-    `Error planning the ${workflow}`,
-    askDr<Plan>(quiet, workflow),
-  );
-  const plan = withWriters(planned, await writers);
+  const token = new RoleChangeToken(call, client, workflow, () => drTokenOf(call));
+  try {
+    return await planAndRun(workflow, call, client, token);
+  } finally {
+    await token.discard();
+  }
+}
+
+async function planAndRun(
+  workflow: Workflow,
+  call: WorkflowCall,
+  client: Client,
+  token: RoleChangeToken,
+): Promise<ExitCode> {
+  const planning = token.read(async (reader) => {
+    const writers = workflow === 'failover' ? otherPrimaries(reader) : [];
+    return withWriters(await askDr<Plan>(reader, workflow), await writers);
+  });
+  const plan = await orSayWhoServes(call, token.reader, `Error planning the ${workflow}`, planning);
+  const quiet = token.reader;
   checkName(plan, call.flags.cluster || plan.cluster.cluster_id);
   const refused =
     plan.possible === 'no' || (plan.possible === 'force' && !call.flags.force) || lacksOverride(call, plan);
@@ -104,7 +115,7 @@ export async function runWorkflow(workflow: Workflow, call: WorkflowCall): Promi
       await orFail('Error reading the report', askDr<Report>(quiet, 'reports/latest')),
     );
   if (isInteractive(call)) checkName(plan, await askName(call, plan.cluster.cluster_name));
-  return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan)));
+  return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
 }
 
 /** If the server returns no status, the plan reports why. */
@@ -198,6 +209,8 @@ function warningsText({ clusters }: WhoServes, plan: Plan): string {
       if (isBlocker(plan, other)) return [];
       if (other.serves || other.state === 'serving')
         return `${placeOf(other)} is running and serving clients.`;
+      if (other.state === 'standby' && other.last_index === null)
+        return `It is unknown whether ${placeOf(other)} has newer data than this cluster. Read its status.`;
       const isAhead = other.state === 'standby' && (other.last_index ?? 0) > own;
       return isAhead
         ? `${placeOf(other)} has newer data than this cluster. Fail over there to lose less data.`
@@ -207,30 +220,26 @@ function warningsText({ clusters }: WhoServes, plan: Plan): string {
     .join('\n');
 }
 
-async function execute(call: WorkflowCall, client: Client, plan: Plan): Promise<Report> {
-  const given = await drTokenOf(call);
-  const fields = await fieldsOf(call, client, plan);
+async function execute(
+  call: WorkflowCall,
+  client: Client,
+  plan: Plan,
+  token: RoleChangeToken,
+): Promise<Report> {
+  const given = await token.prepared();
+  // A batch token is valid on the current primary too.
+  const fields = await fieldsOf(call, client.settings.token || (isBatchToken(given) ? given : ''), plan);
   if (given === '' && plan.verb === 'follow' && (await isFenced(client)))
     call.terminal.warn(
       'Instead of key shares, this fenced primary also accepts one of its regular tokens in -dr-token.',
     );
-  const token = given || (await makeToken(call, client.forPreflight(), call.flags['key-link']));
-  const body = { ...fields, dr_operation_token: token };
-  try {
-    for (;;) {
-      const report = await orFail(`Error in the ${plan.verb}`, askDr<Report>(client, plan.verb, body)).catch(
-        hinting(OWN_DENIAL, tokenHint(call.program)),
-      );
-      if (report.state !== 'waiting') return report;
-      call.terminal.warn(report.summary);
-    }
-  } finally {
-    // Delete the token that this command generated. A promotion has already deleted it.
-    if (given === '')
-      await client
-        .forPreflight()
-        .write('sys/replication/dr/secondary/operation-token/delete', { dr_operation_token: token })
-        .catch(() => {});
+  const body = { ...fields, dr_operation_token: await token.get() };
+  for (;;) {
+    const report = await orFail(`Error in the ${plan.verb}`, askDr<Report>(client, plan.verb, body)).catch(
+      hinting(OWN_DENIAL, tokenHint(call.program)),
+    );
+    if (report.state !== 'waiting') return report;
+    call.terminal.warn(report.summary);
   }
 }
 
@@ -241,7 +250,7 @@ function isFenced(client: Client): Promise<boolean> {
   );
 }
 
-async function fieldsOf(call: WorkflowCall, client: Client, plan: Plan): Promise<Struct> {
+async function fieldsOf(call: WorkflowCall, callerToken: string, plan: Plan): Promise<Struct> {
   const { flags } = call;
   // The id keeps a load balancer from routing the request to another cluster than the plan.
   const fields = {
@@ -253,7 +262,7 @@ async function fieldsOf(call: WorkflowCall, client: Client, plan: Plan): Promise
   if (flags['primary-token'] === undefined) return fields;
   const token = await secretOf(call, flags['activation-token'] ?? '', 'Activation token');
   if (token !== '') return { ...fields, token, ca_file: flags['primary-ca-file'] };
-  const own = (await secretOf(call, flags['primary-token'], 'Token of the primary')) || client.settings.token;
+  const own = (await secretOf(call, flags['primary-token'], 'Token of the primary')) || callerToken;
   if (own === '' && plan.needs.includes('primary_token'))
     throw new Failure(
       1,

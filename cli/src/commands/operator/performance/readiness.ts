@@ -12,9 +12,9 @@ export const performanceReadiness = command({
 Usage: {program} operator performance readiness [options]
 
   Runs the readiness checks of performance replication. Each reports "go"
-  (pass), "warn" or "stop" (fail), with a reason and a remedy. A secondary also
-  shows what a promotion may lose (RPO). No token is required. The exit code
-  is 2 if a check fails.
+  (pass), "warn" or "stop" (fail), with a reason and a remedy. A secondary
+  also shows what a promotion may lose (RPO). Only a hardened listener
+  requires a token. The exit code is 2 if a check fails.
 
       $ {program} operator performance readiness
 `,

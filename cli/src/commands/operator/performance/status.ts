@@ -23,7 +23,7 @@ Usage: {program} operator performance status [options]
 
   Shows the role of this cluster. A primary lists its secondaries with their
   lag. A secondary shows its connection and its lag, which is the maximum age
-  of its shared data. No token is required.
+  of its shared data. Only a hardened listener requires a token.
 
       $ {program} operator performance status
 `,

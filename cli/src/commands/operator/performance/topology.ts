@@ -14,7 +14,7 @@ Usage: {program} operator performance topology [options]
 
   Shows every cluster of the performance replication set and its DR
   secondaries, then each link with its lag. It works on any of these clusters,
-  and marks that one with "*". No token is required.
+  and marks that one with "*". Only a hardened listener requires a token.
 
       $ {program} operator performance topology
 `,

@@ -19,7 +19,7 @@ Usage: {program} operator raft demote [options] <server id>
   async run(call) {
     const id = exactly(1, call.args).trim();
     const failed = 'Error demoting server';
-    await changePeer(await call.connect(), { path: 'demote', id, drToken: call.flags['dr-token'], failed });
+    await changePeer(call, { path: 'demote', id, failed });
     call.terminal.output('Server demoted successfully!');
     return 0;
   },

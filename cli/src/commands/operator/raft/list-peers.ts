@@ -22,8 +22,7 @@ Usage: {program} operator raft list-peers [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const client = await call.connect();
-    const asked = askWithDrToken(client, 'sys/storage/raft/configuration', call.flags['dr-token']);
+    const asked = askWithDrToken(call, 'sys/storage/raft/configuration');
     const secret = await orFail('Error reading the raft cluster configuration', asked);
     if (secret === undefined) throw new Failure(2, 'No raft cluster configuration found');
     if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);

@@ -19,7 +19,7 @@ Usage: {program} operator raft promote [options] <server id>
   async run(call) {
     const id = exactly(1, call.args).trim();
     const failed = 'Error promoting server';
-    await changePeer(await call.connect(), { path: 'promote', id, drToken: call.flags['dr-token'], failed });
+    await changePeer(call, { path: 'promote', id, failed });
     call.terminal.output('Server promoted successfully!');
     return 0;
   },

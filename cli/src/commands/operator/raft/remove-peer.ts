@@ -20,10 +20,9 @@ Usage: {program} operator raft remove-peer [options] <server id>
   async run(call) {
     const id = exactly(1, call.args).trim();
     const failed = 'Error removing the peer from raft cluster';
-    await changePeer(await call.connect(), {
+    await changePeer(call, {
       path: 'remove-peer',
       id,
-      drToken: call.flags['dr-token'],
       failed,
     });
     call.terminal.output('Peer removed successfully!');

@@ -149,7 +149,7 @@ async function query(
     const status = await get('replication/dr/status');
     if (status.status === 200) return sightingOf(cluster, JSON.parse(text(status.body)), setId);
     const health = await get('health');
-    return sightingOf(cluster, statusOfHealth(health.status, JSON.parse(text(health.body))));
+    return sightingOf(cluster, statusOfHealth(cluster, health.status, JSON.parse(text(health.body))), setId);
   } catch {
     return sightingOf(cluster, undefined);
   }

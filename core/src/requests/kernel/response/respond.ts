@@ -9,6 +9,7 @@ import { OverShare } from '../../../base/shares.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
 import type { HttpAnswer } from '../answer.ts';
+import { redactedFields } from '../authorization/status-reader.ts';
 import type { Core } from '../core.ts';
 import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedAnswer } from '../forwarding/from-secondary.ts';
@@ -46,7 +47,12 @@ export async function answerOf(pass: Pass): Promise<HttpAnswer> {
     };
   }
   if (response?.bare !== undefined) {
-    return { status: response.status ?? 200, headers, body: jsonBody(redacted(pass, response.bare)) };
+    const { listener, path } = pass.request;
+    const bare =
+      listener.redacted?.length && STATUS_PATHS.has(path)
+        ? await redacted(pass, response.bare)
+        : response.bare;
+    return { status: response.status ?? 200, headers, body: jsonBody(bare) };
   }
   if (envelope === undefined) return { status: response?.status ?? 204, headers, body: EMPTY };
   const body = await inTurns(jsonBytes(withNamespaceWarning(envelope, pass.request)), paceOf(core.env));
@@ -84,9 +90,8 @@ function errorHeaders(refusal: Refusal): HttpAnswer['headers'] {
 }
 
 /** Empties the fields that the listener's `redact_*` settings name. */
-function redacted({ request }: Pass, bare: object): object {
-  const names = request.listener.redacted ?? [];
-  if (names.length === 0 || !STATUS_PATHS.has(request.path)) return bare;
+async function redacted({ core, request }: Pass, bare: object): Promise<object> {
+  const names = await redactedFields(core, request);
   return Object.fromEntries(
     Object.entries(bare).map(([name, value]) => [name, names.includes(name) ? '' : value]),
   );

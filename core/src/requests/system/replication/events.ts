@@ -8,10 +8,10 @@ import type { ClusterHistory } from '../../../replication/operations/history/his
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { checkListener } from './status.ts';
 
-type Call = Pick<SystemContext<typeof sysReplicationDrEvents>, 'request' | 'fields'>;
+type Call = Pick<SystemContext<typeof sysReplicationDrEvents>, 'core' | 'request' | 'fields'>;
 
 async function listEvents(context: Call, history: ClusterHistory): Promise<Response> {
-  checkListener(context);
+  await checkListener(context);
   const { limit } = context.fields;
   if (limit < 1) throw badRequest('limit must be 1 or more');
   const events = (await history.events()).slice(-limit);

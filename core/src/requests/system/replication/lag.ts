@@ -12,10 +12,10 @@ import { checkListener } from './status.ts';
 const STEPS_MAX = 120;
 const STEPS_MS = [1, 2, 3, 5, 10, 15, 30].map((minutes) => minutes * MINUTE_MS);
 
-type Call = Pick<SystemContext<typeof sysReplicationDrLag>, 'request' | 'fields' | 'env'>;
+type Call = Pick<SystemContext<typeof sysReplicationDrLag>, 'core' | 'request' | 'fields' | 'env'>;
 
 async function showLag(context: Call, history: ClusterHistory): Promise<Response> {
-  checkListener(context);
+  await checkListener(context);
   const { window: windowMs = HOUR_MS } = context.fields;
   if (windowMs < MINUTE_MS || windowMs > LAG_HOURS_MAX * HOUR_MS) {
     throw badRequest(`window must be between 1m and ${LAG_HOURS_MAX}h`);

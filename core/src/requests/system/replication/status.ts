@@ -1,19 +1,26 @@
 import { sysReplicationPerformanceStatus } from '@holdfast/api/endpoints/sys-replication-performance';
 import { sysReplicationDrStatus, sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
-import { Refusal } from '../../../base/refusal.ts';
+import { STATUS_CLOSED } from '@holdfast/api/who-serves';
+import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import type { ReplicationControl } from '../../../replication/control.ts';
+import { hasValidToken } from '../../kernel/authorization/status-reader.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 
-/** Vault's text for a listener with `disable_replication_status_endpoints`; its UI looks for it. */
-export function checkListener({ request }: Pick<SystemContext, 'request'>): void {
-  if (request.listener.statusEndpointsDisabled) throw new Refusal(404, 'disabled path');
+/** A listener with `disable_replication_status_endpoints` answers only callers with a valid token. */
+export async function checkListener({
+  core,
+  request,
+}: Pick<SystemContext, 'core' | 'request'>): Promise<void> {
+  if (!request.listener.statusEndpointsDisabled || (await hasValidToken(core, request))) return;
+  if (request.token && core.nodeState() === 'sealed') throw sealedRefusal();
+  throw new Refusal(404, STATUS_CLOSED);
 }
 
 /** The handler of a status endpoint without fields. */
 export function shows(read: (replication: ReplicationControl) => Promise<Json>) {
   return async (call: Pick<SystemContext, 'request' | 'core'>): Promise<Response> => {
-    checkListener(call);
+    await checkListener(call);
     return { data: await read(call.core.replication) };
   };
 }

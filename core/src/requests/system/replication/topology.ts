@@ -5,7 +5,7 @@ import { checkListener } from './status.ts';
 
 export const replicationTopologyRoute = systemRoute(sysReplicationTopology, {
   async read(context) {
-    checkListener(context);
+    await checkListener(context);
     const { core } = context;
     const [{ clusters, links }, nodes] = await Promise.all([
       core.replication.performanceMonitor.topology(),

@@ -14,7 +14,8 @@ export const hooksStatus = command({
 Usage: {program} operator dr hooks status [options]
 
   Shows the hooks of the active node, their deliveries (newest first), and
-  whether "public_addr" reaches the primary now. No token is required.
+  whether "public_addr" reaches the primary now. Only a hardened listener
+  requires a token.
 
       $ {program} operator dr hooks status
 `,

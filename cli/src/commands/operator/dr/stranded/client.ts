@@ -1,8 +1,9 @@
 /** Where the stranded sets of a server are: below one path on a primary, below another on a DR secondary. */
 import type { Client } from '../../../../client/client.ts';
+import { DR_STATUS, drStatusIn } from '../../../../client/dr-status.ts';
 import { ApiError } from '../../../../client/errors.ts';
-import { Failure } from '../../../../failure.ts';
-import { type DrTokenCall, drTokenOf } from '../secret-flag.ts';
+import { Failure, RequestError } from '../../../../failure.ts';
+import { type DrTokenCall, drTokenOf, isBatchToken } from '../secret-flag.ts';
 
 export type StrandedClient = {
   readonly client: Client;
@@ -23,9 +24,14 @@ export async function strandedClient(call: DrTokenCall): Promise<StrandedClient>
   const token = await drTokenOf(call);
   const connected = await call.connect();
   const program = call.program;
+  const client = token === '' ? connected : connected.with({ token });
+  // A batch token is valid in every role, so the role decides the path.
+  const isSecondary = isBatchToken(client.settings.token)
+    ? ((await hasNoLogins(client)) ?? token !== '')
+    : token !== '';
   return {
-    client: token === '' ? connected : connected.with({ token }),
-    base: `sys/replication/dr/${token === '' ? '' : 'secondary/'}stranded`,
+    client,
+    base: `sys/replication/dr/${isSecondary ? 'secondary/' : ''}stranded`,
     async explained(answer) {
       try {
         return await answer;
@@ -49,4 +55,15 @@ export async function strandedClient(call: DrTokenCall): Promise<StrandedClient>
       }
     },
   };
+}
+
+/** Undefined when the status is unreadable. The request itself then reports why. */
+async function hasNoLogins(client: Client): Promise<boolean | undefined> {
+  try {
+    const { mode, role } = drStatusIn(await client.forPreflight().read(DR_STATUS));
+    return mode && (mode === 'secondary' || role === 'fenced');
+  } catch (error) {
+    if (error instanceof RequestError) return undefined;
+    throw error;
+  }
 }

@@ -32,9 +32,8 @@ Usage: {program} operator raft autopilot get-config [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const client = await call.connect();
     const path = 'sys/storage/raft/autopilot/configuration';
-    const asked = askWithDrToken(client, path, call.flags['dr-token']);
+    const asked = askWithDrToken(call, path);
     const data = (await orFail('Error reading the autopilot configuration', asked))?.data;
     if (data === undefined) throw new Failure(2, 'data from server response is empty');
     if (call.terminal.format !== 'table') return printTree(call.terminal, data);

@@ -5,7 +5,7 @@ import { orFail } from '../../../../failure.ts';
 import { durationText } from '../../../../flags/duration.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printSecret } from '../../../../output/print.ts';
-import { drTokenFlag } from '../dr-token.ts';
+import { connectWithDrToken, drTokenFlag } from '../dr-token.ts';
 
 const SETTINGS = flags({
   'cleanup-dead-servers': { kind: 'optional-bool', usage: 'Remove dead nodes from the cluster.' },
@@ -47,7 +47,7 @@ Usage: {program} operator raft autopilot set-config [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const client = await call.connect();
+    const { client, token } = await connectWithDrToken(call);
     const given = call.flags;
     const cleanup = given['cleanup-dead-servers'];
     const migration = given['disable-upgrade-migration'];
@@ -60,7 +60,7 @@ Usage: {program} operator raft autopilot set-config [options]
       dead_server_last_contact_threshold: duration(given['dead-server-last-contact-threshold']),
       server_stabilization_time: duration(given['server-stabilization-time']),
       disable_upgrade_migration: migration,
-      dr_operation_token: given['dr-token'] || undefined,
+      dr_operation_token: token || undefined,
     };
     const path = 'sys/storage/raft/autopilot/configuration';
     const written = client.write(path, settings);

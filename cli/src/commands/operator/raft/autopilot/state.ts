@@ -78,8 +78,7 @@ Usage: {program} operator raft autopilot state [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const client = await call.connect();
-    const asked = askWithDrToken(client, 'sys/storage/raft/autopilot/state', call.flags['dr-token']);
+    const asked = askWithDrToken(call, 'sys/storage/raft/autopilot/state');
     const data = (await orFail('Error checking autopilot state', asked))?.data;
     if (data === undefined)
       throw new Failure(2, 'Error checking autopilot state: data from server response is empty');

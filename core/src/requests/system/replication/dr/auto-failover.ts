@@ -15,7 +15,7 @@ const DURATIONS = ['delay', 'max_loss', 'ttl', 'cooldown'] as const;
 export const autoFailoverRoutes = [
   systemRoute(sysReplicationDrAutoFailover, {
     async read(call) {
-      if (call.caller === undefined) checkListener(call);
+      if (call.caller === undefined) await checkListener(call);
       return { data: await call.core.replication.autoFailover.status() };
     },
     async update({ core, request, fields }) {

@@ -15,7 +15,7 @@ import { checkExactParameters } from './exact-parameters.ts';
 export const lostRekeyRoutes = [
   systemRoute(sysReplicationDrLostRekey, {
     async read(call) {
-      checkListener(call);
+      await checkListener(call);
       return { data: await call.core.replication.lostRekey.status() };
     },
   }),

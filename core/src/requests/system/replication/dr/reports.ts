@@ -8,14 +8,14 @@ import { checkListener } from '../status.ts';
 
 export const replicationDrReportsRoute = systemRoute(sysReplicationDrReports, {
   async read(context) {
-    checkListener(context);
+    await checkListener(context);
     return { data: { reports: await context.core.replication.workflows.reports('with the public address') } };
   },
 });
 
 export const replicationDrReportRoute = systemRoute(sysReplicationDrReport, {
   async read(context) {
-    checkListener(context);
+    await checkListener(context);
     const reports = await context.core.replication.workflows.reports('with the public address');
     const data = reports.find(({ id }) => ['latest', String(id)].includes(context.fields.id));
     if (data === undefined) throw new Refusal(404, 'this cluster keeps no such report');

@@ -6,7 +6,7 @@ import { checkListener } from '../status.ts';
 
 export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
   async read(context) {
-    checkListener(context);
+    await checkListener(context);
     return { data: await context.core.replication.whoServes() };
   },
 });
@@ -14,7 +14,7 @@ export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
 /** People open a cluster under names that its peers do not know. So the id admits a page, and not its origin. */
 export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServingCluster, {
   async read(context) {
-    checkListener(context);
+    await checkListener(context);
     const self = await context.core.replication.ownSighting();
     if (self?.cluster_id !== context.fields.cluster_id) throw notFound();
     return {

@@ -4,7 +4,7 @@ import { type Core, type SystemHandler, systemRoute } from '../../../kernel/core
 import { checkListener } from '../status.ts';
 
 const read: SystemHandler<typeof sysReplicationDrTopology> = async (context) => {
-  checkListener(context);
+  await checkListener(context);
   const [clusters, nodes] = await Promise.all([context.core.replication.topology(), ownNodes(context.core)]);
   return {
     data: {

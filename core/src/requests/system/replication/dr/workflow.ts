@@ -41,7 +41,7 @@ export function workflowHandlers(workflow: Workflow) {
   });
   return {
     async read(call: Call) {
-      checkListener(call);
+      await checkListener(call);
       return plan(call);
     },
     update: async (call: Call) => (call.fields.dry_run ? plan(call) : { data: await run(workflow, call) }),

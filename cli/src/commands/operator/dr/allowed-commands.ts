@@ -1,0 +1,98 @@
+/** The last table of `operator dr status`: the runbook's commands, then the single steps of the API. */
+import type { CommandStatus, Reported, ReportedStatus } from '@holdfast/api/dr-status';
+import type { Plan, Workflow } from '@holdfast/api/failover';
+import type { Client } from '../../../client/client.ts';
+import { RequestError } from '../../../failure.ts';
+import { table } from '../../../output/table.ts';
+import { textOf } from '../../../output/tree.ts';
+import { wrap } from '../../../output/wrap.ts';
+import { askDr } from './answers.ts';
+import { NEEDS_WITHOUT_WITNESS } from './without-witness.ts';
+
+const WORKFLOWS: readonly Workflow[] = ['failover', 'switchover', 'follow', 'failback'];
+/** A plan waits 2 s for a cluster that does not respond. */
+const PLAN_MS_MAX = 4000;
+
+/**
+ * What is allowed without replication. The status of such a cluster is Vault's to the letter and names no commands;
+ * a test compares this with the table of the server.
+ */
+const ALLOWED_WHEN_DISABLED: readonly string[] = [
+  'enable-primary',
+  'generate-public-key',
+  'enable-secondary',
+  'reindex',
+  'merkle-check',
+];
+
+/** '' when the server names no commands. */
+export async function commandsText(client: Client, status: ReportedStatus): Promise<string> {
+  const serves = status.mode === 'primary' && status.role !== 'fenced';
+  // A release without readiness checks has no workflows either.
+  const workflows = serves || status.verdict === undefined ? [] : WORKFLOWS;
+  const named = (status.commands ?? []).flatMap((row) =>
+    row.command === 'recover' ? recoverRows(row, serves) : [commandRow(row)],
+  );
+  const steps =
+    named.length === 0 && status.mode === 'disabled'
+      ? ALLOWED_WHEN_DISABLED.map((name) => [name, 'yes', '-'])
+      : named;
+  if (steps.length === 0) return '';
+  const { rows, notes } = withNotes([
+    ...(await Promise.all(workflows.map((workflow) => workflowRow(client, workflow)))),
+    ...steps,
+  ]);
+  return [table([COMMAND_HEADER, ...rows]), notes.map((note) => wrap(note)).join('\n')]
+    .filter(Boolean)
+    .join('\n\n');
+}
+
+async function workflowRow(client: Client, workflow: Workflow): Promise<readonly string[]> {
+  const transport = { ...client.settings.transport, timeoutMs: PLAN_MS_MAX, maxRetries: 0 };
+  try {
+    const { possible, summary, obstacles, needs } = await askDr<Plan>(client.with({ transport }), workflow);
+    if (possible === 'no' || possible === 'done') return [workflow, 'no', summary];
+    if (needs.includes('without_witness')) return [workflow, 'no', NEEDS_WITHOUT_WITNESS];
+    return possible === 'yes' ? [workflow, 'yes', '-'] : [workflow, 'with force', obstacles.join(' ')];
+  } catch (error) {
+    if (error instanceof RequestError) return [workflow, 'unknown', 'run it with -dry-run'];
+    throw error;
+  }
+}
+
+/** In the API, "recover" restarts the replication link. The command of that name recovers deleted items. */
+function recoverRows(row: Reported<CommandStatus>, serves: boolean): readonly (readonly string[])[] {
+  if (serves) return [commandRow(row)];
+  return [
+    ['recover', 'no', 'deleted items are recovered on the primary'],
+    commandRow(row).with(0, 'secondary/recover (restart link)'),
+  ];
+}
+
+const COMMAND_HEADER = ['Command', 'Allowed', 'Why not'];
+
+function commandRow(row: Reported<CommandStatus>): readonly string[] {
+  const allowed = row.allowed === true;
+  const forcible = row.forcible === true;
+  const shown = allowed ? 'yes' : forcible ? 'with force' : 'no';
+  return [textOf(row.command), shown, allowed ? '-' : textOf(row.reason)];
+}
+
+/** A longer text stands once below the table: it would be told again and again, or make the table too wide. */
+const REPEATED_LENGTH_MAX = 60;
+const SINGLE_LENGTH_MAX = 100;
+
+function withNotes(rows: readonly (readonly string[])[]): {
+  readonly rows: readonly (readonly string[])[];
+  readonly notes: readonly string[];
+} {
+  const texts = rows.map((row) => row[2] ?? '');
+  const lengthMax = (text: string) =>
+    texts.indexOf(text) === texts.lastIndexOf(text) ? SINGLE_LENGTH_MAX : REPEATED_LENGTH_MAX;
+  const notes = [...new Set(texts.filter((text) => text.length > lengthMax(text)))];
+  const short = rows.map(([name = '', allowed = '', reason = '']) => {
+    const at = notes.indexOf(reason);
+    return [name, allowed, at < 0 ? reason : `see (${at + 1})`];
+  });
+  return { rows: short, notes: notes.map((text, at) => `(${at + 1}) ${text}`) };
+}

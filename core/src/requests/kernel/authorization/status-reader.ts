@@ -1,0 +1,25 @@
+/** Who sees what a hardened listener hides from anonymous callers. Invariant: a token that cannot be checked counts as none. */
+import { withDeadline } from '../../../base/scope.ts';
+import type { Request } from '../../../model/logical/request.ts';
+import type { Core } from '../core.ts';
+
+/** A node reports its health even while its storage hangs. */
+const CHECK_MS_MAX = 1000;
+
+export async function hasValidToken(core: Core, { token, remoteAddress }: Request): Promise<boolean> {
+  const state = core.nodeState();
+  if (!token || state === 'sealed' || state === 'uninitialized') return false;
+  // The token may have been revoked since.
+  if (state === 'standby' && core.barrier.ledger.member?.isStale()) return false;
+  return core.replication.mayReadStatus({ token, remoteAddress, memory: core.memory });
+}
+
+/** The fields that the listener's `redact_*` settings hide from this caller. */
+export async function redactedFields(core: Core, request: Request): Promise<readonly string[]> {
+  const names = request.listener.redacted ?? [];
+  if (names.length === 0 || !request.token || core.ha.database.isUnreachable()) return names;
+  const isValid = await withDeadline(core.env.timers, CHECK_MS_MAX, 'the token check took too long', () =>
+    hasValidToken(core, request),
+  ).catch(() => false);
+  return isValid ? [] : names;
+}
