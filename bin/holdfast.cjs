@@ -140,4 +140,4 @@ function sources() {
 
 if (require.main === module) start();
 
-module.exports = { PARTS, COMPILED, DEFAULTS, compile, load, loaded };
+module.exports = { PARTS, COMPILED, DEFAULTS, compile, isCurrent, load, loaded };

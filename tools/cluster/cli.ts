@@ -12,12 +12,14 @@ export function runCli(
     readonly env: Readonly<Record<string, string>>;
     readonly stdin?: string;
     readonly program?: 'holdfast' | 'vault';
+    /** The folder of the program; `bin` of this tree by default. */
+    readonly bin?: string;
     readonly cwd?: string;
   },
 ): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const { VAULT_ADDR: _a, VAULT_TOKEN: _t, VAULT_CACERT: _c, ...inherited } = process.env;
-    const child = spawn(join(ROOT, 'bin', options.program ?? 'holdfast'), args, {
+    const child = spawn(join(options.bin ?? join(ROOT, 'bin'), options.program ?? 'holdfast'), args, {
       cwd: options.cwd ?? ROOT,
       env: { ...inherited, ...options.env },
       stdio: ['pipe', 'pipe', 'pipe'],

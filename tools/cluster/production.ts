@@ -1,0 +1,279 @@
+/**
+ * The production shape: two sites of three hosts, from `deploy generate` and `deploy up`. The servers run from the content of the
+ * release archive, as a user who is not root, on the generated files unchanged. HAProxy is in front, and no root token exists.
+ * Each host has a loopback address, so that the test process and a browser reach it.
+ */
+import assert from 'node:assert/strict';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
+import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
+import { needBundledEtcd, needRoot } from '../need.ts';
+import { type Answer, type ApiOptions, callApi } from './api.ts';
+import { type CliResult, runCli } from './cli.ts';
+import { Cluster, eventually } from './cluster.ts';
+import { ClusterNode } from './node.ts';
+import { freePort } from './ports.ts';
+import { startBalancer } from './production/balancer.ts';
+import { createHost, giveToUser, ship } from './production/host.ts';
+import { install } from './production/install.ts';
+import { Site } from './site.ts';
+
+type End = () => Promise<void>;
+type Cleanup = { after(end: End): void };
+type Ports = Readonly<Record<'api' | 'cluster' | 'metrics' | 'balancer' | 'witness', number>>;
+
+export type ProductionOptions = {
+  /** `frankfurt` and `dublin` by default. */
+  readonly names?: readonly [string, string];
+  /** `static` by default. */
+  readonly seal?: 'static' | 'shamir';
+  /** Whether the description names a witness, which is a real etcd. */
+  readonly witness?: boolean;
+  /** `bin/holdfast` of another checkout, whose release the servers run. The CLI is always this tree's. */
+  readonly program?: string;
+  /** Lines added to the description. */
+  readonly description?: string;
+};
+
+export type CommandOptions = {
+  /** The on-call token by default; `''` is none. */
+  readonly token?: string;
+  readonly stdin?: string;
+};
+
+const DESCRIPTION = 'deployment.hcl';
+const BALANCER_HOST = '127.10.0.1';
+const WITNESS_HOST = '127.10.3.1';
+
+/** A replicating pair behind its load balancer. */
+export async function startProduction(t: Cleanup, options: ProductionOptions = {}): Promise<Deployment> {
+  const deployment = await Deployment.create(t, options);
+  await Promise.all(deployment.sites.map((site) => deployment.start(site)));
+  await deployment.up();
+  return deployment;
+}
+
+export class Deployment {
+  /** The first primary, and its DR secondary. After `up`, their token is the administrator's. */
+  readonly sites: readonly [Cluster, Cluster];
+  /** Has the description and the generated files. */
+  readonly folder: string;
+  readonly backupDirectory: string;
+  readonly caFile: string;
+  readonly publicAddress: string;
+  /** This tree's installed program. */
+  readonly program: string = install();
+  readonly #root: string;
+  readonly #ports: Ports;
+  readonly #options: ProductionOptions;
+  readonly #ends: End[] = [];
+
+  private constructor(ports: Ports, options: ProductionOptions) {
+    const [first, second] = options.names ?? ['frankfurt', 'dublin'];
+    this.sites = [new Cluster(first, []), new Cluster(second, [])];
+    this.#root = mkdtempSync(join(tmpdir(), 'holdfast-production-'));
+    this.#ports = ports;
+    this.#options = options;
+    this.folder = join(this.#root, 'deployment');
+    this.backupDirectory = join(this.#root, 'backups');
+    this.caFile = join(this.folder, LAYOUT.ca);
+    this.publicAddress = `https://${BALANCER_HOST}:${ports.balancer}`;
+  }
+
+  /** Generates the files and ships them to the hosts. Starts only the witness. */
+  static async create(t: Cleanup, options: ProductionOptions = {}): Promise<Deployment> {
+    needRoot('each host is a mount namespace');
+    const ports = {
+      api: await freePort(),
+      cluster: await freePort(),
+      metrics: await freePort(),
+      balancer: await freePort(),
+      witness: await freePort(),
+    };
+    const deployment = new Deployment(ports, options);
+    t.after(() => deployment.#remove());
+    await deployment.#prepare();
+    return deployment;
+  }
+
+  get keys(): readonly string[] {
+    return this.sites[0].keys;
+  }
+
+  get onCallToken(): string {
+    return this.sites[0].onCallToken ?? '';
+  }
+
+  set onCallToken(token: string) {
+    for (const site of this.sites) site.onCallToken = token;
+  }
+
+  /** Of the user `admin`. */
+  get adminPassword(): string {
+    return this.#read(LAYOUT.administrator('admin'));
+  }
+
+  /** Starts the servers of one site. */
+  async start(site: Cluster): Promise<void> {
+    await Promise.all(site.servers.map(({ node }) => node.start()));
+  }
+
+  /** Starts HAProxy, runs `deploy up`, and logs the administrator in. */
+  async up(): Promise<void> {
+    this.#ends.push(startBalancer(join(this.folder, LAYOUT.haproxy)));
+    await this.deploy('up');
+    this.onCallToken = this.#read(LAYOUT.onCallToken);
+    const token = await this.logIn();
+    const { n, t } = (await this.call('GET', 'sys/seal-status')).json;
+    const keys = Array.from({ length: n }, (_, at) => this.#read(LAYOUT.keyShare(at + 1)));
+    for (const site of this.sites) site.use(keys, token, t);
+  }
+
+  /** Runs a command of `operator deploy` on the description, and returns its output. */
+  async deploy(...args: readonly string[]): Promise<string> {
+    const command = ['operator', 'deploy', ...args, DESCRIPTION];
+    const { status, stdout, stderr } = await this.#run(command, {});
+    assert.equal(status, 0, `${command.join(' ')}:\n${stdout}${stderr}`);
+    return stdout;
+  }
+
+  /** Returns a token. Waits until the load balancer has found the primary. */
+  logIn(user = 'admin', password: string = this.adminPassword): Promise<string> {
+    return eventually(async () => {
+      const { status, text, json } = await this.call('POST', `auth/userpass/login/${user}`, { password });
+      assert.equal(status, 200, text);
+      return json.auth.client_token;
+    });
+  }
+
+  /** A call through the load balancer, without a token by default. */
+  call(method: string, path: string, body?: unknown, options: Partial<ApiOptions> = {}): Promise<Answer> {
+    return callApi({ address: this.publicAddress, caFile: this.caFile, ...options }, method, path, body);
+  }
+
+  /** Runs the installed CLI against a node or an address. */
+  cli(at: Site | string, args: readonly string[], options: CommandOptions = {}): Promise<CliResult> {
+    const { token = this.onCallToken, stdin } = options;
+    const env = {
+      VAULT_ADDR: typeof at === 'string' ? at : at.node.address,
+      VAULT_CACERT: this.caFile,
+      ...(token !== '' && { VAULT_TOKEN: token }),
+    };
+    return this.#run(args, env, stdin);
+  }
+
+  /** Copies the generated files to a host. */
+  ship({ node }: Site): void {
+    const folders = [LAYOUT.node(node.host), LAYOUT.nodeSecrets(node.host)];
+    ship(
+      node.folder,
+      folders.map((folder) => join(this.folder, folder)),
+    );
+  }
+
+  /** Empties the data directory of a stopped server. */
+  wipe({ node }: Site): void {
+    assert.ok(!node.running, `${node.name} is running`);
+    removeFolder(node.dataFolder);
+    giveToUser(node.dataFolder);
+  }
+
+  async #prepare(): Promise<void> {
+    chmodSync(this.#root, 0o755);
+    mkdirSync(this.folder, { mode: 0o700 });
+    giveToUser(this.backupDirectory);
+    const witness = this.#options.witness ? await this.#startWitness() : '';
+    writeFileSync(join(this.folder, DESCRIPTION), this.#describe(witness));
+    await this.deploy('generate');
+    for (const [at, site] of this.sites.entries()) {
+      site.servers = hostsOf(at).map((host) => new Site(this.#createNode(host)));
+      for (const server of site.servers) this.ship(server);
+    }
+  }
+
+  #describe(witness: string): string {
+    const { seal = 'static', description = '' } = this.#options;
+    const { api, cluster, metrics } = this.#ports;
+    const sites = this.sites.map(
+      ({ name }, at) => `site "${name}" { hosts = ${JSON.stringify(hostsOf(at))} }`,
+    );
+    // Every connection on loopback comes from 127.0.0.1, also those of HAProxy.
+    return `public_addr    = "${this.publicAddress}"
+load_balancers = ["127.0.0.1"]
+ports { api = ${api}, cluster = ${cluster}, metrics = ${metrics} }
+seal "${seal}" {}
+${sites.join('\n')}
+backup { to = "${this.backupDirectory}" }
+${witness}
+${description}
+`;
+  }
+
+  /** Returns its stanza. */
+  async #startWitness(): Promise<string> {
+    const address = `http://${WITNESS_HOST}:${this.#ports.witness}`;
+    const etcd = await startEtcd(needBundledEtcd(), 1, [`--listen-client-urls=unix://client:0,${address}`]);
+    this.#ends.push(() => etcd.stop());
+    return `witness "etcd" { address = "${address}" }`;
+  }
+
+  #createNode(host: string): ClusterNode {
+    const folder = join(this.#root, host);
+    const { program } = this.#options;
+    const node = new ClusterNode({
+      name: host,
+      host,
+      folder,
+      apiPort: this.#ports.api,
+      clusterPort: this.#ports.cluster,
+      dataFolder: join(folder, 'var/lib/holdfast'),
+      tls: {
+        caFile: this.caFile,
+        certFile: join(folder, 'etc/holdfast', NODE_FILES.certificate),
+        keyFile: join(folder, 'etc/holdfast', NODE_FILES.key),
+        authority: {
+          certificate: new X509Certificate(this.#read(LAYOUT.ca)).raw,
+          privateKey: createPrivateKey(this.#read(LAYOUT.caKey)).export({ type: 'pkcs8', format: 'der' }),
+        },
+      },
+      launch: {
+        prefix: createHost(folder),
+        program: program === undefined ? this.program : install(resolve(program, '../..')),
+        // The server has to find the etcd of its installation.
+        env: { HOLDFAST_ETCD: '' },
+      },
+    });
+    this.#ends.push(() => node.retire());
+    return node;
+  }
+
+  #run(args: readonly string[], env: Readonly<Record<string, string>>, stdin = ''): Promise<CliResult> {
+    return runCli(args, {
+      env: { HOME: this.#root, ...env },
+      stdin,
+      bin: dirname(this.program),
+      cwd: this.folder,
+    });
+  }
+
+  #read(path: string): string {
+    return readFileSync(join(this.folder, path), 'utf8').trim();
+  }
+
+  async #remove(): Promise<void> {
+    await Promise.all(this.#ends.map((end) => end()));
+    removeFolder(this.#root);
+  }
+}
+
+function hostsOf(site: number): readonly string[] {
+  return [1, 2, 3].map((node) => `127.10.${site + 1}.${node}`);
+}
+
+/** The etcd of a killed server may write for another moment. */
+function removeFolder(folder: string): void {
+  rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+}
