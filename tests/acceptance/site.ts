@@ -12,7 +12,7 @@ import { Site } from '../../tools/cluster/site.ts';
 export { Site };
 
 /** Whoever removes a site when all is over: a test, or a chaos run. */
-export type Cleanup = { after(end: () => Promise<void>): void };
+export type Cleanup = { readonly name?: string; after(end: () => Promise<void>): void };
 
 /** Vault's warnings, which clients compare word for word. */
 export const W1 =
@@ -53,6 +53,12 @@ export async function transitSeal(service: Site): Promise<string> {
 
 /** A started, initialised, unsealed site. */
 export async function startSite(t: Cleanup, name: string, options: SiteOptions = {}): Promise<Site> {
+  const shape = process.env['HOLDFAST_TEST_SHAPE'];
+  if (shape) {
+    assert.equal(shape, 'production', 'HOLDFAST_TEST_SHAPE names an unknown shape');
+    const site = await (await import('./production-site.ts')).startProductionSite(t, name, options);
+    if (site !== undefined) return site;
+  }
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
   const node = await ClusterNode.create({
     name,
@@ -134,7 +140,7 @@ let ceremonies = 0;
  * bounds the attempts of one address.
  */
 function ownAddress(site: Site): { readonly localAddress?: string } {
-  if (process.platform !== 'linux' || site.node.host !== '127.0.0.1') return {};
+  if (process.platform !== 'linux' || !/^127\.(?:0\.0\.1$|10\.)/.test(site.node.host)) return {};
   ceremonies += 1;
   return { localAddress: `127.1.${(ceremonies >> 8) & 255}.${ceremonies & 255}` };
 }

@@ -1,6 +1,7 @@
 /** The clusters of a run in their present roles, and what their operator keeps: tokens, a snapshot and a backup. */
 import assert from 'node:assert/strict';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { Deployment as Production } from '../../tools/cluster/production.ts';
 import { operationToken } from '../acceptance/site.ts';
 import type { Random } from '../chaos/random.ts';
 import type { World } from '../chaos/world.ts';
@@ -25,7 +26,7 @@ export type Saved = {
 type Parts = Pick<
   Deployment,
   'world' | 'shape' | 'folder' | 'software' | 'clients' | 'primary' | 'other' | 'performance' | 'thirdSite'
->;
+> & { readonly production?: Production };
 
 export class Deployment {
   readonly world: World;
@@ -39,6 +40,7 @@ export class Deployment {
   other: Cluster;
   readonly performance: Cluster | undefined;
   readonly thirdSite: ThirdSite | undefined;
+  readonly production: Production | undefined;
   /** The settings of automatic failover that were written. */
   autoFailover: Partial<AutoFailoverStatus> | undefined;
   batchToken = '';
@@ -63,6 +65,7 @@ export class Deployment {
     this.other = parts.other;
     this.performance = parts.performance;
     this.thirdSite = parts.thirdSite;
+    this.production = parts.production;
   }
 
   get secondary(): Cluster | undefined {
@@ -83,10 +86,10 @@ export class Deployment {
     await Promise.all(chosen.map((cluster) => action(cluster, random.fork())));
   }
 
-  /** Runs a failover command on the other cluster, authorized by its key shares. */
+  /** Runs a failover command on the other cluster, authorized by the on-call token or by its key shares. */
   async workflow(name: 'switchover' | 'failover' | 'follow', body: object = {}): Promise<void> {
     const server = await this.other.active();
-    const token = await operationToken(server);
+    const token = this.production?.onCallToken ?? (await operationToken(server));
     // The same request continues a command that is waiting or was interrupted.
     await eventually(async () => {
       const { json, text } = await server.call('POST', `${DR}/${name}`, body, { token });
@@ -125,6 +128,8 @@ export class Deployment {
     for (const cluster of this.running().slice(1)) {
       const path = `${cluster === this.performance ? PERFORMANCE : DR}/status`;
       await eventually(async () => {
+        if (this.production && this.clusters().some(({ software }) => software.isReleased))
+          return this.#compareTrees();
         const [ours, theirs] = await Promise.all(
           [this.primary, cluster].map(
             async (one) => (await (await one.active()).must('GET', path, undefined, { token: '' })).data,
@@ -140,6 +145,15 @@ export class Deployment {
       cluster.use(this.primary.keys);
     }
     await this.#successorIsKnown();
+  }
+
+  /** A hardened listener of 0.3.0 shows the replication status to nobody. */
+  async #compareTrees(): Promise<void> {
+    const treesOf = async (cluster: Cluster, base: string) =>
+      (await cluster.operate('POST', `${base}/merkle-check`, {})).data.merkle_corruption_report
+        .corrupted_tree_map;
+    const ours = await treesOf(this.primary, 'sys/replication');
+    assert.deepEqual(await treesOf(this.other, `${DR}/secondary`), ours);
   }
 
   /** The performance secondary learns where a new DR secondary listens with its next heartbeat. */

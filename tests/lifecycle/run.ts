@@ -62,7 +62,10 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
   let stage = 'setup';
   let completed = 0;
   try {
-    const thirdSite = run.moves.some(({ step }) => step === arm) ? await startThirdSite(world) : undefined;
+    const thirdSite =
+      !run.shape.production && run.moves.some(({ step }) => step === arm)
+        ? await startThirdSite(world)
+        : undefined;
     const deployment = await prepare(world, folder, run, thirdSite);
     const perform = async (name: string, explains: readonly RegExp[], action: () => Promise<void>) => {
       stage = name;

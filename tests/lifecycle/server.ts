@@ -1,6 +1,7 @@
 /** One node of a run. Every response and log line passes through here, so that no 500 or error goes unnoticed. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Answer, AnyJson, ApiOptions } from '../../tools/cluster/api.ts';
@@ -16,6 +17,8 @@ const ALARM = /\[ERROR\]|\[WARN\].*(?:damaged|corrupt|being rebuilt)/;
 export class Server extends Site {
   /** Whether it runs a release. The faults of a release cannot be fixed, so its errors do not count. */
   isReleased = false;
+  /** `CLUSTER-NUMBER`, with which its errors begin. */
+  label: string = this.node.name;
   /** Of its listener with `chroot_namespace`. */
   readonly chrootAddress: string | undefined;
   readonly #agent: Agent;
@@ -100,10 +103,15 @@ export class Server extends Site {
     );
   }
 
+  /** Empties the disk of the stopped node. */
+  wipe(): Promise<void> {
+    return rm(this.node.dataFolder, { recursive: true });
+  }
+
   /** The 500s and alarming log lines since the last call. */
   takeErrors(): readonly string[] {
     this.#readLog();
-    return this.#errors.splice(0).map((error) => `${this.node.name}: ${error}`);
+    return this.#errors.splice(0).map((error) => `${this.label}: ${error}`);
   }
 
   #readLog(): void {

@@ -5,6 +5,8 @@ import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-se
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
 import { ClusterNode, type NodeOptions } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import { install } from '../../tools/cluster/production/install.ts';
+import { Deployment as Production } from '../../tools/cluster/production.ts';
 import { needEtcd } from '../../tools/need.ts';
 import { follow, joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
 import { buildOf } from '../chaos/other-build.ts';
@@ -16,6 +18,7 @@ import { Deployment } from './deployment.ts';
 import { SUBSCRIBER_POLICY } from './event-caches.ts';
 import { followOverFlakyLink } from './flaky-link.ts';
 import { migrate } from './migration.ts';
+import { bringUp, clusterOf } from './production.ts';
 import { setUpRegionalLogin } from './regional-login.ts';
 import { Server } from './server.ts';
 import type { Shape } from './shapes.ts';
@@ -40,10 +43,20 @@ export async function prepare(
   thirdSite: ThirdSite | undefined,
 ): Promise<Deployment> {
   const { authority } = await writeTlsFiles(folder);
-  const software = { program: buildOf(world, build).program, isReleased: false };
-  const first = shape.release
-    ? { program: buildOf(world, shape.release.commit).program, isReleased: true }
-    : software;
+  const programOf = (revision: string) => {
+    const { root, program } = buildOf(world, revision);
+    return shape.production ? install(root) : program;
+  };
+  const software = { program: programOf(build), isReleased: false };
+  const first = shape.release ? { program: programOf(shape.release.commit), isReleased: true } : software;
+  const parts = { world, shape, folder, software, thirdSite, clients: new Clients(shape, secrets) };
+  if (shape.production) {
+    const description = `config {\n  raft { ${PATIENT} }\n}`;
+    const production = await Production.create(world, { witness: true, description });
+    const primary = clusterOf(production, 0, first);
+    const other = clusterOf(production, 1, first);
+    return new Deployment({ ...parts, production, primary, other, performance: undefined });
+  }
   const env = {
     HOLDFAST_ETCD: process.env['HOLDFAST_ETCD'] ?? needEtcd(),
     HOLDFAST_REQUEST_WORKERS: world.seed % 4 === 0 ? '2' : '1',
@@ -77,12 +90,7 @@ export async function prepare(
     });
   };
   return new Deployment({
-    world,
-    shape,
-    folder,
-    software,
-    thirdSite,
-    clients: new Clients(shape, secrets),
+    ...parts,
     primary: await cluster('a', shape.storage, thirdSite?.stanzas),
     other: await cluster('b', shape.storage, thirdSite?.stanzas),
     performance: shape.performance === undefined ? undefined : await cluster('p', 'raft'),
@@ -90,7 +98,8 @@ export async function prepare(
 }
 
 export async function setUp(deployment: Deployment): Promise<void> {
-  const { primary, performance, clients, shape, world } = deployment;
+  const { primary, performance, clients, shape, world, production } = deployment;
+  if (production) return bringUp(deployment, production);
   const onAll = (action: (cluster: Cluster) => Promise<void>) =>
     Promise.all(deployment.clusters().map(action));
   const grow = async (cluster: Cluster): Promise<void> => {

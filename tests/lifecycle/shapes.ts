@@ -15,6 +15,8 @@ export type Shape = {
   readonly seal?: 'shamir' | 'auto';
   /** Nodes of the performance secondary, if there is one. */
   readonly performance?: number;
+  /** From `deploy generate` and `deploy up`, with HAProxy and an etcd witness, and without a root token. */
+  readonly production?: true;
   readonly namespaces?: true;
   /** Where the clients start, and how the primary gets that server's data. */
   readonly migration?: Migration;
@@ -31,6 +33,12 @@ const FORMAT_1 = { release: { commit: 'bfbb7e1', format: 1 }, seal: 'shamir' } a
 const FORMAT_2 = { release: { commit: 'bb850ac', format: 2 }, seal: 'shamir' } as const;
 const FORMAT_3 = { release: { commit: 'de73b59', format: 3 } } as const;
 const FORMAT_4 = { release: { commit: '6d6508ce', format: 4 } } as const;
+const PRODUCTION = {
+  storage: 'raft',
+  nodes: { start: 3, min: 3, max: 3 },
+  seal: 'auto',
+  production: true,
+} as const;
 
 export const SHAPES: readonly Shape[] = [
   { name: 'raft', about: 'three Raft nodes', storage: 'raft', nodes: THREE, ...FEATURES },
@@ -52,6 +60,8 @@ export const SHAPES: readonly Shape[] = [
   { name: 'format-3-raft', about: 'three Raft nodes of 0.2.0', storage: 'raft', nodes: THREE, ...FORMAT_3 },
   { name: 'format-4', about: 'one node of 0.3.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_4 },
   { name: 'format-4-raft', about: 'three Raft nodes of 0.3.0', storage: 'raft', nodes: THREE, ...FORMAT_4 },
+  { name: 'production', about: 'the generated deployment', ...PRODUCTION },
+  { name: 'production-upgrade', about: 'the generated deployment on 0.3.0', ...PRODUCTION, ...FORMAT_4 },
   {
     name: 'from-vault',
     about: 'three Raft nodes, promoted as the warm standby of a Vault',

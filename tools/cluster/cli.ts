@@ -14,12 +14,16 @@ export function runCli(
     readonly program?: 'holdfast' | 'vault';
     /** The folder of the program; `bin` of this tree by default. */
     readonly bin?: string;
+    /** A command that runs the program, as in `Launch`. */
+    readonly prefix?: readonly string[];
     readonly cwd?: string;
   },
 ): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const { VAULT_ADDR: _a, VAULT_TOKEN: _t, VAULT_CACERT: _c, ...inherited } = process.env;
-    const child = spawn(join(options.bin ?? join(ROOT, 'bin'), options.program ?? 'holdfast'), args, {
+    const program = join(options.bin ?? join(ROOT, 'bin'), options.program ?? 'holdfast');
+    const [command = program, ...words] = [...(options.prefix ?? []), program, ...args];
+    const child = spawn(command, words, {
       cwd: options.cwd ?? ROOT,
       env: { ...inherited, ...options.env },
       stdio: ['pipe', 'pipe', 'pipe'],

@@ -13,7 +13,7 @@ export const backup: Step = {
   async run(deployment, random) {
     const server = random.pick(deployment.primary.servers);
     const command = (...words: readonly string[]) =>
-      server.command('operator', 'dr', 'backup', ...words, 'nightly');
+      server.command('operator', 'dr', 'backup', ...words, 'main');
     const destination = destinationOf(deployment);
     await scheduleBackups(deployment, server);
     await command('run', `-full=${random.chance(0.3)}`);
@@ -27,14 +27,17 @@ export const backup: Step = {
 export async function scheduleBackups(deployment: Deployment, server: Server): Promise<void> {
   const destination = destinationOf(deployment);
   // A restore may have gone back to before the schedule.
-  if ((await server.insist('GET', `${DR}/backup/config/nightly`)).status !== 200) {
+  if ((await server.insist('GET', `${DR}/backup/config/main`)).status !== 200) {
     mkdirSync(destination.path_prefix, { recursive: true });
-    await server.must('POST', `${DR}/backup/config/nightly`, { ...destination, retain: 100 });
+    await server.must('POST', `${DR}/backup/config/main`, { ...destination, retain: 100 });
   }
 }
 
-export function destinationOf({ folder }: Deployment): { storage_type: string; path_prefix: string } {
-  return { storage_type: 'local', path_prefix: join(folder, 'backups') };
+export function destinationOf({ folder, production }: Deployment): {
+  storage_type: string;
+  path_prefix: string;
+} {
+  return { storage_type: 'local', path_prefix: production?.backupDirectory ?? join(folder, 'backups') };
 }
 
 /**
@@ -43,7 +46,7 @@ export function destinationOf({ folder }: Deployment): { storage_type: string; p
  */
 async function checkWindow(server: Server, files: BackupFiles['files']): Promise<void> {
   const { backups }: BackupStatus = (await server.must('GET', `${DR}/backup/status`)).data;
-  const window = backups.find(({ name }) => name === 'nightly')?.recovery_window;
+  const window = backups.find(({ name }) => name === 'main')?.recovery_window;
   assert.ok(window);
   assert.equal(window.from, files.find(({ lineage }) => lineage === files.at(-1)?.lineage)?.time);
   const earlier = window.lost.filter(({ from }) => Date.parse(from) < Date.parse(window.from));

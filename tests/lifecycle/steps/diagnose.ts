@@ -1,6 +1,7 @@
 /** Beside a running node, `operator diagnose` passes its configuration, and notices a seal with another key. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { staticSeal } from '../../acceptance/site.ts';
 import type { Step } from '../step.ts';
@@ -10,8 +11,9 @@ export const diagnose: Step = {
   run: (deployment, random) =>
     deployment.onSome(random, async (cluster, own) => {
       const { node } = own.pick(cluster.servers);
+      const { program = '', ...launch } = node.launch;
       const check = (file: string) =>
-        runCli(['operator', 'diagnose', `-config=${file}`], { env: { ...node.launch.env } });
+        runCli(['operator', 'diagnose', `-config=${file}`], { env: {}, ...launch, bin: dirname(program) });
       const { status, stdout, stderr } = await check(node.configFile);
       assert.ok(status === 0 || status === 2, `${node.name}: ${stdout}${stderr}`);
       assert.match(stdout, /" is initialized/);

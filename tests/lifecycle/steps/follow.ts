@@ -23,7 +23,9 @@ export const follow: Step = {
       const { role } = await (await other.active()).drStatus();
       assert.ok(role === 'fenced', `${other.name} is not fenced, but ${role}`);
     });
-    await deployment.workflow('follow', { primary_token: primary.token });
+    await deployment.workflow('follow', {
+      primary_token: deployment.production?.onCallToken ?? primary.token,
+    });
     other.drToken = deployment.batchToken;
   },
 };

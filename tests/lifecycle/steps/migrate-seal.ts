@@ -6,6 +6,7 @@ import type { Step } from '../step.ts';
 
 export const migrateSeal: Step = {
   name: 'migrate-seal',
+  obstacle: (_, { production }) => production === true && 'the generated files stay unchanged',
   run: (deployment, random) =>
     deployment.onSome(random, async (cluster, own) => {
       const next =

@@ -27,7 +27,7 @@ export const recover: Step = {
     await server.must('POST', `sys/mounts/${mount}`, { type: 'kv-v2' });
     await write(mount);
     await scheduleBackups(deployment, server);
-    await server.command('operator', 'dr', 'backup', 'run', 'nightly');
+    await server.command('operator', 'dr', 'backup', 'run', 'main');
     // No backup has these yet.
     await write(mount);
     const { name } = await write('secret');

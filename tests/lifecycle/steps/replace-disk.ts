@@ -1,5 +1,4 @@
 /** A Raft node loses its disk, and joins again under the same ID. */
-import { rm } from 'node:fs/promises';
 import type { Step } from '../step.ts';
 
 export const replaceDisk: Step = {
@@ -12,7 +11,7 @@ export const replaceDisk: Step = {
       const server = own.pick(cluster.servers);
       cluster.forget(server);
       await server.stop();
-      await rm(server.node.dataFolder, { recursive: true });
+      await server.wipe();
       await cluster.join(server);
     }),
 };

@@ -8,7 +8,8 @@ const PAUSE_MS = 250;
 
 export const witnessOutage: Step = {
   name: 'witness-outage',
-  obstacle: obstacleUnlessArmed,
+  obstacle: (now, { production }) =>
+    production ? 'the witness has no injected faults' : obstacleUnlessArmed(now),
   async run(deployment, random) {
     const { primary, clients, thirdSite } = deployment;
     assert.ok(thirdSite);

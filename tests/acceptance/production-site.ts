@@ -1,0 +1,132 @@
+/** What `startSite` returns under `HOLDFAST_TEST_SHAPE=production`: three generated, hardened nodes that a test operates as one. */
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import type { Answer, ApiOptions } from '../../tools/cluster/api.ts';
+import type { Cluster } from '../../tools/cluster/cluster.ts';
+import { ClusterNode } from '../../tools/cluster/node.ts';
+import { giveToUser } from '../../tools/cluster/production/host.ts';
+import { Deployment } from '../../tools/cluster/production.ts';
+import { insist, Site } from '../../tools/cluster/site.ts';
+import { reasonToFallBack } from './production-fallback.ts';
+import type { Cleanup, SiteOptions } from './site.ts';
+
+const CEREMONY = /^sys\/(?:rekey|generate-root|replication\/dr\/secondary\/generate-operation-token)/;
+const STATUS = /^sys\/(?:replication\/|health|leader|seal-status|ha-status)/;
+
+/** The on-call token that belongs to each administrator's token. */
+const onCallTokens = new Map<string, string>();
+const fallenBack = new WeakSet<Cleanup>();
+
+/** Undefined if the test needs another shape. */
+export async function startProductionSite(
+  t: Cleanup,
+  name: string,
+  options: SiteOptions,
+): Promise<Site | undefined> {
+  const reason = reasonToFallBack(t, options);
+  if (reason !== undefined) fallenBack.add(t);
+  // Sites that start together fall back together.
+  await Promise.resolve();
+  if (fallenBack.has(t)) {
+    console.log(
+      `FALLBACK: "${name}" is a single node, because ${reason ?? 'another site of the test is one'}`,
+    );
+    return undefined;
+  }
+  const description = `config {\n${options.extraConfig ?? ''}\n}`;
+  const deployment = await Deployment.create(t, { names: [name, 'unused'], description });
+  const [cluster] = deployment.sites;
+  // The other nodes start after the initialization, so that their first attempt to join succeeds.
+  const { servers } = cluster;
+  cluster.servers = servers.slice(0, 1);
+  await deployment.start(cluster);
+  await cluster.initialize(options);
+  const token = await replaceRootToken(await cluster.active());
+  cluster.servers = servers;
+  cluster.use(cluster.keys, token);
+  await cluster.resume(servers.slice(1));
+  await cluster.healthy();
+
+  const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
+  t.after(async () => rmSync(folder, { recursive: true, force: true }));
+  const site = new ProductionSite(new AllNodes(cluster, (await cluster.active()).node, folder));
+  return Object.assign(site, { keys: cluster.keys, threshold: cluster.threshold, rootToken: token });
+}
+
+/** Returns an administrator's token. The auth mount has a path that no test uses. */
+async function replaceRootToken(site: Site): Promise<string> {
+  const login = { password: 'acceptance' };
+  await insist(site, `sys/policies/acl/${ADMIN}`, { policy: ADMIN_POLICY });
+  await insist(site, `sys/policies/acl/${ON_CALL}`, { policy: ON_CALL_POLICY });
+  await insist(site, 'sys/auth/operators', { type: 'userpass' });
+  await insist(site, 'auth/operators/users/admin', { ...login, policies: ADMIN });
+  const { auth } = await insist(site, 'auth/operators/login/admin', login);
+  const onCall = await insist(site, 'auth/token/create-orphan', { type: 'batch', policies: [ON_CALL] });
+  await insist(site, 'auth/token/revoke-self', {});
+  onCallTokens.set(auth.client_token, onCall.auth.client_token);
+  return auth.client_token;
+}
+
+class ProductionSite extends Site {
+  /** Sends the on-call token where only hardening asks for a token. */
+  override async call(
+    method: string,
+    path: string,
+    body?: unknown,
+    options: Partial<ApiOptions> = {},
+  ): Promise<Answer> {
+    const isClosed = CEREMONY.test(path)
+      ? !options.token
+      : method === 'GET' && STATUS.test(path) && options.token === '';
+    if (!isClosed) return super.call(method, path, body, options);
+    // After an activation or a restore, the token of another site is the valid one.
+    for (const token of new Set([
+      onCallTokens.get(this.rootToken) ?? this.rootToken,
+      ...[...onCallTokens.values()].reverse(),
+    ])) {
+      const answer = await super.call(method, path, body, { ...options, token });
+      if (!/permission denied|disabled path/.test(answer.text)) return answer;
+    }
+    return super.call(method, path, body, options);
+  }
+}
+
+/** Starts and signals reach all nodes. Requests go to the one that was active after the last start. */
+class AllNodes extends ClusterNode {
+  readonly #cluster: Cluster;
+  #active: ClusterNode;
+
+  /** The servers of every site can read and write in `folder`. */
+  constructor(cluster: Cluster, active: ClusterNode, folder: string) {
+    super({ ...active, name: cluster.name, folder, tls: { ...active.tls, caFile: join(folder, 'ca.pem') } });
+    cpSync(active.tls.caFile, this.tls.caFile);
+    giveToUser(folder);
+    this.#cluster = cluster;
+    this.#active = active;
+  }
+
+  override get logFile(): string {
+    return this.#active.logFile;
+  }
+
+  override get running(): boolean {
+    return this.#active.running;
+  }
+
+  override async start(): Promise<void> {
+    await this.#cluster.resume();
+    this.#active = (await this.#cluster.active()).node;
+    Object.assign(this, { host: this.#active.host, dataFolder: this.#active.dataFolder });
+  }
+
+  override async stop(signal?: NodeJS.Signals): Promise<number | null> {
+    const codes = await Promise.all(this.#cluster.servers.map(({ node }) => node.stop(signal)));
+    return codes.reduce((first, code) => (first === 0 ? code : first));
+  }
+
+  override signal(signal: NodeJS.Signals): void {
+    for (const { node } of this.#cluster.servers) node.signal(signal);
+  }
+}
