@@ -89,6 +89,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'backup/root-keys',
       'backup/s3/bucket',
       'backup/seals',
+      'cluster/doctor',
       'backup/window',
       'backup/wrong-clock',
       'crypto/keys',

@@ -28,6 +28,7 @@ export type VaultEdges = Pick<
   | 'network'
   | 'unwrapAtPrimary'
   | 'prober'
+  | 'nodeFacts'
   | 'witness'
   | 'hookEdge'
   | 'outside'

@@ -34,6 +34,7 @@ import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/d
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
 import { memoryLimit } from './process/memory-limit.ts';
+import { nodeFacts } from './process/node-facts.ts';
 import { openMetrics } from './process/open-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Registration } from './registration/registration.ts';
@@ -134,6 +135,7 @@ export async function startServer(options: {
           connectionsMax: shares.connections,
           requestMsMax: config.defaultMaxRequestMs,
         });
+  let sealsConfig = config.seals;
   const seals = new Seals(config.seals, log.named('seal'));
   const versions = new VersionClient(log.named('core'));
   let open: OpenVault | undefined;
@@ -203,7 +205,16 @@ export async function startServer(options: {
       log,
       registry,
       release: options.release,
-      edges: { ...edges, ...(witness && { witness }), seals: () => seals.current() },
+      edges: {
+        ...edges,
+        ...(witness && { witness }),
+        seals: () => seals.current(),
+        nodeFacts: () =>
+          nodeFacts(
+            { ...config, seals: sealsConfig },
+            listeners.map((listener) => listener.settings()),
+          ),
+      },
       workers: workers?.writer,
       storageFailed: options.storageFailed,
       waiting() {
@@ -250,6 +261,7 @@ export async function startServer(options: {
         }
         config = { ...config, ...reloadable(next) };
         seals.reload(next.seals);
+        sealsConfig = next.seals;
         void vault.core.seal.checkNow();
         for (const mistake of next.unobeyed ?? []) log.write('warn', mistake);
         // A stanza with a mistake reads as none, and must not take the node out of service.

@@ -39,7 +39,6 @@ const OPERANDS: Table<never> = [
   [/^operator migrate$/, '-config=migrate.hcl'],
   [/^recover/, 'payments/'],
   [/backup configure/, '-to=/var/backups nightly'],
-  [/dr doctor$/, 'https://frankfurt:8200'],
   [/source enable$/, '-source-address=https://vault:8200'],
   [/stranded.* (-drop|export)/, 'ID'],
   [/filter set/, '-mode=deny us eu-data/'],

@@ -146,10 +146,7 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/secondary\/enable| doctor (?!-dr-token)|^operator import/, clusters.spare],
   [/performance\/secondary\/promote/, clusters.performancePrimaryLost],
   [/performance\/secondary|performance doctor/, clusters.performanceSecondary],
-  [
-    /-dr-token|dr\/secondary|^operator dr (switchover|token|doctor|drill(?! list| verify))/,
-    clusters.secondary,
-  ],
+  [/-dr-token|dr\/secondary|^operator dr (switchover|token|drill(?! list| verify))/, clusters.secondary],
 ];
 
 /** Arranges what `command` needs, and gives the site that it is meant for. */

@@ -209,6 +209,8 @@ async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: 
   await operator.follow('Doctor');
   await operator.press('Check the connection');
   await operator.see('ALPN');
+  await operator.press('Check this node');
+  await operator.see('The active node of the primary responds.');
   await look('doctor', operator);
   await operator.follow('Readiness');
   await operator.see('The last drill passed');

@@ -145,3 +145,28 @@ witness is checked too, on any cluster.`,
     },
   },
 });
+
+export const sysReplicationDrDoctorNode = declare({
+  backend: 'sys',
+  path: 'replication/dr/doctor/node',
+  synopsis: 'Checks this node as a part of its deployment.',
+  description: `Each node responds for itself, a standby node too. It checks its certificates, its routes to the other nodes, the witness,
+the backups, the public name and the on-call token. It also lists the other nodes, and the settings on which they must agree.`,
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    on_call_token: {
+      type: 'string',
+      pasted: true,
+      sensitive: true,
+      description: 'Token to check in place of the token of the request.',
+    },
+  },
+  operations: {
+    update: {
+      summary: 'Check this node.',
+      ...SUDO_CONTROL,
+      states: ['standby', 'active', 'dr-secondary'],
+      onDrSecondary: 'dr-operation',
+    },
+  },
+});

@@ -1,6 +1,7 @@
 /** The backups of this cluster: their settings, a schedule for each while it is active, and restores from them. */
 
 import type { BackupFiles, BackupRestored, BackupStatus, RecoveryWindow } from '@holdfast/api/backup';
+import type { NodeCheck } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { utf8 } from '../base/bytes.ts';
@@ -23,6 +24,7 @@ import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type Archiver, keptFilesText } from './archiver.ts';
 import { rankBackups, withAnyBackup, withCause } from './choice.ts';
 import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
+import { accessCheck, NO_BACKUP, scheduleCheck } from './doctor-checks.ts';
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
 import { healFromBackup } from './heal.ts';
@@ -229,6 +231,16 @@ export class Backups {
       for (const [gauge, value] of Object.entries(windowGauges(window, env.clock.now())))
         env.metrics.gauge(gauge, value, { name: backup.name });
       return windowCheck(backup.name, window, '');
+    });
+  }
+
+  /** Looks at each destination now. */
+  async doctorChecks(): Promise<readonly NodeCheck[]> {
+    const { backups } = await this.status();
+    if (backups.length === 0) return [NO_BACKUP];
+    return backups.map((row) => {
+      const schedule = this.#schedules.get(row.name);
+      return schedule ? scheduleCheck(row, schedule, this.#deps.env.clock.now()) : accessCheck(row);
     });
   }
 

@@ -16,6 +16,9 @@ export type WindowFacts = {
   readonly keysFrom: number;
 };
 
+export const SHARE_DESTINATION =
+  'Use a bucket or a shared directory, and give every node of every cluster access to it.';
+
 const UNKNOWN_GAUGE = -1;
 
 const CAUSES: Readonly<Record<WindowLossCause, { readonly cause: string; readonly remedy: string }>> = {
@@ -126,7 +129,7 @@ function accessWarning(count: number): WindowWarning {
   return {
     kind: 'nodes',
     message: `${nodes} of this cluster cannot read the backup files. If ${one} takes over, the recovery window is lost.`,
-    remedy: 'Use a bucket or a shared directory, and give every node of every cluster access to it.',
+    remedy: SHARE_DESTINATION,
   };
 }
 

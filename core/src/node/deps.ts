@@ -25,6 +25,7 @@ export type VaultDeps = SealDeps & {
   readonly unwrapAtPrimary: ReplicationDeps['unwrapAtPrimary'];
   /** For the doctor. Absent where there is no real network. */
   readonly prober?: NonNullable<ReplicationDeps['prober']>;
+  readonly nodeFacts?: ReplicationDeps['nodeFacts'];
   readonly witness?: ReplicationDeps['witness'];
   readonly outside: Outside;
   /** A function is called at the first request that is not a health probe, or at the unseal. */

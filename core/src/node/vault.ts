@@ -134,6 +134,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     network: deps.network,
     unwrapAtPrimary: deps.unwrapAtPrimary,
     prober: deps.prober,
+    nodeFacts: deps.nodeFacts,
     hookEdge: deps.hookEdge,
     witness: deps.witness,
     leadership: leadershipOf(ha),

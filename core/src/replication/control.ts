@@ -25,6 +25,7 @@ import type { AutoFailover } from './dr/witness/auto-failover.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { FailoverDriver } from './operations/auto-failover/driver.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
+import type { Membership, NodeFindings } from './operations/doctor/node.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
 import type { Hooks } from './operations/hooks/hooks.ts';
 import type { PerformanceMonitor } from './operations/performance/monitor.ts';
@@ -116,6 +117,7 @@ export interface ReplicationControl {
       readonly force: boolean;
     },
   ): Promise<Response>;
+  examineNode(membership: Membership): Promise<NodeFindings>;
   doctor(mode: ReplicationKind, options: DoctorOptions): Promise<Response>;
   recover(): Promise<Response>;
   reindex(force: boolean): Promise<Response>;

@@ -27,6 +27,7 @@ import { stopsReads } from './dr/safety/stop-reads.ts';
 import { ownEntries } from './dr/snapshot.ts';
 import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
+import { examineNode } from './operations/doctor/node.ts';
 import { snapshotOf } from './operations/facts/snapshot.ts';
 import { sourceDetails } from './operations/facts/source.ts';
 import { createOperations } from './operations/operations.ts';
@@ -160,6 +161,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       enablingDr(performance.roles, 'secondary', () => enableSecondary(dr, options)),
     promote: (options) => promotingDr(performance.roles, () => promoteDirectly(dr, readiness, options)),
     updatePrimary: (options) => updatePrimary(dr, options),
+    examineNode: (membership) => examineNode({ dr, host: deps, readiness }, membership),
     doctor: (mode, options) => doctor({ dr, performance, prober: deps.prober }, mode, options),
     async recover() {
       if (performance.roles.running() === undefined) return recover(dr);

@@ -20,7 +20,7 @@ import type { NodeInfo } from '../model/ha/nodes.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
-import type { Vault } from '../node/vault.ts';
+import type { Vault, VaultDeps } from '../node/vault.ts';
 import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
@@ -122,6 +122,8 @@ export class SeveralNodes {
   workers: WorkersOptions | undefined;
   backupEdge: BackupEdge | undefined;
   witness: WitnessStore | undefined;
+  edgesOf: (name: string) => Pick<VaultDeps, 'prober' | 'hookEdge' | 'nodeFacts' | 'witness' | 'backupEdge'> =
+    () => ({});
   readonly #prefix: string;
   readonly #network: (address: string) => ReplicationNetwork;
   readonly #unwrapAtPrimary: UnwrapAtPrimary;
@@ -240,6 +242,7 @@ export class SeveralNodes {
         openLocalRecord: undefined,
         metrics: () => ({ contentType: 'text/plain', text: '' }),
         hostInfo: async () => ({}),
+        ...this.edgesOf(name),
       },
     });
     this.nodes.push(node);

@@ -1,5 +1,6 @@
 /** What the operations layer needs from the host, in addition to what `dr/` needs. */
 
+import type { Setting } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
@@ -24,7 +25,16 @@ export type HostFacts = {
   readonly disk?: { readonly freeBytes: number } | undefined;
 };
 
+/** What the node runs with. Only the doctor shows it, to a caller with a token. */
+export type NodeFacts = {
+  readonly settings: readonly (Setting & { readonly isSecret: boolean })[];
+  readonly certificates: HostFacts['certificates'];
+  /** The hosts at which clients reach this node, and whether a certificate is valid for each. */
+  readonly names: readonly { readonly setting: string; readonly host: string; readonly isCovered: boolean }[];
+};
+
 export type OperationsDeps = {
+  readonly nodeFacts?: (() => NodeFacts) | undefined;
   readonly prober?: Prober | undefined;
   readonly hookEdge?: HookEdge | undefined;
   readonly outside?: Pick<Outside, 'http'>;

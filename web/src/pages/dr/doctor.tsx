@@ -1,4 +1,5 @@
 /** Tries the way to a primary hop by hop, and changes nothing. */
+
 import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
 import { useState } from 'react';
 import type { CallOptions } from '../../api/call.ts';
@@ -9,12 +10,14 @@ import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { Authorised } from './authorised.tsx';
 import { type Diagnosis, DiagnosisView } from './diagnosis.tsx';
+import { NodeFindings } from './node-findings.tsx';
 
 const RARE = ['primary_cluster_addr', 'ca_cert', 'ca_path', 'client_cert_pem', 'client_key_pem'];
 const FIELDS = ['token', 'primary_api_addr', 'ca_file', ...RARE];
 
 export default function Doctor() {
   const { dr } = useCluster();
+  const isPaired = !dr?.source && (dr?.mode === 'primary' || dr?.mode === 'secondary');
   return (
     <ReplicationFrame>
       <p className="lead">
@@ -22,7 +25,14 @@ export default function Doctor() {
           ? 'The doctor checks the route to the source and the credential, and changes nothing.'
           : 'The doctor diagnoses the connection from this cluster to a primary. It does not use up the activation token and changes nothing.'}
       </p>
-      <Authorised>{(options) => <Examination options={options} />}</Authorised>
+      <Authorised>
+        {(options) => (
+          <>
+            <Examination options={options} />
+            {isPaired && <NodeFindings options={options} />}
+          </>
+        )}
+      </Authorised>
     </ReplicationFrame>
   );
 }

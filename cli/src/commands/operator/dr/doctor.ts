@@ -1,16 +1,21 @@
-/** `operator dr doctor`: the way from a would-be secondary to its primary, hop by hop. */
+/** `operator dr doctor`: checks a whole deployment, or the connection from a future secondary to its primary. */
 
+import { certificatesPem } from '@holdfast/api/pem';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
 import { ApiError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
+import { EMPTY_SECRET } from '../../../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { keyValues } from '../../../input/key-values.ts';
-import { type TreeMap, textOf } from '../../../output/tree.ts';
+import { mapOf, parseTree, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
+import { plain } from './answers.ts';
+import { checkDeployment } from './doctor/deployment.ts';
+import { deploymentText } from './doctor/print.ts';
 import { printAnswer, rowsOf, rowsTable } from './rows.ts';
-import { DR_TOKEN_FLAG, drTokenOf } from './secret-flag.ts';
+import { DR_TOKEN_FLAG, drTokenOf, secretOf } from './secret-flag.ts';
 
 const FIELDS: readonly string[] = [
   'token',
@@ -23,14 +28,24 @@ const FIELDS: readonly string[] = [
   'client_key_pem',
 ];
 
+const DOCTOR = 'sys/replication/dr/doctor';
+const FAILURE = 'Error running the doctor';
+
 export const drDoctor = command({
   name: 'operator dr doctor',
-  synopsis: 'Diagnoses the connection to a primary',
+  synopsis: 'Checks a deployment, or the connection to a primary',
   help: `
 Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
 
-  Run it against a cluster before you enable it as a DR secondary. Your token
-  needs the sudo capability.
+  Without arguments, it checks every node of every cluster: settings that must
+  agree, certificates, routes in both directions, clocks, the witness, backups,
+  the public name and the on-call token. Run it against any node or the load
+  balancer, with the on-call token in VAULT_TOKEN or -dr-token:
+
+      $ {program} operator dr doctor
+
+  With arguments, it checks a cluster before you enable it as a DR secondary.
+  Your token needs the sudo capability.
 
   The server checks the address, DNS, route, TLS, certificate, ALPN, proxies,
   clock, version, auto seals and the witness. It changes nothing, and the
@@ -46,27 +61,47 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
       $ {program} operator dr doctor https://frankfurt:8200 ca_cert=@ca.pem
       $ {program} operator dr doctor primary_cluster_addr=frankfurt:8201
 
-  On a DR secondary, it checks the connection to the current primary, and on
-  a warm standby to its source:
+  On a DR secondary, it also checks the connection to the current primary, and
+  on a warm standby to its source:
 
       $ {program} operator dr doctor -dr-token="$token"
 
-  The exit code is 2 if a check fails.
+  The exit code is 2 if a check fails. A warning or an unknown result changes
+  it only with -strict.
 `,
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
+    'on-call-token': {
+      kind: 'string',
+      usage: 'On-call token to check in place of your own. "-" reads it from stdin.',
+    },
+    nodes: {
+      kind: 'string',
+      usage:
+        'Comma-separated API addresses of nodes that the doctor cannot find or verify by itself. They receive your token.',
+    },
+    strict: { kind: 'bool', usage: 'Exit with 2 for a warning or an unknown result too.' },
   }),
   output: ['format'],
   async run(call) {
     const fields = await doctorFields(call);
+    const addresses = call.flags.nodes.split(/[\s,]+/).filter(Boolean);
+    if (!addresses.every((address) => /^https?:\/\//.test(address) && URL.canParse(address)))
+      throw new Failure(1, '-nodes takes URLs such as https://host:8200, separated by commas');
+    if (fields.size > 0 && (addresses.length > 0 || call.flags['on-call-token'] !== ''))
+      throw new Failure(
+        1,
+        '-nodes and -on-call-token check a deployment, and cannot be combined with arguments',
+      );
     const token = await drTokenOf(call);
+    const onCallToken = await secretOf(call, call.flags['on-call-token'], 'On-call token');
     const client = (await call.connect()).with(token === '' ? {} : { token });
-    return printDiagnosis(
-      call,
-      client
-        .write('sys/replication/dr/doctor', fields)
-        .catch((error: unknown) => explainDenial(client, call.program, error)),
-    );
+    const answer =
+      fields.size > 0 ? client.write(DOCTOR, fields) : diagnoseAll(client, { addresses, onCallToken });
+    const explained = answer.catch((error: unknown) => explainDenial(client, call.program, error));
+    const report = await printAnswer(call, FAILURE, explained, wholeText);
+    const states = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
+    return states.some((state) => (call.flags.strict ? state !== 'go' : state === 'stop')) ? 2 : 0;
   },
 });
 
@@ -80,8 +115,58 @@ export async function doctorFields(call: BaseCall): Promise<TreeMap> {
 }
 
 export async function printDiagnosis(call: BaseCall, answer: Promise<Secret | undefined>): Promise<ExitCode> {
-  const report = await printAnswer(call, 'Error running the doctor', answer, reportText);
+  const report = await printAnswer(call, FAILURE, answer, reportText);
   return report.get('verdict') === 'stop' ? 2 : 0;
+}
+
+/** The released fields keep describing the connection. On a primary that has none to check, they describe the deployment. */
+async function diagnoseAll(
+  client: Client,
+  options: Parameters<typeof checkDeployment>[1],
+): Promise<Secret | undefined> {
+  const connection = await ownConnection(client).catch((error: unknown) => {
+    if (error instanceof ApiError && error.message.includes('the doctor needs an activation token'))
+      return error;
+    throw error;
+  });
+  const found = await checkDeployment(client.forPreflight(), options);
+  const deployment = parseTree(JSON.stringify(found?.report ?? null));
+  if (!(connection instanceof ApiError))
+    return found && connection?.data
+      ? { ...connection, data: new Map(connection.data).set('deployment', deployment) }
+      : connection;
+  if (!found?.isPrimary) throw connection;
+  const { state, summary } = found.report;
+  const data = {
+    verdict: state === 'unknown' ? 'warn' : state,
+    summary,
+    wrong_hop: null,
+    hops: [],
+    deployment,
+  };
+  return { ...EMPTY_SECRET, data: new Map<string, Tree>(Object.entries(data)) };
+}
+
+/** A secondary does not keep the CA of its primary's API, so it gets the one that this command trusts. */
+async function ownConnection(client: Client): Promise<Secret | undefined> {
+  const first = await client.write(DOCTOR, {});
+  const lacksCa = rowsOf(first?.data?.get('hops')).some(
+    (hop) => hop.get('hop') === 'certificate' && hop.get('state') === 'warn',
+  );
+  const ca = lacksCa ? certificatesPem(String(client.settings.transport.tls.trust().ca ?? '')) : '';
+  if (ca === '') return first;
+  const second = await client.write(DOCTOR, { ca_cert: ca }).catch(() => undefined);
+  // Replication works without the API, so a closer look at it must not fail the command.
+  return second === undefined || second.data?.get('verdict') === 'stop' ? first : second;
+}
+
+function wholeText(report: TreeMap): readonly string[] {
+  const deployment = report.get('deployment');
+  if (deployment === undefined) return reportText(report);
+  return [
+    ...(rowsOf(report.get('hops')).length > 0 ? reportText(report) : []),
+    ...deploymentText(plain(deployment)),
+  ];
 }
 
 async function explainDenial(client: Client, program: string, error: unknown): Promise<never> {

@@ -29,6 +29,8 @@ export type ApiVisit = {
   /** An activation token that the primary has to unwrap. */
   readonly token: string | undefined;
   readonly ownClusterId: string;
+  /** This cluster replicates from that primary now. */
+  readonly isConnected?: boolean;
 };
 
 export type ApiResult = {
@@ -116,7 +118,10 @@ async function queryPrimary(visit: ApiVisit): Promise<ApiResult> {
   return {
     findings: {
       ...findings,
-      version: versionOf(status, MODES[mode].protocolVersion),
+      version:
+        status['mode'] === undefined && visit.isConnected
+          ? go('The clusters are connected, so they share a replication protocol.')
+          : versionOf(status, MODES[mode].protocolVersion),
       token: await tokenOf(visit),
     },
     setId: textOf(status['cluster_id']),

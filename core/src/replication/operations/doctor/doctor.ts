@@ -1,6 +1,7 @@
 /** doctor: checks each hop of the connection that an enable would make. It uses up no token and changes nothing on either side. */
 
 import type { Check } from '@holdfast/api/failover';
+import type { Signal } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { resolveToken } from '../../dr/commands/resolve-token.ts';
@@ -11,6 +12,7 @@ import { dialAddress } from '../../link/enroll/address.ts';
 import { resolveActivation } from '../../link/enroll/resolve.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
+import { addressesOf } from '../../link/primary-link.ts';
 import type { Performance } from '../../performance/performance.ts';
 import { ENROLMENT } from '../../performance/rows.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
@@ -79,7 +81,7 @@ export async function doctor(
   const apiAddress =
     options.primaryApiAddr.trim() || (token ? addressOfJwt(token) : (known?.link.primaryApiAddress ?? ''));
   const given = options.primaryClusterAddr.trim() || known?.link.primaryAddress;
-  const witness = mode === 'dr' ? await witnessRows(dr) : [];
+  const witness = mode === 'dr' ? await witnessRows(dr, dr.state.signal()) : [];
   if (apiAddress === '' && given === undefined && token === undefined) {
     if (witness.length === 0) throw badRequest(NO_TARGET);
     return { data: reportOf(witness, await sealChecks(parts, mode)) };
@@ -102,13 +104,21 @@ export async function doctor(
           access: { ...options, apiAddress },
           token,
           ownClusterId,
+          isConnected:
+            mode === 'dr' && known !== undefined && !options.token && dr.state.view().connection === 'ready',
         });
-  const address = given ?? api.clusterAddress ?? '';
   const expected = { setId: known?.setId ?? api.setId, pin: known?.link.primaryPin, apiPin: api.pin };
-  const cluster =
-    address === ''
-      ? withoutAddress(api)
-      : await visitCluster({ prober, now: env.clock.now(), address, alpn: MODES[mode].alpn, ...expected });
+  const visit = async (address: string) => ({
+    address,
+    cluster:
+      address === ''
+        ? withoutAddress(api)
+        : await visitCluster({ prober, now: env.clock.now(), address, alpn: MODES[mode].alpn, ...expected }),
+  });
+  // After an election at the primary, a secondary finds the active node at one of the other addresses.
+  const others = known && !options.primaryClusterAddr.trim() ? addressesOf(known.link).slice(1) : [];
+  const visits = await Promise.all([visit(given ?? api.clusterAddress ?? ''), ...others.map(visit)]);
+  const { address, cluster } = visits.find((one) => !hasFailed(one.cluster)) ?? visits[0];
   const apiRows = rowsOf('api', apiAddress, {
     ...api.findings,
     ...joinObstacle(parts, mode, api.findings),
@@ -120,7 +130,7 @@ export async function doctor(
         ...(known ? apiRows.map(asWarning) : apiRows),
         ...rowsOf('cluster', address, {
           ...cluster,
-          ...otherAddress(address, known?.link.primaryAddress ?? api.clusterAddress),
+          ...otherAddress(visits[0].address, known?.link.primaryAddress ?? api.clusterAddress),
         }),
         ...witness,
       ],
@@ -130,8 +140,8 @@ export async function doctor(
 }
 
 /** Reads the record of this replication set now. A witness that is not in use yet only warns. */
-async function witnessRows(dr: Dr): Promise<readonly Row[]> {
-  const witness = await dr.witness.checkWitness(dr.state.signal());
+export async function witnessRows(dr: Dr, signal: Signal): Promise<readonly Row[]> {
+  const witness = await dr.witness.checkWitness(signal);
   const view = { ...dr.witness.view(), witness };
   const isInUse = view.settings.mode !== 'off';
   if (witness === undefined && !isInUse) return [];

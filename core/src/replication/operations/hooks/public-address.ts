@@ -1,6 +1,8 @@
 /** Where the address that clients use leads now. The result is only shown: nothing acts on it. */
+
 import type { PublicAddressCheck } from '@holdfast/api/hooks';
 import { type Bytes, text } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { PublicAddress } from './edge.ts';
@@ -12,8 +14,12 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The active node, a standby node and a performance standby. */
 const SERVING_STATUSES = [200, 429, 473];
 
-export async function checkPublicAddress(dr: DrContext, address: PublicAddress): Promise<PublicAddressCheck> {
-  const [state, finding] = await address.readHealth(dr.state.signal()).then(
+export async function checkPublicAddress(
+  dr: DrContext,
+  address: PublicAddress,
+  signal: Signal = dr.state.signal(),
+): Promise<PublicAddressCheck> {
+  const [state, finding] = await address.readHealth(signal).then(
     ({ status, body }) => findingOf(drRole(dr), status, fieldsOf(body)),
     (): Finding => ['unknown', 'did not respond to this server'],
   );

@@ -88,7 +88,7 @@ function portCheck({ address, problem }: HostFacts['clusterPorts'][number]): Che
   };
 }
 
-function certificateCheck(certificate: HostFacts['certificates'][number], now: number): Check {
+export function certificateCheck(certificate: HostFacts['certificates'][number], now: number): Check {
   const { listener, validFrom = 0, validUntil, problem } = certificate;
   const remedy = 'Install a valid certificate and send SIGHUP to the server.';
   const base = { name: 'certificate', subject: listener, remedy } as const;

@@ -1,6 +1,7 @@
 /** Every endpoint below sys/replication/. Those that DR and performance replication share are directly in this folder. */
 
 import type { Route } from '../../../model/logical/context.ts';
+import { doctorNodeRoute } from './doctor/node.ts';
 import { doctorRoutes } from './doctor.ts';
 import { autoFailoverRoutes } from './dr/auto-failover.ts';
 import { backupRoutes } from './dr/backup.ts';
@@ -65,6 +66,7 @@ export const replicationRoutes: readonly Route[] = [
   performanceRetainedRoute,
   performanceRetainedItemRoute,
   ...doctorRoutes,
+  doctorNodeRoute,
   ...eventsRoutes,
   ...lagRoutes,
   ...merkleCheckRoutes,

@@ -1,0 +1,260 @@
+/** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
+import {
+  type DeploymentFinding,
+  type DeploymentReport,
+  DOCTOR_CHECKS,
+  type DoctorCheckName,
+  type DoctorState,
+  isFinding,
+  type NodeCheck,
+  PUBLIC_NAME,
+  unknownCheck,
+  WORST_FIRST,
+} from './report.ts';
+import type { Survey } from './survey.ts';
+
+type Visits = Survey['visits'];
+type Located = NodeCheck & { readonly node: string };
+
+/** As in the readiness of a secondary. */
+const SKEW_MS_MAX = 5000;
+
+/** The other checks are summarized by the first node that passes them. */
+const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
+  nodes: 'Every node is unsealed and responds.',
+  settings: 'The settings and versions agree.',
+  network: 'Every node reaches the others.',
+  clocks: 'The clocks agree.',
+  certificates: 'The names match, and none expires soon.',
+  backups: 'The backups are recent, and every node finds the files.',
+};
+/** No single node reports on these. */
+const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'clocks'];
+
+export function assessDeployment(survey: Survey): DeploymentReport {
+  const { visits, missing } = survey;
+  const all: readonly Located[] = [
+    ...missing.map(({ node, problem }) => ({ ...problem, node })),
+    ...roleChecks(survey),
+    ...settingChecks(visits),
+    ...clockChecks(visits),
+    ...untriedRoutes(visits),
+    ...ownChecks(survey),
+    ...publicChecks(survey),
+  ];
+  const findings = merged(all.filter(isFinding));
+  const ofNode = (node: string) => worstOf(findings.filter(({ nodes }) => nodes.includes(node)));
+  const total = visits.length + missing.length;
+  const unchecked =
+    missing.length === 0 ? '' : ` ${missing.length} of ${counted(total, 'known node')} could not be checked.`;
+  return {
+    state: worstOf(findings),
+    summary:
+      findings.length === 0
+        ? `The deployment is healthy: ${counted(total, 'node')} checked.`
+        : `The deployment has ${counted(findings.length, 'finding')}.${unchecked}`,
+    nodes: [
+      ...visits.map(({ node, report: { cluster_name, role, active, version } }) => ({
+        node,
+        cluster_name,
+        role: `${role}, ${active ? 'active' : 'standby'}`,
+        version,
+        state: ofNode(node),
+      })),
+      ...missing.map(({ node, cluster_name }) => ({
+        node,
+        cluster_name,
+        role: '',
+        version: '',
+        state: 'unknown' as const,
+      })),
+    ],
+    // `Object.keys` loses the type of the keys.
+    checks: (Object.keys(DOCTOR_CHECKS) as DoctorCheckName[]).map((name) => {
+      const found = findings.filter((finding) => finding.name === name);
+      if (found.length > 0)
+        return { name, state: worstOf(found), summary: `${counted(found.length, 'finding')}.` };
+      if (missing.length > 0)
+        return {
+          name,
+          state: 'unknown',
+          summary: `Checked on ${visits.length} of ${counted(total, 'node')}.`,
+        };
+      const passed = all.find((check) => check.name === name);
+      const summary = passed || COMPARISONS.includes(name) ? (PASSED[name] ?? passed?.reason) : undefined;
+      return summary === undefined
+        ? { name, state: 'skipped', summary: 'Not configured.' }
+        : { name, state: 'go', summary };
+    }),
+    findings,
+  };
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+function worstOf(checks: readonly NodeCheck[]): DoctorState {
+  return WORST_FIRST.find((state) => checks.some((check) => check.state === state)) ?? 'go';
+}
+
+function merged(checks: readonly Located[]): readonly DeploymentFinding[] {
+  const findings = new Map<string, DeploymentFinding>();
+  for (const { node, ...check } of checks) {
+    const key = JSON.stringify([check.name, check.subject, check.state, check.reason]);
+    findings.set(key, { ...check, nodes: [...new Set([...(findings.get(key)?.nodes ?? []), node])] });
+  }
+  return WORST_FIRST.flatMap((state) => [...findings.values()].filter((finding) => finding.state === state));
+}
+
+function clustersOf(visits: Visits): readonly Visits[] {
+  return [...Map.groupBy(visits, ({ report }) => report.cluster_id).values()];
+}
+
+function primariesOf(visits: Visits): Visits {
+  return visits.filter(({ report }) => report.role === 'primary' && report.active);
+}
+
+/** If the public name verifies although no node has it, a load balancer terminates TLS, and no node needs it. */
+function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
+  const checks = visits.flatMap(({ node, report }) => report.checks.map((check) => ({ ...check, node })));
+  const ofName = checks.filter(({ name, subject }) => name === 'certificates' && subject === PUBLIC_NAME);
+  const isTerminated =
+    publicHealth !== undefined &&
+    !('problem' in publicHealth) &&
+    primariesOf(visits).length > 0 &&
+    ofName.every(isFinding);
+  return isTerminated ? checks.filter((check) => !ofName.includes(check)) : checks;
+}
+
+function roleChecks({ visits, missing }: Survey): readonly Located[] {
+  const at = (nodes: Visits, state: DoctorState, reason: string, remedy: string) =>
+    nodes.map(({ node }): Located => ({ name: 'nodes', subject: '', node, state, reason, remedy }));
+  const primaries = primariesOf(visits);
+  if (clustersOf(primaries).length > 1)
+    return at(
+      primaries,
+      'stop',
+      'Split brain: several clusters serve as the primary.',
+      'Keep clients away from the former primary, and rejoin it.',
+    );
+  if (missing.length > 0) return [];
+  const leaderless = clustersOf(visits).filter((nodes) => !nodes.some(({ report }) => report.active));
+  if (leaderless.length > 0)
+    return at(
+      leaderless.flat(),
+      'warn',
+      'The cluster has no active node.',
+      'Run the doctor again after the election. If this persists, "holdfast status" gives the cause.',
+    );
+  return primaries.length > 0
+    ? []
+    : at(
+        visits,
+        'warn',
+        'No cluster serves as the primary.',
+        'Promote a secondary, or rejoin this one to its primary.',
+      );
+}
+
+function settingChecks(visits: Visits): readonly Located[] {
+  const settings = Map.groupBy(
+    visits.flatMap(({ report }) => report.settings),
+    ({ name }) => name,
+  );
+  return [...settings].flatMap(([name, all]) =>
+    (all.some(({ scope }) => scope === 'deployment') ? [visits] : clustersOf(visits)).flatMap((nodes) =>
+      disagreements(name, nodes),
+    ),
+  );
+}
+
+/** Names the minority. A tie goes to the primary, which comes first. Nodes that do not report a setting are left out. */
+function disagreements(subject: string, visits: Visits): readonly Located[] {
+  const values = visits.flatMap(({ node, report }) =>
+    report.settings.filter(({ name }) => name === subject).map(({ value }) => ({ node, value })),
+  );
+  const [usual = [], ...others] = [...Map.groupBy(values, ({ value }) => value).values()].toSorted(
+    (one, other) => other.length - one.length,
+  );
+  const [example] = usual;
+  if (example === undefined) return [];
+  const where =
+    usual.length > 1 ? `${example.node} and ${counted(usual.length - 1, 'other node')}` : example.node;
+  return others.flat().map(({ node, value }) => ({
+    name: 'settings',
+    subject,
+    node,
+    state: 'warn',
+    reason: `It is ${value} here, but ${example.value} on ${where}.`,
+    remedy:
+      subject === 'version'
+        ? 'Finish the upgrade, the DR secondary first.'
+        : 'Make the configurations agree, and restart the changed nodes one at a time.',
+  }));
+}
+
+/** Against the median clock. Only what the duration of the calls cannot explain counts as skew. */
+function clockChecks(visits: Visits): readonly Located[] {
+  const median = visits.toSorted((one, other) => one.aheadMs[0] - other.aheadMs[0])[visits.length >> 1];
+  if (median === undefined) return [];
+  return visits.flatMap(({ node, aheadMs: [min, max] }): readonly Located[] => {
+    const skewMs = Math.max(min - median.aheadMs[1], median.aheadMs[0] - max);
+    if (skewMs < SKEW_MS_MAX) return [];
+    const way = min > median.aheadMs[1] ? 'ahead of' : 'behind';
+    const reason = `The clock is at least ${Math.floor(skewMs / 1000)} s ${way} that of ${median.node}.`;
+    return [
+      {
+        name: 'clocks',
+        subject: '',
+        node,
+        state: 'warn',
+        reason,
+        remedy: 'Synchronize all hosts with the same NTP source.',
+      },
+    ];
+  });
+}
+
+/** A node tries only the addresses that it has learned. */
+function untriedRoutes(visits: Visits): readonly Located[] {
+  return visits.flatMap(({ node, report }) =>
+    visits
+      .map((other) => other.report)
+      .filter(
+        ({ role, cluster_address }) =>
+          role !== report.role &&
+          !report.checks.some(({ name, subject }) => name === 'network' && subject === cluster_address),
+      )
+      .map(({ cluster_address, cluster_name }) => ({
+        ...unknownCheck(
+          'network',
+          `The node has not learned this address of ${cluster_name}, so the route was not tried.`,
+          'Check cluster_addr there, and run the doctor again once the clusters are connected.',
+        ),
+        subject: cluster_address,
+        node,
+      })),
+  );
+}
+
+/** Unlike the nodes, the visitor verifies the certificate, as a client does. */
+function publicChecks({ visits, publicHealth }: Survey): readonly Located[] {
+  if (publicHealth === undefined) return [];
+  const base = { name: 'public-name', subject: '', node: 'this machine' } as const;
+  if ('problem' in publicHealth) {
+    const remedy = 'Check the DNS record, the load balancer and the certificate of public_addr.';
+    return [{ ...publicHealth.problem, ...base, remedy }];
+  }
+  const primaries = primariesOf(visits);
+  if (primaries.length === 0 || primaries.some(({ report }) => report.cluster_id === publicHealth.cluster_id))
+    return [];
+  return [
+    {
+      ...base,
+      state: 'warn',
+      reason: 'public_addr does not lead to the primary.',
+      remedy: 'Correct its DNS record, or the health check of the load balancer.',
+    },
+  ];
+}

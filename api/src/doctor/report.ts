@@ -1,0 +1,103 @@
+/** The response of sys/replication/dr/doctor/node, and what the doctor concludes from those of all nodes. */
+import type { Check, CheckState, Cluster } from '../failover.ts';
+
+/** The titles of the checks, in the order in which they are shown. */
+export const DOCTOR_CHECKS = {
+  nodes: 'Nodes',
+  settings: 'Settings',
+  certificates: 'Certificates',
+  network: 'Network',
+  clocks: 'Clocks',
+  witness: 'Witness',
+  backups: 'Backups',
+  'public-name': 'Public name',
+  token: 'On-call token',
+  readiness: 'Readiness',
+} as const;
+
+export type DoctorCheckName = keyof typeof DOCTOR_CHECKS;
+
+/** `unknown` could not be checked. `skipped` is not in use. */
+export type DoctorState = CheckState | 'unknown' | 'skipped';
+
+export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & { readonly state: DoctorState };
+
+/** The subject of the check that a node's certificate is valid for `public_addr`. */
+export const PUBLIC_NAME = 'public_addr';
+
+export type Setting = {
+  readonly name: string;
+  /** The nodes that must agree on it. */
+  readonly scope: 'cluster' | 'deployment';
+  /** A keyed fingerprint stands in for a value that may be secret. */
+  readonly value: string;
+};
+
+/** A cluster address is `host:port`. The API address is '' where it is unknown. */
+export type NodeAddresses = { readonly api_address: string; readonly cluster_address: string };
+
+export type DoctorPeer = Cluster & {
+  readonly cluster_addresses: readonly string[];
+  /** The addresses come from the replication link, and not from the unauthenticated list of peers. */
+  readonly authenticated: boolean;
+};
+
+export type NodeReport = Cluster &
+  NodeAddresses & {
+    /** `none` without a Holdfast peer: DR replication is disabled, or this is a warm standby. */
+    readonly role: 'primary' | 'secondary' | 'none';
+    readonly active: boolean;
+    readonly version: string;
+    /** ms since 1970. */
+    readonly time: number;
+    readonly public_addr: string;
+    /** Whether the caller's token is of the kind that every cluster of the replication set accepts. */
+    readonly token_is_portable: boolean;
+    /** Of this cluster, including this node. */
+    readonly nodes: readonly NodeAddresses[];
+    /** The primary of a secondary, or the enrolled secondaries of a primary. */
+    readonly peers: readonly DoctorPeer[];
+    readonly settings: readonly Setting[];
+    readonly checks: readonly NodeCheck[];
+  };
+
+/** One cause, with every node that has it. */
+export type DeploymentFinding = NodeCheck & { readonly nodes: readonly string[] };
+
+export type DeploymentReport = {
+  readonly state: DoctorState;
+  readonly summary: string;
+  readonly nodes: readonly {
+    readonly node: string;
+    readonly cluster_name: string;
+    readonly role: string;
+    readonly version: string;
+    readonly state: DoctorState;
+  }[];
+  readonly checks: readonly {
+    readonly name: DoctorCheckName;
+    readonly state: DoctorState;
+    readonly summary: string;
+  }[];
+  /** What has not passed, the worst first. */
+  readonly findings: readonly DeploymentFinding[];
+};
+
+export const WORST_FIRST: readonly DoctorState[] = ['stop', 'warn', 'unknown', 'go', 'skipped'];
+
+export function isFinding({ state }: Pick<NodeCheck, 'state'>): boolean {
+  return state !== 'go' && state !== 'skipped';
+}
+
+export function unknownCheck(name: DoctorCheckName, reason: string, remedy: string): NodeCheck {
+  return { name, subject: '', state: 'unknown', reason, remedy };
+}
+
+/** `host:port`, or only `host`, of an address with or without a scheme. */
+export function authorityOf(address: string): string {
+  return address.replace(/^\w+:\/\/(?:[^/]*@)?/, '').replace(/[/?#].*/s, '');
+}
+
+export function hostOf(address: string): string {
+  return authorityOf(address).replace(/:\d+$/, '');
+}

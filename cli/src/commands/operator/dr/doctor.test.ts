@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import { type TestContext, test } from 'node:test';
+import type { NodeReport } from '@holdfast/api/doctor/report';
+import { run } from '../../../run.ts';
+import { fakeServer } from '../../../testing/fake-server.ts';
+import { pretendedHost } from '../../../testing/pretended-host.ts';
+import { selfSigned } from '../../../testing/self-signed.ts';
+
+const DOCTOR = 'PUT /v1/sys/replication/dr/doctor';
+const HEALTH = 'GET /v1/sys/health';
+const json = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
+
+/** The active node of a primary, and a standby node that it names at `address`. */
+async function cluster(t: TestContext, address?: string) {
+  const [one, two] = [await fakeServer(), await fakeServer()];
+  for (const server of [one, two]) t.after(() => server[Symbol.asyncDispose]());
+  const nodes = [
+    { api_address: one.address, cluster_address: '127.0.0.1:1' },
+    { api_address: address ?? two.address, cluster_address: '127.0.0.1:2' },
+  ] as const;
+  const report =
+    (at: 0 | 1, more: Partial<NodeReport> = {}) =>
+    () => {
+      const data: NodeReport = {
+        ...nodes[at],
+        cluster_id: 'a',
+        cluster_name: 'a',
+        role: 'primary',
+        active: at === 0,
+        version: '1',
+        time: Date.now(),
+        public_addr: '',
+        token_is_portable: true,
+        nodes,
+        peers: [],
+        settings: [],
+        checks: [],
+        ...more,
+      };
+      return json({ data });
+    };
+  one.answer(DOCTOR, json({ errors: ['the doctor needs an activation token'] }, 400));
+  one.answer(`${DOCTOR}/node`, report(0));
+  two.answer(`${DOCTOR}/node`, report(1));
+  two.answer(HEALTH, json({ cluster_id: 'a' }, 429));
+  const doctor = async (...args: string[]) => {
+    const host = pretendedHost({ env: { VAULT_ADDR: one.address, VAULT_TOKEN: 'on-call' } });
+    const code = await run(host, 'holdfast', ['operator', 'dr', 'doctor', ...args]);
+    return `${code} ${host.out()}${host.err()}`.replace(/\s+/g, ' ');
+  };
+  return { one, two, report, doctor };
+}
+
+test('a failure exits with 2, and an unknown node only with -strict', async (t) => {
+  const { two, report, doctor } = await cluster(t);
+  assert.match(await doctor('-strict'), /^0 .* healthy: 2 nodes checked/);
+  two.answer(`${DOCTOR}/node`, json({ errors: ['unsupported path'] }, 404));
+  assert.match(await doctor(), /^0 .* runs 0.3.0 or earlier.* 1 of 2 known nodes could not be checked/);
+  assert.match(await doctor('-strict'), /^2 /);
+  two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
+  assert.match(await doctor(), /^2 .* Split brain/);
+});
+
+test('a token for the connection check alone keeps its fields and its exit code', async (t) => {
+  const { one, doctor } = await cluster(t);
+  const data = { verdict: 'go', summary: 'All checks passed.', wrong_hop: null, hops: [] };
+  one.answer(DOCTOR, json({ data }));
+  one.answer(`${DOCTOR}/node`, json({ errors: ['permission denied'] }, 403));
+  const shown = await doctor('-format=json');
+  const { deployment, ...released } = JSON.parse(shown.slice(2)).data;
+  assert.deepEqual([shown[0], released, deployment.state], ['0', data, 'unknown']);
+});
+
+test('the token goes to no other cluster, and follows no redirect', async (t) => {
+  const { two, doctor } = await cluster(t);
+  await using third = await fakeServer();
+  two.answer(`${DOCTOR}/node`, { status: 307, body: '', headers: { location: third.address } });
+  assert.match(await doctor(), /gave no report/);
+  assert.deepEqual(third.takeAsked(), []);
+  two.takeAsked();
+  two.answer(HEALTH, json({ cluster_id: 'other' }));
+  assert.match(await doctor(), /no cluster of this deployment/);
+  assert.deepEqual(
+    two.takeAsked().map(({ headers }) => headers['x-vault-token']),
+    [undefined],
+  );
+});
+
+test('an unverified address gets no request, unless the operator names it', async (t) => {
+  let requests = 0;
+  await using server = createServer(selfSigned(), (_, response) => response.end(String(++requests)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const address = `https://127.0.0.1:${Object(server.address()).port}`;
+  const { two, doctor } = await cluster(t, address);
+  assert.match(await doctor(), /no token was sent: certificate signed by unknown authority/);
+  assert.match(await doctor('-tls-skip-verify'), /cannot be verified without TLS, or with -tls-skip-verify/);
+  assert.match(await doctor(`-nodes=${two.address}`), /^0 .* healthy/);
+  assert.equal(requests, 0);
+  await doctor('-tls-skip-verify', `-nodes=${address}`);
+  assert.equal(requests, 1);
+  assert.match(await doctor('-nodes=two'), /^1 -nodes takes URLs/);
+});

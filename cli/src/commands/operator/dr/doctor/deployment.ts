@@ -1,0 +1,146 @@
+/** The doctor's calls to the nodes of a deployment. They follow no redirect, so a token stays at the address that was verified. */
+import { assessDeployment } from '@holdfast/api/doctor/assess';
+import {
+  authorityOf,
+  type DeploymentReport,
+  type NodeCheck,
+  type NodeReport,
+  unknownCheck,
+} from '@holdfast/api/doctor/report';
+import {
+  NAME_IT,
+  type Problem,
+  type SurveyOptions,
+  surveyDeployment,
+  type Visit,
+  type Visitor,
+} from '@holdfast/api/doctor/survey';
+import { isLoopback } from '@holdfast/server/config/address';
+import { parseAddress } from '../../../../client/address.ts';
+import type { Client } from '../../../../client/client.ts';
+import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
+import { RequestError } from '../../../../failure.ts';
+import { plain } from '../answers.ts';
+
+type Options = Omit<SurveyOptions, 'token'>;
+
+const HEALTH_MS_MAX = 10_000;
+/** A node waits up to 5 s for each of DNS, route and TLS, and 10 s for a backup destination. */
+const REPORT_MS_MAX = 40_000;
+const UNVERIFIED = unknownCheck(
+  'nodes',
+  'The address cannot be verified without TLS, or with -tls-skip-verify, so no token was sent.',
+  `Use TLS and -ca-cert. ${NAME_IT}`,
+);
+
+/** Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server. */
+export async function checkDeployment(
+  client: Client,
+  options: Options,
+): Promise<{ readonly report: DeploymentReport; readonly isPrimary: boolean } | undefined> {
+  const first = await visit(client, options);
+  if ('problem' in first) {
+    const missing = [{ ...first, node: authorityOf(client.addressText), cluster_name: '' }];
+    return { report: assessDeployment({ visits: [], missing, publicHealth: undefined }), isPrimary: false };
+  }
+  if (first.report.role === 'none') return undefined;
+  const survey = await surveyDeployment(first, visitorOf(client, options), {
+    ...options,
+    token: client.settings.token,
+  });
+  return { report: assessDeployment(survey), isPrimary: first.report.role === 'primary' };
+}
+
+function visitorOf(client: Client, options: Options): Visitor {
+  const { transport, address: own } = client.settings;
+  const isLocal = ({ hostname }: URL) => isLoopback(hostname.replace(/^\[|\]$/g, ''));
+  const isSafe = (address: string) => {
+    const url = URL.parse(address);
+    if (url === null || !/^https?:$/.test(url.protocol)) return false;
+    if (options.addresses.includes(address) || url.origin === own.url.origin) return true;
+    return url.protocol === 'https:'
+      ? !transport.tls.names.skipVerify
+      : own.url.protocol === 'http:' && isLocal(own.url) && isLocal(url);
+  };
+  const at = (address: string, token: string, timeoutMs: number) =>
+    client.with({
+      address: parseAddress(address),
+      token,
+      transport: { ...transport, timeoutMs, maxRetries: 0 },
+      followRedirects: false,
+    });
+  return {
+    async health(address) {
+      if (!isSafe(address)) return { problem: UNVERIFIED };
+      try {
+        return fieldsOf((await at(address, '', HEALTH_MS_MAX).request('GET', 'sys/health')).body);
+      } catch (error) {
+        return error instanceof ApiError ? fieldsOf(error.body) : { problem: problemOf(error) };
+      }
+    },
+    report: (address, token) => visit(at(address, token, REPORT_MS_MAX), options),
+  };
+}
+
+function fieldsOf(health: string) {
+  try {
+    const { sealed, cluster_id } = JSON.parse(health);
+    return { sealed, cluster_id };
+  } catch {
+    return {};
+  }
+}
+
+async function visit(client: Client, { onCallToken }: Options): Promise<Visit | Problem> {
+  const sent = Date.now();
+  try {
+    const secret = await client
+      .with({ followRedirects: false })
+      .write('sys/replication/dr/doctor/node', onCallToken === '' ? {} : { on_call_token: onCallToken });
+    if (!secret?.data?.has('checks')) throw new RequestError('the response is a redirect, or is empty');
+    const report = plain<NodeReport>(secret.data);
+    return { report, aheadMs: [report.time - Date.now(), report.time - sent] };
+  } catch (error) {
+    return { problem: problemOf(error) };
+  }
+}
+
+function problemOf(error: unknown): NodeCheck {
+  if (!(error instanceof RequestError)) throw error;
+  if (error instanceof TransportError) {
+    const { reason } = error;
+    if (!reason.includes('x509'))
+      return unknownCheck(
+        'nodes',
+        `The address does not respond: ${reason}.`,
+        'Start the node, or open its API port to this machine.',
+      );
+    const refusal = `The certificate cannot be verified, so no token was sent: ${reason.replace(/.*x509: /, '')}.`;
+    const check = unknownCheck(
+      'certificates',
+      refusal,
+      'Install a valid certificate for this name and send SIGHUP, or add its CA to -ca-cert.',
+    );
+    return reason.includes('has expired') ? { ...check, state: 'stop' } : check;
+  }
+  const status = error instanceof ApiError ? error.status : undefined;
+  const cause =
+    error instanceof ApiError ? decodedErrors(error.body)?.join('; ') || `HTTP ${status}` : error.message;
+  if (status === 404 || cause.includes('path disabled in replication'))
+    return unknownCheck(
+      'nodes',
+      'The node runs 0.3.0 or earlier, which cannot report to the doctor.',
+      'Upgrade it.',
+    );
+  if (status === 403)
+    return unknownCheck(
+      'token',
+      'The node refuses the token.',
+      'It must be valid on that cluster, with update and sudo on sys/replication/dr/doctor/*. Check that replication has caught up.',
+    );
+  return unknownCheck(
+    'nodes',
+    `The node gave no report: ${cause}.`,
+    'Run "holdfast status" there, and read its log.',
+  );
+}

@@ -1,0 +1,33 @@
+import type { DeploymentFinding, DeploymentReport } from '@holdfast/api/doctor/report';
+import { table } from '../../../../output/table.ts';
+import { hanging } from '../answers.ts';
+
+const INDENT = 9;
+
+/** Paragraphs. Other servers wrote parts of them, so control characters are removed. */
+export function deploymentText({ nodes, checks, findings, summary }: DeploymentReport): readonly string[] {
+  return [
+    table([
+      ['Node', 'Cluster', 'Role', 'Version', 'State'],
+      ...nodes.map(({ node, cluster_name, role, version, state }) => [
+        node,
+        cluster_name,
+        role,
+        version,
+        state,
+      ]),
+    ]),
+    table([['Check', 'State', 'Result'], ...checks.map((check) => [check.name, check.state, check.summary])]),
+    ...findings.map(findingText),
+    summary,
+  ].map((paragraph) => paragraph.replace(/[^\P{C}\n]/gu, ''));
+}
+
+function findingText({ state, name, subject, nodes, reason, remedy }: DeploymentFinding): string {
+  const indent = ' '.repeat(INDENT);
+  return [
+    hanging(state.padEnd(INDENT), `${name}${subject && ` (${subject})`} on ${nodes.join(', ')}`),
+    hanging(indent, reason),
+    hanging(indent, remedy),
+  ].join('\n');
+}

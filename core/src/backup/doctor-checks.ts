@@ -1,0 +1,55 @@
+/** The doctor's view of the backups: their state on the node that takes them, and access to the files on every other. Pure. */
+import { type BackupRow, NODE_ACCESS_TEXT } from '@holdfast/api/backup';
+import type { NodeCheck } from '@holdfast/api/doctor/report';
+import { utc } from '@holdfast/api/time';
+import { go, warn } from '../replication/operations/readiness/check.ts';
+import type { Schedule } from './schedule.ts';
+import { SHARE_DESTINATION, windowCheck } from './window-report.ts';
+
+/** A backup is overdue after two intervals and this time, in which a large one may still be running. */
+const OVERDUE_MARGIN_MS = 15 * 60_000;
+
+export const NO_BACKUP: NodeCheck = warn(
+  'backups',
+  '',
+  'No backup is configured. Replication also copies a deletion.',
+  'Schedule a backup to a destination that all nodes share.',
+);
+
+export function scheduleCheck(
+  row: BackupRow,
+  schedule: Pick<Schedule, 'settings' | 'problem'>,
+  now: number,
+): NodeCheck {
+  const { name, recovery_window: window } = row;
+  const check = window && windowCheck(name, window, schedule.problem());
+  if (check !== undefined && check.state !== 'go') return { ...check, name: 'backups' };
+  const { increment_interval, interval } = schedule.settings;
+  const last = Date.parse(row.last_backup);
+  const reason = Number.isNaN(last)
+    ? 'No backup has finished yet.'
+    : `The backup has all writes up to ${utc(last)}.`;
+  return now - last <= 2 * (increment_interval || interval) + OVERDUE_MARGIN_MS
+    ? go('backups', name, reason)
+    : warn(
+        'backups',
+        name,
+        `The next backup is overdue. ${reason}`,
+        'Run "holdfast operator dr backup status".',
+      );
+}
+
+/** A node that takes no backups lists itself first. */
+export function accessCheck({ name, url, recovery_window }: BackupRow): NodeCheck {
+  const access = recovery_window?.nodes[0]?.access ?? 'unknown';
+  if (access === 'unknown')
+    return {
+      name: 'backups',
+      subject: name,
+      state: 'unknown',
+      reason: 'The node knows of no backup file to look for.',
+      remedy: 'Run the doctor again after the first backup.',
+    };
+  const reason = `At ${url}, the node ${NODE_ACCESS_TEXT[access]}.`;
+  return access === 'ok' ? go('backups', name, reason) : warn('backups', name, reason, SHARE_DESTINATION);
+}

@@ -1,0 +1,178 @@
+/** What one node, active or standby, finds from where it stands. It dials only the addresses that it knows itself. */
+import {
+  type DoctorPeer,
+  isFinding,
+  type NodeAddresses,
+  type NodeCheck,
+  type NodeReport,
+  PUBLIC_NAME,
+  type Setting,
+} from '@holdfast/api/doctor/report';
+import type { Check } from '@holdfast/api/failover';
+import { toHex, utf8 } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/env.ts';
+import { createScope } from '../../../base/scope.ts';
+import type { Dr } from '../../dr/dr.ts';
+import { listSecondaries } from '../../dr/known-secondaries.ts';
+import { sealReportOf } from '../../dr/protocol/seal-report.ts';
+import type { Peer } from '../../dr/rows.ts';
+import { dialAddress } from '../../link/enroll/address.ts';
+import { buildOf } from '../../link/program.ts';
+import { hasAutoSeal } from '../../skeleton/own-seal.ts';
+import type { NodeFacts, OperationsDeps } from '../deps.ts';
+import { storedPeerList } from '../facts/peer-registry.ts';
+import { clusterView, peerOf, primaryIn, selfOf } from '../facts/peers.ts';
+import type { PublicAddress } from '../hooks/edge.ts';
+import { checkPublicAddress } from '../hooks/public-address.ts';
+import { go, warn } from '../readiness/check.ts';
+import type { ReadinessChecker } from '../readiness/checker.ts';
+import { certificateCheck, checksOf } from '../readiness/host-checks.ts';
+import { ownSealCheck } from '../readiness/seal-checks.ts';
+import { witnessRows } from './doctor.ts';
+import { routeChecks } from './routes.ts';
+
+export type Membership = { readonly active: boolean; readonly nodes: readonly NodeAddresses[] };
+export type NodeFindings = Omit<NodeReport, 'time' | 'token_is_portable'>;
+
+type Parts = { readonly dr: Dr; readonly host: OperationsDeps; readonly readiness: ReadinessChecker };
+
+/** Readiness checks that the doctor makes on every node, under its own names. */
+const COVERED: readonly Check['name'][] = ['certificate', 'witness', 'backup'];
+const FINGERPRINT_LABEL = 'holdfast doctor fingerprint v1\n';
+const FINGERPRINT_DIGITS = 12;
+const PUBLIC_STATES = { reaches: 'go', elsewhere: 'warn', unknown: 'unknown' } as const;
+
+export async function examineNode(
+  { dr, host, readiness }: Parts,
+  membership: Membership,
+): Promise<NodeFindings> {
+  const { env, config } = dr.deps;
+  const self = clusterView(selfOf(dr));
+  const { mode } = dr.state.row();
+  const isUnpaired = mode === 'disabled' || dr.state.role() === 'warm-standby';
+  const facts = host.nodeFacts?.();
+  const publicAddress = host.hookEdge?.publicAddress;
+  const cluster_address = dialAddress(config.clusterAddress) ?? '';
+  const siblings = membership.nodes
+    .map((node) => node.cluster_address)
+    .filter((at) => at !== cluster_address);
+  const settings = settingsOf(dr, facts);
+  const peers = await peersOf(dr);
+  // A standby node runs no role, whose signal it could use.
+  const { signal, end } = createScope();
+  const checks = await Promise.all([
+    routeChecks(dr, host.prober, siblings, peers),
+    witnessChecks(dr, signal),
+    publicAddress ? publicChecks(dr, publicAddress, signal) : [],
+    readinessChecks(dr, readiness, membership.active),
+  ]).finally(end);
+  return {
+    ...self,
+    ...membership,
+    cluster_address,
+    role: isUnpaired ? 'none' : mode === 'primary' ? 'primary' : 'secondary',
+    version: buildOf(config),
+    public_addr: publicAddress?.url ?? '',
+    peers,
+    settings,
+    checks: [...(facts ? certificateChecks(facts, env.clock.now()) : []), ...checks.flat()],
+  };
+}
+
+/** A revoked secondary and a replaced primary are left out: they may no longer be trusted with a token. */
+async function peersOf({ state, deps: { barrier } }: Dr): Promise<readonly DoctorPeer[]> {
+  const shown = (peer: Peer, authenticated: boolean): DoctorPeer => ({
+    ...clusterView(peerOf(peer)),
+    cluster_addresses: peer.clusterAddresses.flatMap((address) => dialAddress(address) ?? []),
+    authenticated,
+  });
+  const row = state.row();
+  if (row.mode !== 'primary') return 'link' in row && row.link ? [shown(primaryIn(row.link), true)] : [];
+  const known = [
+    ...state.sessions().map((session) => shown(session, true)),
+    ...((await storedPeerList(barrier.ledger))?.peers ?? []).map((peer) => shown(peer, false)),
+  ];
+  const enrolled = new Set((await barrier.read(listSecondaries)).map(({ usedBy }) => usedBy));
+  return [...enrolled].flatMap((id) => known.find(({ cluster_id }) => cluster_id === id) ?? []);
+}
+
+function settingsOf({ deps, witness }: Dr, facts: NodeFacts | undefined): readonly Setting[] {
+  // The MAC's key is in the keyring, so a reader of the report cannot test guesses of a weak secret.
+  const fingerprint = (value: string) =>
+    `fingerprint ${toHex(deps.barrier.lineageMac(utf8(FINGERPRINT_LABEL + value))).slice(0, FINGERPRINT_DIGITS)}`;
+  return [
+    { name: 'version', scope: 'deployment', value: buildOf(deps.config) },
+    {
+      name: 'witness',
+      // Two sites may reach one witness at different locations. Once it is in use, its record shows that it is the same.
+      scope: witness.view().settings.mode === 'off' ? 'deployment' : 'cluster',
+      value: deps.witness ? `${deps.witness.type} at ${deps.witness.location}` : 'unset',
+    },
+    ...(facts?.settings ?? []).map(({ name, scope, value, isSecret }) => ({
+      name,
+      scope,
+      value: isSecret ? fingerprint(value) : value,
+    })),
+  ];
+}
+
+function certificateChecks({ certificates, names }: NodeFacts, now: number): readonly NodeCheck[] {
+  return [
+    ...certificates.map(
+      (certificate): NodeCheck => ({ ...certificateCheck(certificate, now), name: 'certificates' }),
+    ),
+    ...names.map(({ setting, host, isCovered }) =>
+      isCovered
+        ? go('certificates', setting, `The certificate is valid for ${host}.`)
+        : warn(
+            'certificates',
+            setting,
+            `No listener has a certificate for ${host}.`,
+            `Reissue the certificate with that name and send SIGHUP${setting === PUBLIC_NAME ? ', unless the load balancer terminates TLS' : ''}.`,
+          ),
+    ),
+  ];
+}
+
+async function witnessChecks(dr: Dr, signal: Signal): Promise<readonly NodeCheck[]> {
+  const rows = await witnessRows(dr, signal);
+  return rows.map(({ state, reason, remedy }) => ({ name: 'witness', subject: '', state, reason, remedy }));
+}
+
+async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Promise<readonly NodeCheck[]> {
+  const { state, summary } = await checkPublicAddress(dr, address, signal);
+  const remedy =
+    state === 'reaches'
+      ? ''
+      : 'Check its DNS record, and that the load balancer follows /v1/sys/health of all nodes.';
+  return [{ name: 'public-name', subject: '', state: PUBLIC_STATES[state], reason: summary, remedy }];
+}
+
+/** These only warn: a secondary that is still syncing is not ready, and nothing is wrong with its deployment. */
+async function readinessChecks(
+  { deps }: Dr,
+  readiness: ReadinessChecker,
+  active: boolean,
+): Promise<readonly NodeCheck[]> {
+  const findingsIn = (checks: readonly Check[]) =>
+    checks
+      .filter((check) => isFinding(check) && !COVERED.includes(check.name))
+      .map(({ name, subject, reason, remedy }) =>
+        warn('readiness', `${name} ${subject}`.trim(), reason, remedy),
+      );
+  if (hasAutoSeal(deps.seal)) await deps.seal?.checkNow();
+  if (active) {
+    const { checks, summary, can_take_over } = await readiness.refreshed();
+    const refusal = warn('readiness', '', summary, 'Run "holdfast operator dr readiness" there.');
+    return [
+      ...(can_take_over === null ? [] : [can_take_over ? go('readiness', '', summary) : refusal]),
+      ...findingsIn(checks),
+    ];
+  }
+  const seal = sealReportOf(deps.seal);
+  const ofHost = checksOf(await readiness.host.probeNow(), {
+    now: deps.env.clock.now(),
+    clockSkewMs: undefined,
+  });
+  return findingsIn([...(seal ? [ownSealCheck(seal)] : []), ...ofHost]);
+}

@@ -1,0 +1,63 @@
+/** Whether a token can do what the runbook asks of the on-call token, by the data of this node. */
+import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
+import { ON_CALL_NEEDS } from '@holdfast/api/operator-policies';
+import { utc } from '@holdfast/api/time';
+import type { Caller } from '../../../model/logical/context.ts';
+import type { Acl } from '../../../model/policy/acl.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { go, stop, warn } from '../readiness/check.ts';
+
+/** A week of on-call duty. */
+const LIFETIME_MS_MIN: number = 7 * 24 * 60 * 60 * 1000;
+const PATHS_SHOWN_MAX = 4;
+const REPLACE = 'Have an administrator create a new token with the token role "on-call".';
+
+/** Only such a token is valid on a DR secondary. */
+export function isPortable({ type, parent }: TokenEntry): boolean {
+  return type === 'batch' && parent === '';
+}
+
+/** The caller is undefined with a DR operation token. */
+export function ownTokenChecks(caller: Caller | undefined, now: number): readonly NodeCheck[] {
+  if (caller !== undefined && isPortable(caller.token)) return onCallTokenChecks(caller, now);
+  const reason = 'Your token is not an orphan batch token, so it cannot be the on-call token.';
+  return [unknownCheck('token', reason, 'Use the on-call token, or add -on-call-token.')];
+}
+
+/** The holder is undefined if this node does not accept the token. */
+export function onCallTokenChecks(holder: Caller | undefined, now: number): readonly NodeCheck[] {
+  if (holder === undefined)
+    return [
+      stop('token', '', 'The token has expired, was revoked, or belongs to another deployment.', REPLACE),
+    ];
+  const { token, acl } = holder;
+  if (!isPortable(token)) {
+    const flaw = token.type === 'batch' ? 'has a parent' : 'is not a batch token';
+    return [stop('token', '', `The token ${flaw}, so a DR secondary refuses it.`, REPLACE)];
+  }
+  const { expireTime } = token;
+  const end = expireTime === undefined ? 'does not expire' : `expires at ${utc(expireTime)}`;
+  const expiresSoon = expireTime !== undefined && expireTime - now < LIFETIME_MS_MIN;
+  const findings = [
+    ...(expiresSoon ? [warn('token', '', `The token ${end}.`, REPLACE)] : []),
+    ...rightsChecks(acl),
+  ];
+  return findings.length > 0 ? findings : [go('token', '', `The token covers the runbook, and ${end}.`)];
+}
+
+function rightsChecks(acl: Acl): readonly NodeCheck[] {
+  const gaps = ON_CALL_NEEDS.flatMap(({ task, path, capabilities }) => {
+    // One path that the pattern matches stands for all.
+    const granted = acl.capabilities(path.replace(/(?<=[^/])\*$/, '').replace(/[+*]/g, 'any'));
+    const lacking = acl.root ? [] : capabilities.filter((capability) => !granted.includes(capability));
+    return lacking.length === 0 ? [] : [{ task, text: `${lacking.join(', ')} on ${path}` }];
+  });
+  if (gaps.length === 0) return [];
+  const tasks = [...new Set(gaps.map(({ task }) => task))].join('; ');
+  const shown = gaps.slice(0, PATHS_SHOWN_MAX).map(({ text }) => text);
+  if (gaps.length > shown.length) shown.push(`and ${gaps.length - shown.length} more`);
+  const reason = `The token lacks capabilities to ${tasks}. It needs ${shown.join('; ')}.`;
+  return [
+    warn('token', '', reason, 'Have an administrator write the policy "on-call" as the runbook has it.'),
+  ];
+}

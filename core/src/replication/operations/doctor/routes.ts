@@ -1,0 +1,73 @@
+/** Whether this node reaches the cluster port of every node that it may have to call after an election or a switchover. */
+import { type DoctorPeer, type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
+import type { DrContext } from '../../dr/context.ts';
+import { addressesOf } from '../../link/primary-link.ts';
+import { go, stop, warn } from '../readiness/check.ts';
+import { visitCluster } from './cluster-port.ts';
+import { failed, hasFailed } from './hops.ts';
+import { MODES } from './modes.ts';
+import type { Prober } from './prober.ts';
+
+const { alpn } = MODES.dr;
+
+export async function routeChecks(
+  dr: DrContext,
+  prober: Prober | undefined,
+  siblings: readonly string[],
+  peers: readonly DoctorPeer[],
+): Promise<readonly NodeCheck[]> {
+  if (prober === undefined)
+    return [
+      unknownCheck('network', 'This server has no network to check.', 'Run the doctor on a real node.'),
+    ];
+  const isPrimary = dr.state.row().mode === 'primary';
+  const checks = await Promise.all([
+    ...siblings.map((address) => routeCheck(prober, address, false)),
+    ...peers.flatMap(({ cluster_addresses: all }) =>
+      all.map((address) => routeCheck(prober, address, isPrimary && all.length === 1)),
+    ),
+    primaryChecks(dr, prober),
+  ]);
+  return checks.flat();
+}
+
+/** Only the active node of a primary completes the handshake. A secondary with a single node does not even listen. */
+async function routeCheck(prober: Prober, address: string, mayBeClosed: boolean): Promise<NodeCheck> {
+  const { failure, connectMs } = await prober.traceCluster(address, alpn);
+  if (failure === undefined || connectMs !== undefined)
+    return go('network', address, 'The cluster port accepts connections.');
+  if (failure.cause === 'refused' && mayBeClosed)
+    return go('network', address, 'The host responds. Its cluster port opens at a promotion.');
+  const { reason, remedy } = failed('cluster', failure);
+  const ifRefused =
+    'Start that node. Check its cluster_addr and cluster_address, and the firewalls in between.';
+  return warn('network', address, reason, failure.cause === 'refused' ? ifRefused : remedy);
+}
+
+async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promise<readonly NodeCheck[]> {
+  const row = state.row();
+  if (row.mode !== 'secondary' || row.link === undefined) return [];
+  const visit = {
+    prober,
+    alpn,
+    now: deps.env.clock.now(),
+    setId: row.setId,
+    pin: row.link.primaryPin,
+    apiPin: undefined,
+  };
+  const all = await Promise.all(addressesOf(row.link).map((address) => visitCluster({ ...visit, address })));
+  if (!all.every(hasFailed)) return [go('network', '', 'The active node of the primary responds.')];
+  // A wrong certificate says more than the handshake that a standby node refuses.
+  const cause = all
+    .flatMap(({ proxy, certificate }) => [proxy, certificate])
+    .find((hop) => hop?.state === 'stop');
+  const reason = `The node reaches no active node of the primary, so it cannot replicate. ${cause?.reason ?? ''}`;
+  return [
+    stop(
+      'network',
+      '',
+      reason.trim(),
+      cause?.remedy ?? 'Start the primary, or open its cluster ports to this node.',
+    ),
+  ];
+}

@@ -1,0 +1,59 @@
+import type { NodeAddresses, NodeReport } from '@holdfast/api/doctor/report';
+import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replication-safety';
+import { paceOf } from '../../../../base/pace.ts';
+import { Refusal } from '../../../../base/refusal.ts';
+import { callerOf } from '../../../../model/logical/caller.ts';
+import type { Caller } from '../../../../model/logical/context.ts';
+import { lookupToken } from '../../../../model/tokens/lookup.ts';
+import { dialAddress } from '../../../../replication/link/enroll/address.ts';
+import {
+  isPortable,
+  onCallTokenChecks,
+  ownTokenChecks,
+} from '../../../../replication/operations/doctor/on-call-token.ts';
+import { type Core, systemRoute } from '../../../kernel/core.ts';
+import { tokenDeps } from '../../../kernel/matrix/steps.ts';
+
+export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
+  async update({ core, caller, fields }) {
+    const { clock } = core.env;
+    const ofToken = fields.on_call_token
+      ? onCallTokenChecks(await holderOf(core, fields.on_call_token), clock.now())
+      : ownTokenChecks(caller, clock.now());
+    const [node, ofBackups] = await Promise.all([
+      core.replication.examineNode({ active: core.nodeState() !== 'standby', nodes: await nodesOf(core) }),
+      core.backups.doctorChecks(),
+    ]);
+    const data: NodeReport = {
+      ...node,
+      time: clock.now(),
+      token_is_portable: caller !== undefined && isPortable(caller.token),
+      checks: [...node.checks, ...ofBackups, ...ofToken],
+    };
+    return { data };
+  },
+});
+
+/** The Raft configuration also has the nodes that send no heartbeat. */
+async function nodesOf({ ha, raft }: Core): Promise<readonly NodeAddresses[]> {
+  const [members, servers] = await Promise.all([ha.members(), raft?.servers()]);
+  const newestLast = members.toSorted((one, other) => other.lastEchoAgoMs - one.lastEchoAgoMs);
+  const known = new Map(newestLast.map((node) => [dialAddress(node.clusterAddress) ?? '', node.apiAddress]));
+  const addresses = servers?.map(({ address }) => dialAddress(address) ?? '') ?? [...known.keys()];
+  return addresses
+    .sort()
+    .map((cluster_address) => ({ cluster_address, api_address: known.get(cluster_address) ?? '' }));
+}
+
+function holderOf(core: Core, token: string): Promise<Caller | undefined> {
+  return core.store.read(async (tx) => {
+    const entry = await lookupToken(tx, tokenDeps(core), token);
+    try {
+      return entry && (await callerOf(tx, core.memory, entry, '', paceOf(core.env)));
+    } catch (error) {
+      // Its entity is disabled or deleted.
+      if (error instanceof Refusal && error.status === 403) return undefined;
+      throw error;
+    }
+  });
+}

@@ -1,0 +1,338 @@
+/** The doctor on two clusters of three nodes in memory. Each case plants one fault, and expects its finding on that node. */
+import assert from 'node:assert/strict';
+import { createHash, X509Certificate } from 'node:crypto';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { assessDeployment } from '@holdfast/api/doctor/assess';
+import { unknownCheck } from '@holdfast/api/doctor/report';
+import { surveyDeployment, type Visitor } from '@holdfast/api/doctor/survey';
+import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import { scheduleCheck } from '@holdfast/core/backup/doctor-checks';
+import { utf8 } from '@holdfast/core/base/bytes';
+import { testEnv } from '@holdfast/core/base/testing/env';
+import type { Json } from '@holdfast/core/model/logical/request';
+import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/memory-witness';
+import type { NodeFacts } from '@holdfast/core/replication/operations/deps';
+import type { Trace } from '@holdfast/core/replication/operations/doctor/prober';
+import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
+import { SeveralNodes } from '@holdfast/core/testing/several-nodes';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { backupEdge } from '../backup/edge.ts';
+
+const DR = 'sys/replication/dr';
+const PUBLIC = 'https://public.test';
+const DAY_MS = 86_400_000;
+const ALL = 'a1 a2 a3 b1 b2 b3';
+
+type Faults = {
+  facts?: Partial<NodeFacts>;
+  /** The cluster addresses that it cannot reach. */
+  blocked?: RegExp;
+  isDown?: true;
+  answeredBy?: string;
+  publicLeadsTo?: string;
+  hasOwnFolder?: true;
+  aheadMs?: number;
+};
+
+test('the doctor checks every node of both sites', async (t) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-doctor-'));
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const record = new MemoryWitness();
+  const witnesses = new Map(ALL.split(' ').map((name) => [name, record.client()]));
+  const files = backupEdge(env, { kind: 'memory', type: 'inmem' });
+  let faults: Record<string, Faults> = {};
+  const gotToken = new Set<string>();
+
+  const nodeAt = (address: string) => {
+    const name = /[ab]\d/.exec(address)?.[0] ?? a.active()?.name ?? '';
+    return (
+      [...a.nodes, ...b.nodes].find((node) => node.name === (faults[name]?.answeredBy ?? name)) ??
+      assert.fail(address)
+    );
+  };
+  const health = (address: string) => a.ask(nodeAt(address), 'read', 'sys/health', {}, '');
+  const trace = (from: string, address: string, alpn: string): Trace => {
+    if (faults[from]?.blocked?.test(address))
+      return { addresses: [], failure: { hop: 'route', cause: 'silent', reason: 'timed out' } };
+    const route = { addresses: [], connectMs: 1 };
+    const der = network.certificateAt(address, alpn);
+    if (der === undefined) return { ...route, failure: { hop: 'tls', cause: 'closed', reason: 'closed' } };
+    const { subject, issuer, publicKey } = new X509Certificate(der);
+    const pin = createHash('sha256')
+      .update(publicKey.export({ type: 'spki', format: 'der' }))
+      .digest('hex');
+    const rest = { protocol: 'TLSv1.3', names: '', notBefore: 0, notAfter: 4e12, distrust: undefined };
+    return {
+      ...route,
+      handshake: { ...rest, alpn, pin, subject: subject.slice(3), issuer: issuer.slice(3) },
+    };
+  };
+  const settings = (ttl: string, secret: string): NodeFacts['settings'] => [
+    { name: 'ttl', scope: 'deployment', value: ttl, isSecret: false },
+    { name: 'hook', scope: 'cluster', value: secret, isSecret: true },
+  ];
+  const expiring = (days: number) => [{ listener: 'api', validUntil: env.clock.now() + days * DAY_MS }];
+  const named = (isCovered: boolean) => [{ setting: 'public_addr', host: 'public.test', isCovered }];
+  const site = (prefix: string): SeveralNodes => {
+    const cluster = new SeveralNodes({
+      env,
+      prefix,
+      network: (address) => network.at(address),
+      unwrapAtPrimary: async ({ token }) =>
+        Object((await a.call(nodeAt('a1'), 'update', 'sys/wrapping/unwrap', {}, token)).json['data']),
+    });
+    cluster.edgesOf = (name) => ({
+      witness: witnesses.get(name),
+      nodeFacts: () => ({
+        settings: settings('1h', `hidden-${prefix}`),
+        certificates: expiring(90),
+        names: named(true),
+        ...faults[name]?.facts,
+      }),
+      prober: {
+        traceCluster: async (address, alpn) => trace(name, address, alpn),
+        traceApi: async () => ({
+          addresses: [],
+          failure: { hop: 'route', cause: 'silent', reason: 'timed out' },
+        }),
+        read: () => assert.fail('the API ports are closed between the sites'),
+      },
+      hookEdge: {
+        hooks: [],
+        publicAddress: {
+          url: PUBLIC,
+          async readHealth() {
+            const { status, json } = await health(faults[name]?.publicLeadsTo ?? PUBLIC);
+            return { status, body: utf8(JSON.stringify(json)) };
+          },
+        },
+      },
+      backupEdge: {
+        ...files,
+        destination: (given, signal) =>
+          files.destination(
+            faults[name]?.hasOwnFolder ? { ...given, path_prefix: folder.path } : given,
+            signal,
+          ),
+      },
+    });
+    return cluster;
+  };
+  const [a, b] = [site('a'), site('b')];
+  await using cleanup = new AsyncDisposableStack();
+  for (const cluster of [a, b]) {
+    await cluster.begin();
+    cleanup.defer(() => cluster.close());
+  }
+  const write = async (
+    cluster: SeveralNodes,
+    path: string,
+    body: Json = {},
+    token?: string,
+  ): Promise<AnyJson> => {
+    const asked = cluster.ask(cluster.active() ?? assert.fail('no active node'), 'update', path, body, token);
+    // The clock stands still while a real disk works.
+    const { status, json } = await (path.includes('backup') ? asked : cluster.settle(asked));
+    assert.ok(status < 300, `${path}: ${JSON.stringify(json)}`);
+    return json;
+  };
+  const replicated = () => a.settle(env.timers.sleep(4000));
+  const tokenWith = async (body: Json, path = 'create-orphan'): Promise<string> =>
+    (await write(a, `auth/token/${path}`, { type: 'batch', policies: ['on-call'], ttl: '720h', ...body }))
+      .auth.client_token;
+  await write(a, 'sys/policies/acl/on-call', { policy: ON_CALL_POLICY });
+  await write(a, 'sys/policies/acl/less', { policy: `path "${DR}/failover" { capabilities = ["deny"] }` });
+  const onCall = await tokenWith({});
+  await write(a, `${DR}/primary/enable`);
+  await write(b, `${DR}/secondary/enable`, {
+    token: (await write(a, `${DR}/primary/secondary-token`, { id: 'b' })).wrap_info.token,
+  });
+  await replicated();
+  b.keys = a.keys;
+  for (const node of b.nodes) if (node.state === 'sealed') await b.unseal(node);
+  await replicated();
+
+  /** The findings as lines, except those of readiness: these clusters have had no drill. */
+  const doctor = async (
+    planted: typeof faults = {},
+    { at = 'a2', token = onCall, onCallToken = '' } = {},
+  ) => {
+    faults = planted;
+    gotToken.clear();
+    const visitor: Visitor = {
+      health: async (address) =>
+        faults[nodeAt(address).name]?.isDown
+          ? { problem: unknownCheck('nodes', 'down', 'Start it.') }
+          : (await health(address)).json,
+      async report(address, sent) {
+        const node = nodeAt(address);
+        if (sent === token) gotToken.add(node.name);
+        const { status, json } = await a.ask(
+          node,
+          'update',
+          `${DR}/doctor/node`,
+          { on_call_token: onCallToken },
+          sent,
+        );
+        assert.equal(status, 200, JSON.stringify(json));
+        assert.doesNotMatch(JSON.stringify(json), /hidden|hv[bs]\./);
+        const aheadMs = faults[node.name]?.aheadMs ?? 0;
+        return { report: Object(json['data']), aheadMs: [aheadMs, aheadMs + 1000] };
+      },
+    };
+    const first = await visitor.report(at, token);
+    assert.ok('report' in first);
+    const report = assessDeployment(
+      await surveyDeployment(first, visitor, { token, onCallToken, addresses: [] }),
+    );
+    faults = {};
+    for (const { remedy } of report.findings) assert.notEqual(remedy, '');
+    const lines = report.findings
+      .filter(({ name }) => name !== 'readiness')
+      .map(
+        ({ state, name, subject, nodes, reason }) =>
+          `${state} ${name}(${subject}) ${nodes.map((node) => node.slice(0, 2)).join(' ')}: ${reason}`,
+      );
+    return { ...report, text: lines.join('\n') };
+  };
+  const finds = async (expected: RegExp, ...run: Parameters<typeof doctor>) =>
+    assert.match((await doctor(...run)).text, expected);
+
+  await t.test('a lack of backups or drills only warns', async () => {
+    const { text, state, findings } = await doctor();
+    assert.match(text, /^warn backups\(\) a1 a2 a3 b1 b2 b3: No backup is configured.*$/);
+    assert.deepEqual(findings.find(({ subject }) => subject === 'drill')?.nodes, [
+      `${b.active()?.name}.test:8200`,
+    ]);
+    assert.equal(state, 'warn');
+  });
+
+  await t.test('it finds all nodes from any of them', async () => {
+    for (const at of ALL.split(' ')) {
+      const { nodes } = await doctor({}, { at });
+      assert.equal(
+        nodes
+          .filter(({ role }) => role !== '')
+          .map(({ node }) => node.slice(0, 2))
+          .join(' '),
+        ALL,
+      );
+    }
+  });
+
+  await t.test('a setting that differs names the minority, and no secret', async () => {
+    await finds(/warn settings\(ttl\) b2: It is 2h here, but 1h on a1.test:8200 and 4 other nodes/, {
+      b2: { facts: { settings: settings('2h', 'hidden-b') } },
+    });
+    await finds(/warn settings\(hook\) a1: It is fingerprint \w{12} here/, {
+      a1: { facts: { settings: settings('1h', 'hidden-b') } },
+    });
+  });
+
+  await t.test('certificates', async () => {
+    await finds(/warn certificates\(api\) b3: .* another 3 days/, {
+      b3: { facts: { certificates: expiring(3) } },
+    });
+    await finds(/stop certificates\(api\) a3: .* expired/, { a3: { facts: { certificates: expiring(-1) } } });
+    const unnamed = { facts: { names: named(false) } };
+    await finds(/warn certificates\(public_addr\) b2: No listener/, { b2: unnamed });
+    const terminated = await doctor(Object.fromEntries(ALL.split(' ').map((name) => [name, unnamed])));
+    assert.doesNotMatch(terminated.text, /certificates/);
+  });
+
+  await t.test('routes that only an election or a switchover would use', async () => {
+    await finds(/warn network\(b2.test:8201\) a3: The host cannot be reached/, { a3: { blocked: /b2/ } });
+    await finds(/warn network\(b2.test:8201\) b3: /, { b3: { blocked: /b2/ } });
+    await finds(/stop network\(\) b3: The node reaches no active node/, { b3: { blocked: /^a/ } });
+  });
+
+  await t.test('the public name and the clocks', async () => {
+    await finds(/warn public-name\(\) b2: .* not a serving DR primary/, { b2: { publicLeadsTo: 'b1' } });
+    await finds(/warn clocks\(\) a3: The clock is at least 59 s behind/, { a3: { aheadMs: -60_000 } });
+  });
+
+  await t.test('a node that gives no report is unknown, and no check passes', async () => {
+    const { text, checks } = await doctor({ b1: { isDown: true } });
+    assert.match(text, /unknown nodes\(\) b1: down/);
+    assert.deepEqual(
+      checks.filter(({ state }) => state === 'go'),
+      [],
+    );
+    await finds(/unknown nodes\(\) b3: Another node responds/, { b3: { answeredBy: 'b1' } });
+  });
+
+  await t.test('the on-call token', async () => {
+    await finds(
+      /warn token\(\) a1 a2 a3 b1 b2 b3: The token expires at/,
+      {},
+      { token: await tokenWith({ ttl: '48h' }) },
+    );
+    await finds(
+      /warn token.* needs update on sys\/replication\/dr\/failover\./,
+      {},
+      { token: await tokenWith({ policies: ['on-call', 'less'] }) },
+    );
+    await finds(/stop token.* has a parent/, {}, { onCallToken: await tokenWith({}, 'create') });
+    await finds(/stop token.* not a batch token/, {}, { onCallToken: a.token });
+    await finds(/stop token.* has expired/, {}, { onCallToken: 'wrong' });
+  });
+
+  await t.test("an administrator's token stays on its cluster", async () => {
+    await finds(/unknown nodes\(\) b. b. b.: Your token is not valid/, {}, { token: a.token });
+    const { checks } = await doctor({}, { token: a.token, onCallToken: onCall });
+    assert.equal(checks.find(({ name }) => name === 'token')?.state, 'go');
+    assert.deepEqual([...gotToken].sort(), ['a1', 'a2', 'a3']);
+  });
+
+  await t.test('the connection check follows an election at the primary', async () => {
+    const before = a.active();
+    await write(a, 'sys/step-down');
+    await a.until('another node is active', () => ![before, undefined].includes(a.active()));
+    await replicated();
+    assert.equal((await write(b, `${DR}/doctor`, {}, onCall)).data.wrong_hop, null);
+  });
+
+  await t.test('a witness that one standby node cannot reach fails once it is in use', async () => {
+    const witness = witnesses.get('b3') ?? assert.fail();
+    witness.link = 'down';
+    await finds(/warn witness\(\) b3: .*connection refused/);
+    await write(a, `${DR}/auto-failover`, { mode: 'observe', secondary: 'b' });
+    await replicated();
+    await finds(/stop witness\(\) b3: /);
+    witness.link = 'up';
+    await write(a, `${DR}/auto-failover`, { mode: 'off' });
+  });
+
+  await t.test('backups', async () => {
+    await write(a, `${DR}/backup/config/main`, {
+      path_prefix: join(folder.path, 'shared'),
+      verify_interval: 0,
+    });
+    await write(a, `${DR}/backup/run/main`);
+    // A node's first report needs both its disk and a heartbeat.
+    for (let round = 0; round < 2; round++) {
+      await replicated();
+      for (const node of a.nodes) if (node !== a.active()) await node.vault.core.backups.status();
+    }
+    await replicated();
+    await finds(/^$/);
+    await finds(/^warn backups\(main\) b3: .* does not find the files\.$/, { b3: { hasOwnFolder: true } });
+    const schedule = a.active()?.vault.core.backups.schedule('main') ?? assert.fail();
+    assert.match(scheduleCheck(schedule.row(), schedule, env.clock.now() + 3 * DAY_MS).reason, /overdue/);
+    await a.ask(nodeAt(PUBLIC), 'delete', `${DR}/backup/config/main`);
+  });
+
+  await t.test('a sealed node and a revoked secondary get no token', async () => {
+    await b.settle(b.ask(nodeAt('b3'), 'update', 'sys/seal', {}, onCall));
+    await finds(/unknown nodes\(\) b3: The node is sealed/);
+    assert.ok(!gotToken.has('b3'));
+    await write(a, `${DR}/primary/revoke-secondary`, { id: 'b' });
+    await replicated();
+    await doctor();
+    assert.deepEqual([...gotToken].sort(), ['a1', 'a2', 'a3']);
+  });
+});
