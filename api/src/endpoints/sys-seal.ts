@@ -60,6 +60,17 @@ the shares are recovery keys. Unless they are strict, a threshold of them can de
       description:
         'With an auto seal: the recovery keys cannot decrypt the data, as in Vault. Losing the service key then loses the data and all backups.',
     },
+    prepared_shares: {
+      type: 'list',
+      sensitive: true,
+      description:
+        'Key shares to use instead of new ones, hex or base64: all shares of a random 32-byte key. A client that stores them first loses nothing with the response.',
+    },
+    prepared_root_token: {
+      type: 'string',
+      sensitive: true,
+      description: 'Root token to use instead of a new one: "hvs." and 24 random letters and digits.',
+    },
   },
   operations: {
     read: {

@@ -21,7 +21,7 @@ export function sealHooks(
       await createDefaultPolicies(tx);
       await recordVersion(tx, parts().core);
     },
-    createRootToken: (tx) => createRootToken(tx, tokenDeps(parts().core)),
+    createRootToken: (tx, prepared) => createRootToken(tx, tokenDeps(parts().core), prepared),
     initializing: (work) => parts().node.initialize(work),
     unsealed: () => parts().node.unsealed(),
     sealing: (next) => parts().node.sealing(next),

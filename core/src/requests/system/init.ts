@@ -1,6 +1,8 @@
 import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { toBase64, toHex, wipe } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { SHARES_MAX } from '../../storage/seal/shamir/split.ts';
+import { decodeShare } from '../../storage/seal/share-text.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const SHAMIR_FIELDS = ['secret_shares', 'secret_threshold', 'pgp_keys'] as const;
@@ -10,6 +12,8 @@ const RECOVERY_FIELDS = [
   'recovery_pgp_keys',
   'recovery_strict',
 ] as const;
+
+const PREPARED_ROOT_TOKEN = /^hvs\.[A-Za-z0-9]{24}$/;
 
 const read: SystemHandler<typeof sysInit> = async ({ core }) => {
   const { initialized } = await core.seal.status();
@@ -28,12 +32,19 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
     throw badRequest('recovery configuration must specify a positive number of shares');
   if (isAuto && pgpKeys.length > 0 && pgpKeys.length !== fields.recovery_shares)
     throw badRequest('incorrect number of PGP keys for recovery');
+  const preparedRootToken = fields.prepared_root_token;
+  if (preparedRootToken !== undefined && !PREPARED_ROOT_TOKEN.test(preparedRootToken))
+    throw badRequest('prepared_root_token must be "hvs." and 24 letters and digits');
+  if ((fields.prepared_shares?.length ?? 0) > SHARES_MAX)
+    throw badRequest(`prepared_shares must have at most ${SHARES_MAX} shares`);
   const { shares, rootToken, strict } = await core.seal.initialize({
     shares: isAuto ? fields.recovery_shares : fields.secret_shares,
     threshold: isAuto ? fields.recovery_threshold : fields.secret_threshold,
     pgpKeys,
     rootTokenPgpKey: fields.root_token_pgp_key === '' ? undefined : fields.root_token_pgp_key,
     strict: fields.recovery_strict,
+    preparedShares: fields.prepared_shares?.map(decodeShare),
+    preparedRootToken,
   });
   const [hex, base64] = [shares.map(toHex), shares.map(toBase64)];
   shares.forEach(wipe);

@@ -54,11 +54,9 @@ export type UnsealOptions = {
 /** What a node may write: nothing while it is sealed or a standby, and only own/ on a DR secondary or a fenced primary. */
 export type WriteAccess = 'none' | 'own' | 'all';
 
-export type InitOptions = {
-  readonly shares: number;
-  readonly threshold: number;
-  /** OpenPGP public keys, one per share, or none. */
-  readonly pgpKeys: readonly string[];
+export type InitOptions = ShareOptions & {
+  /** The root token, if the caller has generated it. */
+  readonly preparedRootToken?: string | undefined;
   readonly rootTokenPgpKey: string | undefined;
   /** Under an auto seal: the recovery keys cannot decrypt the root key. */
   readonly strict?: boolean;
@@ -181,7 +179,7 @@ export type SealHooks = {
   /** Writes the initial mounts and policies in the commit of the init. May be retried. */
   prepare(tx: Tx): Promise<void>;
   /** Creates the first root token in the same commit and returns it. May be retried. */
-  createRootToken(tx: Tx): Promise<string>;
+  createRootToken(tx: Tx, prepared?: string): Promise<string>;
   /** Wraps the whole init, outside the seal's mutex. */
   initializing?(work: () => Promise<InitResult>): Promise<InitResult>;
   /** The barrier is open: loads state and starts work. If it fails, the node is sealed again. */

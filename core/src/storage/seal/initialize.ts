@@ -41,7 +41,7 @@ export async function initialize(
     tx.put(SEALED_ROOT_KEY, set.sealedRootKey);
     if (wrappedRootKey !== undefined) tx.put(WRAPPED_ROOT_KEY, wrappedRootKey);
     await hooks.prepare(tx);
-    rootToken = await hooks.createRootToken(tx);
+    rootToken = await hooks.createRootToken(tx, options.preparedRootToken);
   });
   barrier.seal();
   assert(rootToken !== '', 'init created no root token');
