@@ -166,7 +166,7 @@ function timeout(host: Host): number {
 }
 
 /** Vault's own variable wins over the usual ones, and NO_PROXY does not apply to it. */
-function proxies(host: Host): Variables {
+export function proxies(host: Host): Variables {
   const own = variable(host.env, 'PROXY_ADDR') || variable(host.env, 'HTTP_PROXY');
   return { ...host.env, VAULT_PROXY_ADDR: own };
 }

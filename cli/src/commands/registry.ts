@@ -52,6 +52,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   operator: () => import('./operator.ts').then((m) => m.operator),
   'operator deploy generate': () => import('./operator/deploy/generate.ts').then((m) => m.deployGenerate),
   'operator deploy': () => import('./operator/deploy.ts').then((m) => m.deploy),
+  'operator deploy up': () => import('./operator/deploy/up.ts').then((m) => m.deployUp),
   'operator diagnose': () => import('./operator/diagnose.ts').then((m) => m.diagnose),
   'operator dr': () => import('./operator/dr.ts').then((m) => m.dr),
   'operator dr events': () => import('./operator/dr/history.ts').then((m) => m.drEvents),

@@ -53,6 +53,8 @@ export const LAYOUT = {
   keyShare: (number: number) => `secrets/key-shares/${number}`,
   administrator: (name: string) => `secrets/administrators/${name}`,
   onCallToken: 'secrets/on-call-token',
+  upState: 'secrets/up.json',
+  upLock: 'secrets/up.lock',
 } as const;
 
 /** `out` is the value of `-out`, or ''. */

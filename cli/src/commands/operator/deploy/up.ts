@@ -1,0 +1,61 @@
+/** `operator deploy up`: turns the started servers of a deployment into a protected DR pair. */
+import { command } from '../../../command.ts';
+import { Failure } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
+import { httpFlags } from '../../../flags/standard-flags.ts';
+import { pgpKeys } from '../pgp.ts';
+import { givenDeployment, outFlag } from './given.ts';
+
+export const deployUp = command({
+  name: 'operator deploy up',
+  synopsis: 'Initializes and configures the servers of a deployment',
+  help: `
+Usage: {program} operator deploy up [options] DESCRIPTION
+
+  Initializes both sites, and sets up audit devices, policies, logins, DR
+  replication, backups and the witness. It verifies a backup, runs a drill and
+  revokes the root token. The key shares, the passwords and the on-call token
+  are written to the directory "secrets", and never printed.
+
+  If it fails or is interrupted, run it again. It refuses a cluster that it has
+  not initialized, and a second site that holds data. Once it has completed, a
+  further run only shows the state of each node.
+
+  The addresses come from the description, and the CA from "ca.pem". The HTTP
+  options do not apply, and VAULT_ADDR, VAULT_TOKEN, VAULT_NAMESPACE and
+  VAULT_SKIP_VERIFY are ignored.
+`,
+  flags: flags({
+    ...outFlag,
+    'dry-run': { kind: 'bool', usage: 'Check the nodes and show the plan, without changing anything.' },
+    'pgp-keys': {
+      kind: 'string',
+      nonEmpty: true,
+      usage:
+        'Comma-separated files with public PGP keys, one for each key share. Each share is written encrypted to its key.',
+    },
+    timeout: { kind: 'duration', default: 180_000, usage: 'How long each step waits for the servers.' },
+  }),
+  async run(call) {
+    const unused = [...call.given].find((name) => name in httpFlags && name !== 'non-interactive');
+    if (unused !== undefined)
+      throw new Failure(
+        1,
+        `-${unused} does not apply: the description and its directory say how to reach the servers`,
+      );
+    if (call.flags.timeout <= 0) throw new Failure(1, '-timeout must be greater than 0');
+    const { description, folder } = await givenDeployment(call.args, call.flags.out);
+    // Not static imports: clients start without loading any of the server.
+    const { bringUp } = await import('./up/bring-up.ts');
+    const { sender } = await import('./up/requests.ts');
+    return bringUp({
+      call,
+      description,
+      folder,
+      send: sender(call, description, folder),
+      pgpKeys: pgpKeys('pgp-keys', call.flags['pgp-keys']),
+      isDryRun: call.flags['dry-run'],
+      timeoutMs: call.flags.timeout,
+    });
+  },
+});

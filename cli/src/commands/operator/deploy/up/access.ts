@@ -1,0 +1,92 @@
+/** Audit devices, logins and tokens on the primary. Each function can be repeated. */
+import { randomBytes } from 'node:crypto';
+import { ADMIN, ON_CALL, ON_CALL_ROLE, ON_CALL_TTL } from '@holdfast/api/operator-policies';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { Failure } from '../../../../failure.ts';
+import type { Cluster } from './cluster.ts';
+import { readOptional, writeSecret } from './files.ts';
+import { allowing, Pending } from './requests.ts';
+import type { Run } from './run.ts';
+
+type Login = { readonly auth: { readonly client_token: string } };
+
+const PASSWORD_BYTES = 20;
+const LOGIN_TTL = '8h';
+
+export async function enableAudit(primary: Cluster): Promise<void> {
+  for (const file_path of primary.run.options.description.auditFiles) {
+    const devices = await primary.read<Record<string, { options: { file_path?: string } }>>('sys/audit');
+    if (Object.values(devices).some(({ options }) => options.file_path === file_path)) continue;
+    let name = file_path === 'stdout' ? 'stdout' : 'file';
+    for (let number = 2; `${name}/` in devices; number += 1) name = `file-${number}`;
+    await primary.send(`sys/audit/${name}`, { type: 'file', options: { file_path } });
+  }
+}
+
+/** A password file that exists is used, and the password of a user who exists is never changed. */
+export async function createAdministrators(primary: Cluster): Promise<void> {
+  const { run } = primary;
+  if (!('userpass/' in (await primary.read<object>('sys/auth'))))
+    await primary.send('sys/auth/userpass', { type: 'userpass' });
+  for (const name of run.options.description.administrators) {
+    const path = `auth/userpass/users/${name}`;
+    if (!(await primary.read(path).catch(allowing(404)))) {
+      const password = passwordOf(run, name) || randomBytes(PASSWORD_BYTES).toString('hex');
+      writeSecret(run.options.folder, LAYOUT.administrator(name), password);
+      await primary.send(path, { password, token_policies: [ADMIN], token_ttl: LOGIN_TTL });
+    }
+    await checkLogin(primary, name);
+  }
+}
+
+export async function createOnCallToken(primary: Cluster): Promise<void> {
+  const token = onCallToken(primary.run);
+  if (token !== '' && (await primary.send('auth/token/lookup', { token }).catch(allowing(400, 403)))) return;
+  await primary.send(`auth/token/roles/${ON_CALL}`, ON_CALL_ROLE);
+  const { auth } = await primary.send<Login>(`auth/token/create/${ON_CALL}`, {
+    ttl: ON_CALL_TTL,
+    display_name: ON_CALL,
+  });
+  writeSecret(primary.run.options.folder, LAYOUT.onCallToken, auth.client_token);
+}
+
+export async function revokeRootToken(primary: Cluster): Promise<void> {
+  await primary.send('auth/token/revoke-self', {}).catch(allowing(403));
+  if (await primary.read('auth/token/lookup-self').catch(allowing(403)))
+    throw new Pending('the root token is still valid');
+}
+
+export function onCallToken({ options }: Run): string {
+  return readOptional(options.folder, LAYOUT.onCallToken)?.trim() ?? '';
+}
+
+export function passwordOf({ options }: Run, name: string): string {
+  return readOptional(options.folder, LAYOUT.administrator(name))?.replace(/\r?\n$/, '') ?? '';
+}
+
+/** Without the root token, only an administrator who may write policies can repair a mistake in them. */
+async function checkLogin(primary: Cluster, name: string): Promise<void> {
+  const { run } = primary;
+  const password = passwordOf(run, name);
+  const login =
+    password === ''
+      ? undefined
+      : await primary.send<Login>(`auth/userpass/login/${name}`, { password }, '').catch(allowing(400, 403));
+  const token = login?.auth.client_token;
+  if (!token)
+    throw new Failure(
+      2,
+      `"${name}" cannot log in with the password in ${run.pathOf(LAYOUT.administrator(name))}.`,
+    );
+  const path = `sys/policies/acl/${ADMIN}`;
+  const { data } = await primary.send<{ data: { capabilities: string[] } }>('sys/capabilities', {
+    token,
+    paths: [path],
+  });
+  await primary.send('auth/token/revoke', { token });
+  if (!data.capabilities.includes('update'))
+    throw new Failure(
+      2,
+      `"${name}" could not replace the root token: ${run.pathOf(LAYOUT.policy(ADMIN))} must allow "update" on ${path}.`,
+    );
+}

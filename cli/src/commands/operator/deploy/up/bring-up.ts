@@ -1,0 +1,79 @@
+/** Checks the deployment, shows the plan, and performs its steps, each as early as it can run. */
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import type { ExitCode } from '../../../../command.ts';
+import { Failure, orFail, RequestError } from '../../../../failure.ts';
+import { orRefused } from '../given.ts';
+import { checkDeployment } from './checks.ts';
+import { Cluster } from './cluster.ts';
+import { lockDeployment, readGenerated } from './files.ts';
+import { checkPgpKeys } from './key-shares.ts';
+import { planOf, type Step } from './plan.ts';
+import { nextSteps, reportFinished } from './report.ts';
+import { Run, type UpOptions } from './run.ts';
+import { readState } from './state.ts';
+
+export async function bringUp(options: UpOptions): Promise<ExitCode> {
+  const { folder, description, pgpKeys, isDryRun } = options;
+  const { terminal } = options.call;
+  readGenerated(folder, LAYOUT.ca);
+  const isReadOnly = isDryRun || readState(folder, description).phase === 'finished';
+  using _lock = isReadOnly ? undefined : lockDeployment(folder);
+  const run = new Run(options, readState(folder, description));
+  const { state } = run;
+  if (pgpKeys.length > 0 && pgpKeys.join() !== state.pgpKeys.join()) {
+    if (state.phase === 'finished')
+      throw new Failure(
+        1,
+        'The key shares were already written without these PGP keys. Rekey to get shares that are encrypted to them.',
+      );
+    await checkPgpKeys(pgpKeys, description.keyShares);
+    state.pgpKeys = pgpKeys;
+  }
+  if (state.phase === 'finished') return reportFinished(run);
+  const clusters = [new Cluster(run, 0), new Cluster(run, 1)] as const;
+  const steps = await orRefused(() => planOf(...clusters));
+  await orFail('Error checking the nodes', checkDeployment(run, clusters));
+  terminal.output('Plan:');
+  for (const [at, step] of steps.entries())
+    terminal.output(
+      `${String(at + 1).padStart(5)}.  ${step.title}${isDone(run, step) ? ' (done earlier)' : ''}`,
+    );
+  terminal.output(isDryRun ? '\nThis was a dry run. Nothing was changed.' : '\nProgress:');
+  if (isDryRun) return 0;
+  const started = new Map<Step, Promise<void>>();
+  for (const step of steps)
+    started.set(
+      step,
+      Promise.all(step.after.map((other) => started.get(other))).then(() => perform(run, step)),
+    );
+  await Promise.all(started.values());
+  run.failed.signal.throwIfAborted();
+  terminal.output(nextSteps(run));
+  return 0;
+}
+
+function isDone({ state }: Run, { fingerprint }: Step): boolean {
+  return fingerprint !== undefined && state.done.includes(fingerprint);
+}
+
+/** Never rejects. After a failure, no further step begins. */
+async function perform(run: Run, step: Step): Promise<void> {
+  if (isDone(run, step)) return;
+  try {
+    await run.until(step.perform);
+    if (step.fingerprint !== undefined) {
+      run.state.done.push(step.fingerprint);
+      run.save();
+    }
+    run.options.call.terminal.output(`  done  ${step.title}`);
+  } catch (error) {
+    if (!(error instanceof Failure || error instanceof RequestError)) return run.failed.abort(error);
+    const advice = `Correct the cause, and run the command again to continue. Keep ${run.pathOf(LAYOUT.upState)}, which holds the keys until then.`;
+    run.failed.abort(
+      new Failure(
+        error instanceof Failure ? error.code : 2,
+        `\nFailed: ${step.title}\n\n${error.message.trimEnd()}\n\n${advice}`,
+      ),
+    );
+  }
+}

@@ -1,0 +1,128 @@
+/** What must hold before a run changes anything, and before the second site gives up its data. */
+import { existsSync } from 'node:fs';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { Failure, RequestError } from '../../../../failure.ts';
+import type { Cluster } from './cluster.ts';
+import { addressesOf, healthAt } from './nodes.ts';
+import { allOf, allowing, DR, hasStatus } from './requests.ts';
+import type { Run } from './run.ts';
+
+/** Servers that were started just before have so long to open their listeners. */
+const START_MS_MAX = 10_000;
+
+/** What a new cluster has at each path. Those with a final slash are listed. */
+const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
+  'sys/mounts': ['sys/', 'identity/', 'cubbyhole/'],
+  'sys/auth': ['token/'],
+  'sys/audit': [],
+  'sys/namespaces/': [],
+  'sys/policies/acl/': ['default', 'root'],
+  'sys/policies/password/': [],
+  'sys/quotas/rate-limit/': [],
+  'sys/quotas/lease-count/': [],
+  [`${DR}/backup/config/`]: [],
+  'auth/token/roles/': [],
+  'cubbyhole/': [],
+  'identity/entity/name/': [],
+  'identity/group/name/': [],
+  'identity/mfa/method/': [],
+  'identity/oidc/key/': ['default'],
+  'identity/oidc/role/': [],
+  'identity/oidc/client/': [],
+  'identity/oidc/scope/': [],
+  'identity/oidc/provider/': ['default'],
+  'identity/oidc/assignment/': ['allow_all'],
+};
+
+/** Changes nothing. */
+export async function checkDeployment(run: Run, clusters: readonly Cluster[]): Promise<void> {
+  const problems = await allOf(
+    clusters.flatMap((cluster) => addressesOf(cluster.site).map((address) => problemsAt(cluster, address))),
+  );
+  if (problems.flat().length > 0)
+    throw new Failure(
+      2,
+      ['Nothing was changed, because not all nodes are ready:', ...problems.flat()].join('\n  '),
+    );
+  await allOf(clusters.map((cluster) => run.until(() => checkState(cluster))));
+  if (run.state.sites[0].clusterId !== undefined) return;
+  const { keyShares } = run.options.description;
+  const names = [
+    ...Array.from({ length: keyShares }, (_, at) => LAYOUT.keyShare(at + 1)),
+    LAYOUT.onCallToken,
+  ];
+  const earlier = names.map((name) => run.pathOf(name)).find((path) => existsSync(path));
+  if (earlier !== undefined)
+    throw new Failure(
+      1,
+      `${earlier} belongs to an earlier cluster, whose backups may need its keys. Move the key shares and the on-call token elsewhere first.`,
+    );
+}
+
+export async function checkEmpty(cluster: Cluster): Promise<void> {
+  const namesAt = async (path: string): Promise<readonly string[]> =>
+    path.endsWith('/')
+      ? ((await cluster.read<{ keys?: string[] }>(path).catch(allowing(404)))?.keys ?? [])
+      : Object.keys(await cluster.read<object>(path));
+  const found: string[] = [];
+  try {
+    for (const [path, builtIn] of Object.entries(BUILT_IN)) {
+      if ((await namesAt(path)).some((name) => !builtIn.includes(name))) found.push(path);
+    }
+    if ((await namesAt('auth/token/accessors/')).length > 1) found.push('auth/token/accessors/');
+  } catch (error) {
+    if (!hasStatus(error, 403)) throw error;
+    throw new Failure(
+      2,
+      `${cluster.site.name} no longer accepts its initial root token. It may hold data, so it is left as it is.`,
+    );
+  }
+  if ((await cluster.activeNode()).replication_performance_mode !== 'disabled')
+    found.push('sys/replication/performance');
+  if (found.length > 0)
+    throw new Failure(
+      2,
+      `${cluster.site.name} holds data, which it would lose as a DR secondary. Move or delete what was added at: ${found.join(', ')}`,
+    );
+}
+
+async function problemsAt({ run, site }: Cluster, address: string): Promise<readonly string[]> {
+  const { send, timeoutMs } = run.options;
+  try {
+    const status = await run.until(
+      async () => {
+        await healthAt(send, address);
+        return send<{ type: string; storage_type: string }>({ address, path: 'sys/seal-status' });
+      },
+      Math.min(timeoutMs, START_MS_MAX),
+    );
+    if (status.storage_type !== 'raft')
+      return [`${address} has the storage "${status.storage_type}", not "raft"`];
+    const isOtherSeal = site.seals.length > 1 ? status.type === 'shamir' : status.type !== site.sealType;
+    return isOtherSeal ? [`${address} has the seal "${status.type}", not "${site.sealType}"`] : [];
+  } catch (error) {
+    if (error instanceof RequestError || error instanceof Failure) return [error.message];
+    throw error;
+  }
+}
+
+async function checkState(cluster: Cluster): Promise<void> {
+  const { run, site, state } = cluster;
+  const nodes = await cluster.nodes();
+  if (state.keys === undefined) return;
+  const path = run.pathOf(LAYOUT.upState);
+  const { shares, threshold, address } = state.keys;
+  if (state.clusterId === undefined && !addressesOf(site).includes(address))
+    throw new Failure(1, `${path} belongs to another deployment, which has the node ${address}.`);
+  if (state.clusterId !== undefined && !nodes.some(({ initialized }) => initialized))
+    throw new Failure(
+      2,
+      `${path} belongs to a cluster that no node of ${site.name} has. To start again, empty the data directories of both sites and move that file elsewhere.`,
+    );
+  const { keyShares, keyThreshold } = run.options.description;
+  if (shares.length !== keyShares || threshold !== keyThreshold)
+    throw new Failure(
+      1,
+      `An earlier run began with key_shares = ${shares.length} and key_threshold = ${threshold}. Finish with these, and rekey afterwards.`,
+    );
+}

@@ -1,0 +1,125 @@
+/** The cluster of one site. Every search for its active node checks that it is this deployment's, in the expected role. */
+import assert from 'node:assert/strict';
+import type { Site } from '@holdfast/server/deploy/description';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { Failure } from '../../../../failure.ts';
+import type { Tree } from '../../../../output/tree.ts';
+import { type NodeHealth, nodesOf } from './nodes.ts';
+import { allOf, allowing, hasStatus, Pending, reasonOf } from './requests.ts';
+import type { Run } from './run.ts';
+import type { SiteKeys, SiteState } from './state.ts';
+
+export class Cluster {
+  readonly run: Run;
+  readonly site: Site;
+  readonly state: SiteState;
+  readonly isFirst: boolean;
+
+  constructor(run: Run, index: 0 | 1) {
+    this.run = run;
+    this.site = run.options.description.sites[index];
+    this.state = run.state.sites[index];
+    this.isFirst = index === 0;
+  }
+
+  get keys(): SiteKeys {
+    return this.state.keys ?? assert.fail('the site has no keys yet');
+  }
+
+  /** A request to the active node. */
+  async send<T>(path: string, body?: Tree, token = this.keys.rootToken): Promise<T> {
+    const address = this.run.active.get(this.site.name) ?? (await this.activeNode()).address;
+    return this.run.options.send<T>({ address, path, body, token });
+  }
+
+  async read<T>(path: string, token?: string): Promise<T> {
+    return (await this.send<{ data: T }>(path, undefined, token)).data;
+  }
+
+  /** Changes nothing. */
+  async nodes(): Promise<readonly NodeHealth[]> {
+    const nodes = await nodesOf(this.run.options.send, this.site);
+    const { keys, clusterId } = this.state;
+    for (const node of nodes.filter(({ initialized }) => initialized)) {
+      const isOther = clusterId !== undefined && node.cluster_id && node.cluster_id !== clusterId;
+      if (keys === undefined || isOther) throw this.foreign(node.address);
+      this.#checkRole(node);
+    }
+    return nodes;
+  }
+
+  /** Unseals the cluster if it has none. */
+  async activeNode(): Promise<NodeHealth> {
+    const nodes = await this.nodes();
+    const active = nodes.find(({ sealed, standby }) => !sealed && !standby);
+    if (active === undefined) {
+      await this.unseal(nodes.filter(({ initialized }) => initialized));
+      throw new Pending(`${this.site.name} has no active node`);
+    }
+    this.run.active.set(this.site.name, active.address);
+    return active;
+  }
+
+  /** Throws Pending unless all were unsealed already. */
+  async unseal(nodes: readonly NodeHealth[]): Promise<void> {
+    const sealed = new Map(nodes.filter((node) => node.sealed).map((node) => [node.address, node]));
+    const reasons = await allOf(
+      [...sealed.values()].map(async (node) => {
+        const { address, initialized } = node;
+        const refusal = await this.#unsealNode(node);
+        const status = await this.run.options.send<{ seal_reason?: string }>({
+          address,
+          path: 'sys/seal-status',
+        });
+        const what = `${address} ${initialized ? 'is sealed' : 'has not joined its cluster'}`;
+        return [what, status.seal_reason ?? refusal].filter(Boolean).join(': ');
+      }),
+    );
+    if (reasons.length > 0) throw new Pending(reasons.join('; '));
+  }
+
+  foreign(address: string): Failure {
+    return new Failure(
+      2,
+      `${address} is initialized, but not with the keys of this deployment, so it is left as it is. If an earlier run initialized it, use that run's ${LAYOUT.upState}. To start again and lose its data, stop the servers of ${this.site.name} and empty their data directories.`,
+    );
+  }
+
+  /** Gives the node's refusal, if any. */
+  async #unsealNode({ address, initialized }: NodeHealth): Promise<string | undefined> {
+    const submit = (body: Tree) => this.run.options.send({ address, path: 'sys/unseal', body });
+    if (this.site.sealType !== 'shamir') {
+      // Any unseal request makes a new node look for its cluster now, instead of at its next retry.
+      if (!initialized) await submit({ reset: true }).catch(allowing(400));
+      return undefined;
+    }
+    let refusal: string | undefined;
+    const ofPrimary = this.#mayFollow() ? this.run.state.sites[0].keys : undefined;
+    for (const { shares, threshold } of ofPrimary ? [ofPrimary, this.keys] : [this.keys]) {
+      try {
+        // A share that is rejected at once does not disturb the key holders of another cluster.
+        for (const key of shares.slice(0, threshold)) await submit({ key, reject_wrong_key: true });
+        return undefined;
+      } catch (error) {
+        if (!hasStatus(error, 400)) throw error;
+        if (initialized && this.state.clusterId === undefined) throw this.foreign(address);
+        refusal = reasonOf(error);
+      }
+    }
+    return refusal;
+  }
+
+  #mayFollow(): boolean {
+    return !this.isFirst && this.run.state.activationToken !== undefined;
+  }
+
+  #checkRole({ replication_dr_mode: mode }: NodeHealth): void {
+    if (mode === 'unknown' || mode === 'disabled') return;
+    if (mode === 'primary' ? this.isFirst : this.#mayFollow()) return;
+    const [first] = this.run.state.sites;
+    throw new Failure(
+      2,
+      `${this.site.name} has become a DR ${mode === 'primary' ? mode : 'secondary'}, and this command never reverses a role change. To continue, make ${first.name} the primary again. Until then the root token stays in ${this.run.pathOf(LAYOUT.upState)}.`,
+    );
+  }
+}

@@ -1,0 +1,77 @@
+/** The files that `up` reads and writes. A written file is whole and on disk before anything depends on it. */
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { textOf } from '@holdfast/api/text';
+import { messageOf } from '@holdfast/api/values';
+import { LAYOUT, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from '@holdfast/server/deploy/layout';
+import { makeFolderSync } from '@holdfast/server/process/make-folder';
+import { Failure } from '../../../../failure.ts';
+import { fileCause } from '../../../../input/file-cause.ts';
+
+/** Undefined only if the file does not exist. */
+export function readOptional(folder: string, name: string): string | undefined {
+  try {
+    return textOf(readFileSync(join(folder, name)));
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    throw new Failure(1, `Error reading ${join(folder, name)}: ${fileCause(error)}`);
+  }
+}
+
+export function readGenerated(folder: string, name: string): string {
+  const text = readOptional(folder, name);
+  if (text?.trim()) return text;
+  throw new Failure(
+    1,
+    `${join(folder, name)} is missing or empty. Generate the deployment first, or name its directory with -out.`,
+  );
+}
+
+export function writeSecret(folder: string, name: string, line: string): void {
+  const path = join(folder, name);
+  const partial = `${path}~`;
+  try {
+    makeFolderSync(dirname(path), SECRET_FOLDER_MODE);
+    rmSync(partial, { force: true });
+    writeFileSync(partial, `${line}\n`, { mode: SECRET_FILE_MODE, flag: 'wx', flush: true });
+    renameSync(partial, path);
+    for (const parent of [dirname(path), dirname(dirname(path))]) {
+      const descriptor = openSync(parent, 'r');
+      fsyncSync(descriptor);
+      closeSync(descriptor);
+    }
+  } catch (error) {
+    throw new Failure(1, `Error writing ${path}: ${fileCause(error)}`);
+  }
+}
+
+/**
+ * Excludes other runs. SQLite is how Node.js offers a lock of the operating system, which ends with its process and so is never
+ * stale. The file stays empty, and is not deleted: two runs could otherwise lock two files of one name.
+ */
+export function lockDeployment(folder: string): Disposable {
+  const path = join(folder, LAYOUT.upLock);
+  let database: DatabaseSync | undefined;
+  try {
+    makeFolderSync(dirname(path), SECRET_FOLDER_MODE);
+    if (!existsSync(path)) writeFileSync(path, '', { mode: SECRET_FILE_MODE, flag: 'a' });
+    database = new DatabaseSync(path);
+    database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE');
+    return database;
+  } catch (error) {
+    database?.close();
+    if (messageOf(error).includes('is locked'))
+      throw new Failure(1, `Another run is bringing up this deployment: ${path} is locked.`);
+    throw new Failure(1, `Error locking ${path}: ${fileCause(error)}`);
+  }
+}

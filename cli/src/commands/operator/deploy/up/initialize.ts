@@ -1,0 +1,84 @@
+/** From empty nodes to a Raft cluster. */
+import assert from 'node:assert/strict';
+import { prepareKeys } from '@holdfast/server/seal/prepared-keys';
+import type { Cluster } from './cluster.ts';
+import { addressesOf } from './nodes.ts';
+import { allowing, hasStatus, Pending } from './requests.ts';
+
+type InitResponse = {
+  readonly keys_base64: readonly string[];
+  readonly recovery_keys_base64?: readonly string[];
+  readonly root_token: string;
+};
+
+type Autopilot = {
+  readonly servers: Readonly<Record<string, { healthy: boolean; status: string; problem?: string }>>;
+};
+
+/** A repeated init may reach another pod of a service, and found a second cluster. The first one has so long to show. */
+const EARLIER_INIT_MS_MAX = 30_000;
+
+/** The keys are generated and stored here before the server gets them, so a lost response loses nothing. */
+export async function initialize(cluster: Cluster): Promise<void> {
+  const { run, site, state } = cluster;
+  const notBefore = site.kubernetes && state.keys ? performance.now() + EARLIER_INIT_MS_MAX : 0;
+  const isNew = await run.until(async () => {
+    if ((await cluster.nodes()).some(({ initialized }) => initialized)) return false;
+    if (performance.now() < notBefore)
+      throw new Pending(`an earlier request may still initialize ${site.name}`);
+    return true;
+  });
+  if (isNew) await sendInit(cluster);
+  state.clusterId = await run.until(async () => {
+    const { address, cluster_id } = await cluster.activeNode();
+    if (!cluster_id) throw new Pending(`${site.name} has no cluster ID yet`);
+    if (!(await cluster.read('auth/token/lookup-self').catch(allowing(403)))) throw cluster.foreign(address);
+    return cluster_id;
+  });
+}
+
+export async function awaitVoters(cluster: Cluster, token?: string): Promise<void> {
+  const { name, voters } = cluster.site;
+  await cluster.unseal(await cluster.nodes());
+  const servers = Object.entries(
+    (await cluster.read<Autopilot>('sys/storage/raft/autopilot/state', token)).servers,
+  );
+  const count = servers.filter(
+    ([, { healthy, status }]) => healthy && ['leader', 'voter'].includes(status),
+  ).length;
+  const problems = servers.flatMap(([id, { problem }]) => (problem ? [`${id}: ${problem}`] : []));
+  if (count < voters)
+    throw new Pending([`${name} has ${count} of ${voters} healthy voters`, ...problems].join('; '));
+}
+
+async function sendInit({ run, site, state }: Cluster): Promise<void> {
+  const { keyShares: shares, keyThreshold: threshold } = run.options.description;
+  state.keys ??= {
+    ...prepareKeys({ shares, threshold }),
+    threshold,
+    address: addressesOf(site)[0] ?? assert.fail(),
+  };
+  run.save();
+  const { keys } = state;
+  const kind = site.sealType === 'shamir' ? 'secret' : 'recovery';
+  const body = {
+    [`${kind}_shares`]: shares,
+    [`${kind}_threshold`]: threshold,
+    prepared_shares: keys.shares,
+    prepared_root_token: keys.rootToken,
+  };
+  try {
+    const made = await run.options.send<InitResponse>({ address: keys.address, path: 'sys/init', body });
+    if (!made.root_token || made.root_token === keys.rootToken) return;
+    // Servers before 0.4.0 ignore the prepared keys.
+    state.keys = {
+      ...keys,
+      shares: made.recovery_keys_base64 ?? made.keys_base64,
+      rootToken: made.root_token,
+    };
+    run.save();
+  } catch (error) {
+    // The request of an interrupted run may have come first. The root token will tell.
+    if (!hasStatus(error, 400) || !error.body.includes('already initialized')) throw error;
+  }
+}

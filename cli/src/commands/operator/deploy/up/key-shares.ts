@@ -1,0 +1,33 @@
+/** The files for the key holders. The secondary takes the primary's shares, so there is one set. */
+import { messageOf } from '@holdfast/api/values';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { pgpEncrypt } from '@holdfast/server/libraries/pgp';
+import { Failure } from '../../../../failure.ts';
+import type { Cluster } from './cluster.ts';
+import { readOptional, writeSecret } from './files.ts';
+
+export async function checkPgpKeys(keys: readonly string[], shares: number): Promise<void> {
+  if (keys.length !== shares)
+    throw new Failure(1, `-pgp-keys needs ${shares} keys, one for each key share, but has ${keys.length}`);
+  for (const [at, key] of keys.entries()) await encrypted('', key, at);
+}
+
+export async function writeKeyShares({ run, keys }: Cluster): Promise<void> {
+  const { folder } = run.options;
+  for (const [at, share] of keys.shares.entries()) {
+    const key = run.state.pgpKeys[at];
+    const text = key === undefined ? share : await encrypted(share, key, at);
+    const name = LAYOUT.keyShare(at + 1);
+    if (readOptional(folder, name)?.trim() !== text) writeSecret(folder, name, text);
+  }
+}
+
+/** As `operator init` prints it: base64 of a message whose text is the share in hex. */
+async function encrypted(share: string, key: string, at: number): Promise<string> {
+  try {
+    const hex = Buffer.from(share, 'base64').toString('hex');
+    return Buffer.from(await pgpEncrypt(key, Buffer.from(hex))).toString('base64');
+  } catch (error) {
+    throw new Failure(1, `Key ${at + 1} of -pgp-keys cannot encrypt: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,126 @@
+/** The steps of `up`, and what each waits for. A step may be interrupted anywhere, and then starts again. */
+import { ADMIN, ON_CALL } from '@holdfast/api/operator-policies';
+import { backupFields } from '@holdfast/server/deploy/backup-block';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { createAdministrators, createOnCallToken, enableAudit, revokeRootToken } from './access.ts';
+import type { Cluster } from './cluster.ts';
+import { readGenerated } from './files.ts';
+import { awaitVoters, initialize } from './initialize.ts';
+import { writeKeyShares } from './key-shares.ts';
+import { BACKUP_NAME, runDrill, verifyBackup } from './rehearsals.ts';
+import {
+  awaitReplication,
+  awaitSecondary,
+  checkReadiness,
+  enablePrimary,
+  enableSecondary,
+  observeWitness,
+} from './replication.ts';
+import { DR } from './requests.ts';
+import { fingerprint, finished, writeState } from './state.ts';
+
+export type Step = {
+  readonly title: string;
+  readonly after: readonly Step[];
+  /** Recorded when the step is done; it changes with the step's input. A step without one is part of every run. */
+  readonly fingerprint: string | undefined;
+  perform(): Promise<unknown>;
+};
+
+/** Reads all inputs, so that a missing one stops the run before its first change. Throws Failure or ConfigError. */
+export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
+  const { run } = primary;
+  const { description, folder, call } = run.options;
+  const { publicAddr: issuer, auditFiles, administrators, backup } = description;
+  const [a, b] = [primary.site.name, secondary.site.name];
+  const steps: Step[] = [];
+  const step = (
+    title: string,
+    after: readonly Step[],
+    perform: Step['perform'],
+    once?: readonly unknown[],
+  ) => {
+    const added = { title, after, perform, fingerprint: once && fingerprint(once) };
+    steps.push(added);
+    return added;
+  };
+  const last = () =>
+    step('Revoke the root token, and delete its copy', [...steps], () => finish(primary, secondary));
+  if (run.state.phase === 'revoking') return [last()];
+
+  const caPem = readGenerated(folder, LAYOUT.ca);
+  const policyTexts = ([ADMIN, ON_CALL] as const).map(
+    (name) => [name, readGenerated(folder, LAYOUT.policy(name))] as const,
+  );
+  const backupBody = backupFields(description, call.host.env);
+  const writePolicies = async () => {
+    for (const [name, policy] of policyTexts) await primary.send(`sys/policies/acl/${name}`, { policy });
+  };
+  const setIssuer = async () => {
+    for (const path of ['config', 'provider/default'])
+      await primary.send(`identity/oidc/${path}`, { issuer });
+  };
+  const backUp = async () => {
+    await primary.send(`${DR}/backup/config/${BACKUP_NAME}`, backupBody);
+    await verifyBackup(primary);
+  };
+  const voters = ({ site }: Cluster) => `Unseal ${site.name}, and wait for its ${site.voters} voters`;
+
+  const initA = step(`Initialize ${a}`, [], () => initialize(primary), ['init', a]);
+  const shares = step(`Write ${description.keyShares} key shares`, [initA], () => writeKeyShares(primary), [
+    'shares',
+    run.state.pgpKeys,
+  ]);
+  // Of two runs from two copies of the directory, only the one that has initialized the first site continues.
+  const initB = step(`Initialize ${b}`, [initA], () => initialize(secondary), ['init', b]);
+  const votersA = step(voters(primary), [shares], () => awaitVoters(primary), ['voters', a]);
+  const votersB = step(voters(secondary), [initB], () => awaitVoters(secondary), ['voters', b]);
+  const audit = step(
+    `Enable audit devices: ${auditFiles.join(', ')}`,
+    [votersA],
+    () => enableAudit(primary),
+    ['audit', auditFiles],
+  );
+  const policies = step(`Write the policies ${ADMIN} and ${ON_CALL}`, [audit], writePolicies, [
+    'policies',
+    policyTexts,
+  ]);
+  const access = [
+    step(`Create and test the logins of the administrators: ${administrators.join(', ')}`, [policies], () =>
+      createAdministrators(primary),
+    ),
+    step('Create the on-call role and token', [policies], () => createOnCallToken(primary)),
+    step(`Set the OIDC issuer to ${issuer}`, [audit], setIssuer, ['issuer', issuer]),
+  ];
+  const leads = step(`Make ${a} the DR primary`, access, () => enablePrimary(primary), ['primary']);
+  const follows = step(
+    `Make ${b} its DR secondary, if it holds no data`,
+    [leads, votersB],
+    () => enableSecondary(primary, secondary, caPem),
+    ['secondary'],
+  );
+  const synced = step(`Wait until ${b} has the data, and all its nodes are unsealed`, [follows], () =>
+    awaitSecondary(primary, secondary),
+  );
+  step('Schedule backups, and verify the first one', [leads], backUp, ['backup', backup.fields]);
+  if (description.witness)
+    step('Set automatic failover to "observe"', [synced], () => observeWitness(primary, secondary), [
+      'witness',
+    ]);
+  step(`Run a drill on ${b}`, [synced], () => runDrill(secondary), ['drill']);
+  step(`Check the readiness of ${b}`, [...steps], () => checkReadiness(primary, secondary));
+  last();
+  return steps;
+}
+
+async function finish(primary: Cluster, secondary: Cluster): Promise<void> {
+  const { run } = primary;
+  run.state.phase = 'revoking';
+  run.save();
+  await revokeRootToken(primary);
+  // A failover must not revive the token.
+  await awaitReplication(primary, secondary);
+  // The state is about to forget the shares, so it first replaces any file that was lost meanwhile.
+  await writeKeyShares(primary);
+  writeState(run.options.folder, finished(run.state));
+}

@@ -1,0 +1,117 @@
+/** Makes the two clusters a DR pair. Each function can be repeated. */
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { ReportedStatus } from '@holdfast/api/dr-status';
+import { clusterAddr } from '@holdfast/server/deploy/description';
+import { DR_STATUS } from '../../../../client/dr-status.ts';
+import { Failure } from '../../../../failure.ts';
+import { onCallToken } from './access.ts';
+import { checkEmpty } from './checks.ts';
+import type { Cluster } from './cluster.ts';
+import { awaitVoters } from './initialize.ts';
+import { allowing, DR, hasStatus, Pending } from './requests.ts';
+
+export async function enablePrimary(primary: Cluster): Promise<void> {
+  if ((await primary.activeNode()).replication_dr_mode === 'primary') return;
+  const { site } = primary;
+  // The other site cannot reach the address of a pod.
+  await primary.send(
+    `${DR}/primary/enable`,
+    site.kubernetes ? { primary_cluster_addr: clusterAddr(site, site.hosts[0] ?? '') } : {},
+  );
+}
+
+/**
+ * The request of an interrupted run may still be under way, and revoking its activation token would leave a secondary that can
+ * never connect. So a stored token is tried again, and replaced only after the second site has refused it.
+ */
+export async function enableSecondary(primary: Cluster, secondary: Cluster, caPem: string): Promise<void> {
+  const { run } = primary;
+  const isEnabled = async () => (await secondary.activeNode()).replication_dr_mode !== 'disabled';
+  if (await isEnabled()) return;
+  const { address } = await primary.activeNode();
+  const stored = run.state.activationToken;
+  try {
+    const token = stored || (await newActivationToken(primary, secondary.site.name));
+    await checkEmpty(secondary);
+    run.state.activationToken = token;
+    run.save();
+    await secondary.send(`${DR}/secondary/enable`, { token, ca_cert: caPem, primary_api_addr: address });
+  } catch (error) {
+    if (!stored || !(error instanceof Failure || hasStatus(error, 400, 403))) throw error;
+    if (await isEnabled()) return;
+    if (error instanceof Failure) throw error;
+    run.state.activationToken = '';
+    throw new Pending(`${secondary.site.name} needs a new activation token`);
+  }
+}
+
+/** Until the secondary has every write that the primary has now. */
+export async function awaitReplication(primary: Cluster, secondary: Cluster): Promise<void> {
+  const { name } = secondary.site;
+  const setId = (await primary.activeNode()).replication_dr_set_id;
+  const written = (await statusOf(primary))?.last_wal ?? 0;
+  await primary.run.until(async () => {
+    const { replication_dr_mode: mode, replication_dr_set_id } = await secondary.activeNode();
+    if (mode === 'bootstrapping') throw new Pending(`${name} has not completed its initial sync`);
+    if (mode !== 'secondary' || replication_dr_set_id !== setId)
+      throw new Failure(
+        2,
+        `${name} is no longer a DR secondary of ${primary.site.name}. It may hold data, so it is left as it is.`,
+      );
+    const status = await statusOf(secondary);
+    if (status && (status.state !== 'stream-wals' || (status.last_wal ?? 0) < written))
+      throw new Pending(`${name} has not caught up: ${status.last_error || status.state}`);
+  });
+}
+
+export async function awaitSecondary(primary: Cluster, secondary: Cluster): Promise<void> {
+  await awaitReplication(primary, secondary);
+  await primary.run.until(() => awaitVoters(secondary, onCallToken(primary.run)));
+}
+
+/** A mode that somebody has set meanwhile stays. */
+export async function observeWitness(primary: Cluster, secondary: Cluster): Promise<void> {
+  const path = `${DR}/auto-failover`;
+  if ((await primary.read<AutoFailoverStatus>(path)).mode === 'off')
+    await primary.send(path, { mode: 'observe', secondary: secondary.site.name });
+  const { witness } = await primary.read<AutoFailoverStatus>(path);
+  if (witness?.state !== 'reachable')
+    throw new Pending(
+      `${primary.site.name} has not reached the witness: ${witness?.error || 'no response yet'}`,
+    );
+  if (witness.secondary_error)
+    throw new Pending(`${secondary.site.name} cannot use the witness: ${witness.secondary_error}`);
+}
+
+export async function checkReadiness(primary: Cluster, secondary: Cluster): Promise<void> {
+  const { run, site } = secondary;
+  await awaitVoters(primary);
+  await awaitSecondary(primary, secondary);
+  const checks = (await statusOf(secondary))?.verdict?.checks;
+  const texts = (state: string) =>
+    (checks ?? [])
+      .filter((check) => check.state === state)
+      .map(({ reason, remedy }) => `${reason} ${remedy ?? ''}`.trim());
+  if (texts('stop').length > 0)
+    throw new Pending(`${site.name} cannot take over: ${texts('stop').join(' ')}`);
+  for (const text of checks
+    ? texts('warn')
+    : ['Its readiness is unknown, because its status endpoints are closed.'])
+    run.options.call.terminal.warn(`WARNING: ${site.name}: ${text}`);
+}
+
+async function newActivationToken(primary: Cluster, id: string): Promise<string> {
+  const create = () =>
+    primary.send<{ wrap_info: { token: string } }>(`${DR}/primary/secondary-token`, { id });
+  const created = await create().catch(async (error: unknown) => {
+    if (!hasStatus(error, 400) || !error.body.includes('already exists')) throw error;
+    await primary.send(`${DR}/primary/revoke-secondary`, { id });
+    return create();
+  });
+  return created.wrap_info.token;
+}
+
+/** Undefined before 0.4.0, where a hardened listener closes the status even to tokens. */
+function statusOf(cluster: Cluster): Promise<ReportedStatus | undefined> {
+  return cluster.read<ReportedStatus>(DR_STATUS, onCallToken(cluster.run)).catch(allowing(404));
+}

@@ -1,0 +1,86 @@
+/**
+ * What a run leaves for the next one. A secret is stored here before any server depends on it, so no interruption loses one.
+ * The finished state holds no secret.
+ */
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import type { Description } from '@holdfast/server/deploy/description';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import type { PreparedKeys } from '@holdfast/server/seal/prepared-keys';
+import { Failure } from '../../../../failure.ts';
+import { readOptional, writeSecret } from './files.ts';
+
+/** `address` is the node to which they are sent. */
+export type SiteKeys = PreparedKeys & { readonly threshold: number; readonly address: string };
+
+export type SiteState = {
+  readonly name: string;
+  keys?: SiteKeys;
+  /** Known once the cluster has accepted the root token, which shows that it was initialized with `keys`. */
+  clusterId?: string;
+};
+
+export type State = {
+  readonly sites: readonly [SiteState, SiteState];
+  /** From `revoking` on, the root token may be invalid. */
+  phase: 'configuring' | 'revoking' | 'finished';
+  /** Fingerprints of the completed steps. */
+  readonly done: string[];
+  pgpKeys: readonly string[];
+  /** Present once the second site may have been asked to become a secondary; '' after the token has failed. */
+  activationToken?: string;
+};
+
+const VERSION = 1;
+
+export function readState(folder: string, { sites: [first, second] }: Description): State {
+  const text = readOptional(folder, LAYOUT.upState);
+  if (text === undefined)
+    return {
+      sites: [{ name: first.name }, { name: second.name }],
+      phase: 'configuring',
+      done: [],
+      pgpKeys: [],
+    };
+  const path = join(folder, LAYOUT.upState);
+  const state = parseState(text);
+  if (state === undefined)
+    throw new Failure(
+      1,
+      `${path} is damaged, or from a later version. Keep it: it may hold the only copy of the key shares.`,
+    );
+  const names = state.sites.map(({ name }) => name);
+  if (names[0] !== first.name || names[1] !== second.name)
+    throw new Failure(
+      1,
+      `${path} belongs to another deployment, whose sites are ${names.join(' and ')}, in this order.`,
+    );
+  return state;
+}
+
+export function writeState(folder: string, state: State): void {
+  writeSecret(
+    folder,
+    LAYOUT.upState,
+    JSON.stringify({ version: VERSION, checksum: fingerprint(state), state }, undefined, 2),
+  );
+}
+
+export function finished({ sites: [first, second], pgpKeys }: State): State {
+  const withoutKeys = ({ keys: _, ...site }: SiteState) => site;
+  return { sites: [withoutKeys(first), withoutKeys(second)], phase: 'finished', done: [], pgpKeys };
+}
+
+export function fingerprint(value: unknown): string {
+  return hash('sha256', JSON.stringify(value));
+}
+
+function parseState(text: string): State | undefined {
+  try {
+    const { version, checksum, state } = JSON.parse(text);
+    return version === VERSION && checksum === fingerprint(state) ? state : undefined;
+  } catch {
+    // The parser's message would quote the secrets.
+    return undefined;
+  }
+}
