@@ -69,7 +69,7 @@ the shares are recovery keys. Unless they are strict, a threshold of them can de
     prepared_root_token: {
       type: 'string',
       sensitive: true,
-      description: 'Root token to use instead of a new one: "hvs." and 24 random letters and digits.',
+      description: 'Root token to use instead of a new one: 24 to 128 random letters and digits.',
     },
   },
   operations: {

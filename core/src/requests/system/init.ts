@@ -13,7 +13,7 @@ const RECOVERY_FIELDS = [
   'recovery_strict',
 ] as const;
 
-const PREPARED_ROOT_TOKEN = /^hvs\.[A-Za-z0-9]{24}$/;
+const PREPARED_ROOT_TOKEN = /^[A-Za-z0-9]{24,128}$/;
 
 const read: SystemHandler<typeof sysInit> = async ({ core }) => {
   const { initialized } = await core.seal.status();
@@ -34,7 +34,7 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
     throw badRequest('incorrect number of PGP keys for recovery');
   const preparedRootToken = fields.prepared_root_token;
   if (preparedRootToken !== undefined && !PREPARED_ROOT_TOKEN.test(preparedRootToken))
-    throw badRequest('prepared_root_token must be "hvs." and 24 letters and digits');
+    throw badRequest('prepared_root_token must be 24 to 128 letters and digits');
   if ((fields.prepared_shares?.length ?? 0) > SHARES_MAX)
     throw badRequest(`prepared_shares must have at most ${SHARES_MAX} shares`);
   const { shares, rootToken, strict } = await core.seal.initialize({

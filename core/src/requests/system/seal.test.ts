@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fromHex, toBase64 } from '../../base/bytes.ts';
+import { testEnv } from '../../base/testing/env.ts';
+import { newUnsealKey } from '../../storage/seal/share-set.ts';
 import { systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown>;
@@ -53,6 +55,60 @@ describe('sys/init', () => {
     assert.match(answer.root_token, /^hvs\.[0-9A-Za-z]{24}$/);
     const again = { secret_shares: 1, secret_threshold: 1 };
     refused(await node.ask('update', 'sys/init', { body: again }), 400, 'Vault is already initialized');
+  });
+
+  test('takes prepared keys, so that a client can unseal without having seen the response', async () => {
+    for (const [shares, threshold] of [
+      [1, 1],
+      [3, 2],
+      [5, 3],
+    ] as const) {
+      const node = await systemNode();
+      const keys = newUnsealKey(testEnv().entropy, { shares, threshold }).shares.map(toBase64);
+      const token = 'preparedRootToken0123456789';
+      const body = {
+        secret_shares: shares,
+        secret_threshold: threshold,
+        prepared_shares: keys,
+        prepared_root_token: token,
+      };
+      assert.partialDeepStrictEqual((await node.ask('update', 'sys/init', { body })).body, {
+        keys_base64: keys,
+        root_token: token,
+      });
+      for (const key of keys.slice(-threshold)) await node.ask('update', 'sys/unseal', { body: { key } });
+      assert.partialDeepStrictEqual((await node.ask('read', 'sys/seal-status')).body, {
+        sealed: false,
+        t: threshold,
+      });
+    }
+  });
+
+  test('refuses prepared shares unless exactly the quorums give their key', async () => {
+    const node = await systemNode();
+    const { entropy } = testEnv();
+    const split = (threshold: number) => newUnsealKey(entropy, { shares: 5, threshold }).shares.map(toBase64);
+    const init = (more: Body) =>
+      node.ask('update', 'sys/init', { body: { secret_shares: 5, secret_threshold: 3, ...more } });
+    const four = split(3).slice(1);
+    for (const prepared_shares of [
+      [],
+      four,
+      [...four, four[3]],
+      [...four, split(3)[0]],
+      [...four, 'AAAA'],
+      split(2),
+      split(4),
+    ]) {
+      const text = 'prepared_shares must be 5 shares of one 32-byte key, with a threshold of 3';
+      refused(await init({ prepared_shares }), 400, `invalid seal configuration: ${text}`);
+    }
+    refused(
+      await init({ prepared_root_token: 'root' }),
+      400,
+      'prepared_root_token must be 24 to 128 letters and digits',
+    );
+    assert.deepEqual((await node.ask('read', 'sys/init')).body, { initialized: false });
   });
 
   test('refuses options of other seals and impossible numbers with the texts of Vault', async () => {

@@ -118,7 +118,7 @@ export async function systemNode(
       await createDefaultMounts(tx, env);
       await createDefaultPolicies(tx);
     },
-    createRootToken: (tx) => createRootToken(tx, tokenDeps(core)),
+    createRootToken: (tx, prepared) => createRootToken(tx, tokenDeps(core), prepared),
     unsealed: async () => undefined,
     sealing: async () => undefined,
   });

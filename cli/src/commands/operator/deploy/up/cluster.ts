@@ -62,18 +62,19 @@ export class Cluster {
 
   /** Throws Pending unless all were unsealed already. */
   async unseal(nodes: readonly NodeHealth[]): Promise<void> {
-    const sealed = new Map(nodes.filter((node) => node.sealed).map((node) => [node.address, node]));
     const reasons = await allOf(
-      [...sealed.values()].map(async (node) => {
-        const { address, initialized } = node;
-        const refusal = await this.#unsealNode(node);
-        const status = await this.run.options.send<{ seal_reason?: string }>({
-          address,
-          path: 'sys/seal-status',
-        });
-        const what = `${address} ${initialized ? 'is sealed' : 'has not joined its cluster'}`;
-        return [what, status.seal_reason ?? refusal].filter(Boolean).join(': ');
-      }),
+      nodes
+        .filter(({ sealed }) => sealed)
+        .map(async (node) => {
+          const { address, initialized } = node;
+          const refusal = await this.#unsealNode(node);
+          const status = await this.run.options.send<{ seal_reason?: string }>({
+            address,
+            path: 'sys/seal-status',
+          });
+          const what = `${address} ${initialized ? 'is sealed' : 'has not joined its cluster'}`;
+          return [what, status.seal_reason ?? refusal].filter(Boolean).join(': ');
+        }),
     );
     if (reasons.length > 0) throw new Pending(reasons.join('; '));
   }

@@ -15,20 +15,10 @@ type Autopilot = {
   readonly servers: Readonly<Record<string, { healthy: boolean; status: string; problem?: string }>>;
 };
 
-/** A repeated init may reach another pod of a service, and found a second cluster. The first one has so long to show. */
-const EARLIER_INIT_MS_MAX = 30_000;
-
 /** The keys are generated and stored here before the server gets them, so a lost response loses nothing. */
 export async function initialize(cluster: Cluster): Promise<void> {
   const { run, site, state } = cluster;
-  const notBefore = site.kubernetes && state.keys ? performance.now() + EARLIER_INIT_MS_MAX : 0;
-  const isNew = await run.until(async () => {
-    if ((await cluster.nodes()).some(({ initialized }) => initialized)) return false;
-    if (performance.now() < notBefore)
-      throw new Pending(`an earlier request may still initialize ${site.name}`);
-    return true;
-  });
-  if (isNew) await sendInit(cluster);
+  if (!(await cluster.nodes()).some(({ initialized }) => initialized)) await sendInit(cluster);
   state.clusterId = await run.until(async () => {
     const { address, cluster_id } = await cluster.activeNode();
     if (!cluster_id) throw new Pending(`${site.name} has no cluster ID yet`);

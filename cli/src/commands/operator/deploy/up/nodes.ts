@@ -19,9 +19,7 @@ export type NodeHealth = {
   readonly replication_performance_mode: string;
 };
 
-/** A service chooses a pod for each connection. So many requests for each pod miss a given one in less than 2% of all rounds. */
-const SAMPLES_PER_POD = 4;
-
+/** A site on Kubernetes has one: its service, which selects the active pod. */
 export function addressesOf(site: Site): readonly string[] {
   return site.hosts.map((host) => apiAddr(site, host));
 }
@@ -36,6 +34,5 @@ export async function healthAt(send: Send, address: string): Promise<NodeHealth>
 }
 
 export function nodesOf(send: Send, site: Site): Promise<readonly NodeHealth[]> {
-  const length = site.kubernetes ? site.voters * SAMPLES_PER_POD : 1;
-  return allOf(addressesOf(site).flatMap((address) => Array.from({ length }, () => healthAt(send, address))));
+  return allOf(addressesOf(site).map((address) => healthAt(send, address)));
 }

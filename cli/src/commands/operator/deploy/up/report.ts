@@ -60,10 +60,7 @@ export async function reportFinished(run: Run): Promise<ExitCode> {
   const hasSite = (role: string) =>
     description.sites.some((site) => {
       const own = nodes.filter((node) => node.site === site);
-      return (
-        own.every((node) => node.role === role) &&
-        own.some(({ health }) => site.kubernetes || !health?.standby)
-      );
+      return own.every((node) => node.role === role) && own.some(({ health }) => !health?.standby);
     });
   const sets = new Set(nodes.map(({ health }) => health?.replication_dr_set_id));
   if (hasSite(PRIMARY) && hasSite(SECONDARY) && sets.size === 1) return 0;
