@@ -93,6 +93,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'backup/window',
       'backup/wrong-clock',
       'crypto/keys',
+      'deploy/plan',
       'storage/embedded-crash',
       'main',
     ].map((name) => `server/src/${name}.test.ts`),

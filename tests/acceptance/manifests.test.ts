@@ -1,11 +1,12 @@
 /** The manifests for Kubernetes and the compose file: their settings load, and their probes say what they are there for. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { parse } from 'yaml';
 import { parseConfig } from '../../server/src/config/load.ts';
+import { ON_KUBERNETES, workspace } from '../../server/src/deploy/testing/example.ts';
 import { ROOT } from '../../tools/layers.ts';
+import { must, needPrograms, needPrometheus } from '../../tools/need.ts';
 import { startSite } from './site.ts';
 
 const manifest = readFileSync(join(ROOT, 'packaging', 'kubernetes', 'holdfast.yaml'), 'utf8');
@@ -36,31 +37,21 @@ test('the settings load, and name nodes of one cluster', () => {
   }
 });
 
-test('the Helm values give each site a Raft cluster that finds its pods and has its own seal', () => {
-  const valuesOf = (name: string) =>
-    parse(readFileSync(join(ROOT, 'packaging/kubernetes/helm', `${name}.yaml`), 'utf8'));
-  const keys = ['site-a', 'site-b'].map((name) => {
-    const { site, server } = valuesOf(name);
-    const text = valuesOf('values')
-      .server.ha.raft.config.replace('{{ .Values.site }}', site)
-      .replace(/{{ \.Release\.\w+ }}/g, 'vault');
-    const config = parseConfig([{ file: name, text }], {
-      ...server.extraEnvironmentVars,
-      ...{ VAULT_API_ADDR: server.ha.apiAddr, VAULT_CLUSTER_ADDR: 'https://vault-0.vault-internal:8201' },
-      ...{ VAULT_K8S_NAMESPACE: 'vault', VAULT_K8S_POD_NAME: 'vault-0' },
-      ...{ KUBERNETES_SERVICE_HOST: '10.96.0.1', KUBERNETES_SERVICE_PORT: '443' },
-    });
-    assert.deepEqual(
-      [config.warnings, config.clusterName, config.registration?.type],
-      [[], name, 'kubernetes'],
-    );
-    assert.ok(config.storage.type === 'raft' && config.storage.raft.retryJoin[0]?.kind === 'discovery');
-    assert.match(JSON.stringify(config.sanitized['seals']), /awskms/);
-    return server.extraEnvironmentVars.VAULT_AWSKMS_SEAL_KEY_ID;
-  });
-  assert.notEqual(keys[0], keys[1]);
-  const { annotations } = valuesOf('values').server.service;
-  assert.equal(annotations['service.beta.kubernetes.io/aws-load-balancer-internal'], 'true');
+test('HAProxy, Prometheus and the shell accept the generated files', async (t) => {
+  needPrograms('haproxy');
+  const { generate, path, read, write } = workspace(t);
+  await generate({ second: ON_KUBERNETES, more: 'alertmanagers = ["http://alerts.test:9093"]' });
+  // The check would look up the names of the hosts.
+  write(
+    'haproxy/haproxy.cfg',
+    read('haproxy/haproxy.cfg')
+      .replace('libc,none', 'none')
+      .replace('parse-resolv-conf', 'nameserver unused 127.0.0.1:1'),
+  );
+  must('haproxy', ['-c', '-f', path('haproxy/haproxy.cfg')]);
+  const promtool = join(dirname(needPrometheus()), 'promtool');
+  assert.match(must(promtool, ['check', 'config', path('prometheus/prometheus.yml')]), /\d\d rules found/);
+  must('sh', ['-n', path('nodes/a1.test/install.sh')]);
 });
 
 test('a sealed node lives and is not ready; an unsealed one is both', async (t) => {

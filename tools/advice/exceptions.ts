@@ -69,7 +69,11 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     pattern: /^systemctl (enable --now holdfast|edit holdfast|reload holdfast|status)$/,
     why: 'needs systemd',
   },
-  { pattern: /^(helm (repo add|install)|kubectl create secret) /, why: 'needs a Kubernetes cluster' },
+  { pattern: /^(for host in |ls nodes$|do$|done$|ssh root@|scp )/, why: 'needs the hosts of a deployment' },
+  {
+    pattern: /^(helm (repo add|install)|kubectl create secret|watch kubectl label) /,
+    why: 'needs a Kubernetes cluster',
+  },
   { pattern: /^etcdctl alarm (list|disarm)$/, why: 'needs an etcd cluster with a corrupt member' },
   {
     pattern: /^(mkdir -p raft|touch raft\/isolated)$/,

@@ -1,9 +1,11 @@
 /** What a reader supplies: values for placeholders, the operands that a sentence leaves out, files, and answers to prompts. */
+
 import { generateKeyPairSync } from 'node:crypto';
 import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { ANNS_TOKEN } from '@holdfast/core/backends/auth/github/testing/github';
 import { CLIENT, signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { passcodeOf } from '@holdfast/core/backends/engines/identity/mfa/testing/passcode';
+import { examplesIn } from '@holdfast/server/deploy/testing/example';
 import { generateKey } from 'openpgp';
 import * as clusters from './clusters.ts';
 import { activationToken, mount, OPERATION_TOKEN, PERFORMANCE, prepareWith, primary } from './clusters.ts';
@@ -36,6 +38,7 @@ const OPERANDS: Table<never> = [
   [/^transit import/, 'transit/keys/my-key @key.pem type=rsa-2048'],
   [/^ssh( |$)/, '-mode=ca -role=admins alice@web1'],
   [/^operator diagnose$/, '-config=PATH'],
+  [/^operator deploy generate/, 'deployment.hcl'],
   [/^operator migrate$/, '-config=migrate.hcl'],
   [/^recover/, 'payments/'],
   [/backup configure/, '-to=/var/backups nightly'],
@@ -164,6 +167,8 @@ const FILES: Table<(world: World) => Promise<string>> = [
     /^\S+\.asc/,
     async () => (await generateKey({ userIDs: { name: 'Alice' }, date: new Date('2020-01-01') })).publicKey,
   ],
+  [/^deployment\.hcl/, examplesIn('deploy.md')[0] ?? ''],
+  [/^holdfast-\S+\.tar\.gz/, 'the archive'],
   [/^\S+\.hcl/, 'path "secret/*" { capabilities = ["read"] }'],
   [/^\S+\.sh /, '#!/bin/sh\n'],
   [/^data.json/, '{"a": "b"}'],

@@ -1,4 +1,4 @@
-# The values of HashiCorp's Helm chart that all sites share. The deployment generator adds the image, the address, the number of
+# The values of HashiCorp's Helm chart that all sites share. The deployment generator adds the image, the address, the paths, the number of
 # replicas and the server's configuration. docs/kubernetes.md has the commands.
 global:
   tlsDisable: false
@@ -30,13 +30,16 @@ server:
 
   # The secret holds the files of nodes/ADDRESS and secrets/nodes/ADDRESS.
   volumes:
-    - name: tls
-      secret: { secretName: vault-tls }
+    - name: files
+      secret: { secretName: holdfast-files, defaultMode: 0440 }
+    # The pod of `helm test` is not in the group that may read those.
+    - name: ca
+      secret: { secretName: holdfast-files, items: [{ key: ca.pem, path: ca.pem }] }
   volumeMounts:
-    - { name: tls, mountPath: /vault/tls, readOnly: true }
+    - { name: ca, mountPath: /vault/ca, readOnly: true }
   extraEnvironmentVars:
-    VAULT_CACERT: /vault/tls/ca.pem
-    NODE_EXTRA_CA_CERTS: /vault/tls/ca.pem
+    VAULT_CACERT: /vault/ca/ca.pem
+    NODE_EXTRA_CA_CERTS: /vault/ca/ca.pem
 
   # Ready means unsealed, also on a DR secondary. Unlike the chart's default, this starts no process.
   readinessProbe:

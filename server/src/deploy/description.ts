@@ -64,6 +64,11 @@ export function publicHost({ publicAddr }: Description): string {
   return hostOf(publicAddr) ?? '';
 }
 
+/** Of a PostgreSQL witness. As in libpq, only its owner may have access to it. */
+export function passwordFileOf({ witness }: Description): string | undefined {
+  return witness?.value.type === 'postgresql' ? witness.value.address.passwordFile : undefined;
+}
+
 export function apiAddr(site: Site, host: string): string {
   return `https://${hostPortText({ host, port: site.ports.api })}`;
 }

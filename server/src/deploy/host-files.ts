@@ -1,7 +1,7 @@
 /** The systemd unit, log rotation and installation script of a host. The first two are the Debian package's, with this host's paths. */
 import { dirname } from 'node:path';
 import { asset } from './assets.ts';
-import { type Description, directoryOf } from './description.ts';
+import { type Description, directoryOf, passwordFileOf } from './description.ts';
 import { GENERATED_NOTICE, NODE_FILES } from './layout.ts';
 
 /** `installed` names the files that the server reads from its configuration directory. */
@@ -25,6 +25,7 @@ export function hostFiles(
     `${directories.log}/*.log`,
     ...audited.filter((path) => dirname(path) !== directories.log || !path.endsWith('.log')),
   ];
+  const passwords = installed.find((name) => `${config}/${name}` === passwordFileOf(description));
   const unit = asset('unit')
     .replaceAll('/etc/holdfast', config)
     .replace(/^(?=EnvironmentFile=)/m, `Environment=NODE_EXTRA_CA_CERTS=${config}/${NODE_FILES.ca}\n`)
@@ -53,7 +54,7 @@ done
 chown root:holdfast . ${installed.join(' ')}
 chmod 0750 .
 chmod 0640 ${installed.join(' ')}
-
+${passwords ? `chown holdfast ${passwords}\nchmod 0400 ${passwords}\n` : ''}
 install -D -m 0644 ${NODE_FILES.unit} /etc/systemd/system/holdfast.service
 install -D -m 0644 ${NODE_FILES.logrotate} /etc/logrotate.d/holdfast
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi

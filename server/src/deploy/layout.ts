@@ -21,7 +21,6 @@ export const NODE_FILES = {
 export const HELM = {
   release: 'vault',
   pods: 'app.kubernetes.io/instance=vault,component=server',
-  files: '/vault/tls',
   data: '/vault/data',
 } as const;
 

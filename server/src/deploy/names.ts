@@ -92,9 +92,8 @@ export function checked(
 ): string | undefined {
   if (given === undefined) return undefined;
   const value = kind.parse(given.value.trim());
-  // What precedes an "@" may be a password.
-  const shown = JSON.stringify(given.value.replace(/:[^/].*@/s, ':...@'));
-  if (value === undefined) findings.problem(given.place, `${what} must be ${kind.wanted}, not ${shown}`);
+  if (value === undefined)
+    findings.problem(given.place, `${what} must be ${kind.wanted}, not ${JSON.stringify(given.value)}`);
   return value;
 }
 

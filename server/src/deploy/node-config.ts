@@ -31,7 +31,7 @@ export function nodeConfig(
   findings: Findings,
 ): string {
   const { file, publicAddr, loadBalancers, witness } = description;
-  const folder = site.kubernetes ? HELM.files : directoryOf(description, 'config', host);
+  const folder = directoryOf(description, 'config', host);
   const bound = site.listenAddress ?? (site.kubernetes ? '::' : isIP(host) ? host : '0.0.0.0');
   const listening = (port: number) =>
     settings({
@@ -120,7 +120,9 @@ function raftItems(description: Description, site: Site, host: string, folder: s
 
 /** Reports each error and warning of the server's loader at the line of the description that caused it. */
 function validate(lines: readonly Line[], site: Site, findings: Findings): void {
-  for (const complaint of complaintsAbout(linesText(lines), site)) {
+  // The URL of a hook may be a reference, which only the host can resolve.
+  const text = linesText(lines).replace(/(?<=\burl += ")(?:env|file):\/\/[^"\\]*/g, 'https://hook.invalid');
+  for (const complaint of complaintsAbout(text, site)) {
     const [, line, message = complaint] = /^[^: ]+:(\d+):\d+: (.*)$/s.exec(complaint) ?? [];
     const from = lines[Number(line) - 1]?.from;
     findings.problem(from ? placeOf(site.place.file, from) : site.place, message);

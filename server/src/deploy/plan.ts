@@ -1,11 +1,12 @@
 /** Everything that `deploy generate` would change. Every refusal is made here, before a file is written. */
+
 import { readFileSync, statSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
 import { messageOf } from '@holdfast/api/values';
 import { authorityOf, certify } from './certificates.ts';
 import { type Change, changesOf, replacement } from './changes.ts';
-import type { Description, Site } from './description.ts';
+import { type Description, directoryOf, type Site } from './description.ts';
 import { checksum, Draft } from './draft.ts';
 import { haproxyConfig } from './haproxy.ts';
 import { helmValues } from './helm.ts';
@@ -15,6 +16,7 @@ import { checkChanges, type LockedSite, lockFiles, readLock, sealNames } from '.
 import { FILE_NAME } from './names.ts';
 import { nodeConfig } from './node-config.ts';
 import { prometheusFiles } from './prometheus.ts';
+import { regionNotes } from './safety.ts';
 import { sealKeyOf } from './seal-keys.ts';
 
 export type Options = {
@@ -41,6 +43,7 @@ export async function planFiles(description: Description, folder: string, option
   if (lock !== undefined) checkChanges(description, lock, options.changesSeal, draft);
   draft.findings.stopOnProblems();
 
+  draft.notes.push(...regionNotes(description));
   const issuing = { ...options, description, draft };
   const authority = await authorityOf(issuing, lock?.ca ?? '');
   const sites = description.sites.map((site, at) => draftSite(description, site, lock?.sites[at], draft));
@@ -89,8 +92,16 @@ function draftSite(
   for (const host of site.hosts) {
     for (const [name, content] of secrets) draft.want(`${LAYOUT.nodeSecrets(host)}/${name}`, content);
     const config = nodeConfig(description, site, host, key?.id ?? '', draft.findings);
+    const named = config.split(`${directoryOf(description, 'config', host)}/`).slice(1);
+    const lacking = named
+      .flatMap((rest) => /^[\w./-]+/.exec(rest) ?? [])
+      .filter((name) => !installed.includes(name));
+    if (lacking.length > 0 && host === site.hosts[0])
+      draft.notes.push(
+        `The nodes of site "${site.name}" need ${lacking.join(', ')} in their configuration directory. Add them to "files", or install them yourself.`,
+      );
     if (site.kubernetes) {
-      draft.want(LAYOUT.helm(site.name), helmValues(site, host, site.kubernetes.image, config));
+      draft.want(LAYOUT.helm(site.name), helmValues(description, site, host, site.kubernetes.image, config));
       continue;
     }
     const files = {

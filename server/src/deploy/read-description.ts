@@ -1,4 +1,5 @@
 /** Reads a description. Unlike in a server's configuration, an unknown, repeated or ineffective setting is a mistake. */
+
 import { dirname, resolve } from 'node:path';
 import { HclError, type HclItem, type HclObject } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
@@ -11,7 +12,9 @@ import { readWitness } from '../config/witness-stanza.ts';
 import { readBackup } from './backup-block.ts';
 import type { Description, Site } from './description.ts';
 import { block, isNamed, nameOf, objectOf } from './hcl-items.ts';
+import { refuseInlineSecrets } from './inline-secrets.ts';
 import * as names from './names.ts';
+import { checkSafety } from './safety.ts';
 
 /** What the top level sets for both sites, and a site for itself. */
 type Shared = Pick<Site, 'ports' | 'listenAddress' | 'seals' | 'config' | 'files'>;
@@ -44,9 +47,16 @@ class StrictFindings extends Findings {
 export function readDescription(file: string): Description {
   const findings = new StrictFindings();
   const root = treeOf(file, findings);
+  // First and alone, because other messages quote values.
+  refuseInlineSecrets(file, root?.items ?? [], findings);
+  findings.stopOnProblems();
   const description = root && readTop(new BlockReader(file, root, '', findings));
   findings.stopOnProblems();
   if (description === undefined) throw new Error('a description without findings is incomplete');
+  const at = (name: string) =>
+    placeOf(file, root?.items.find((item) => isNamed(item, name))?.keys[0]?.position ?? START);
+  checkSafety(description, at, findings);
+  findings.stopOnProblems();
   return description;
 }
 
