@@ -1,7 +1,7 @@
 /** Chooses what to show from what the cluster is and where the browser stands, and moves the user on. */
 import { type ReactNode, useEffect } from 'react';
 import { matchRoute, Route, Router, Switch, useLocation, useRouter, useSearchParams } from 'wouter';
-import { type Owner, redirectFor, type Screen } from './cluster/screen.ts';
+import { needsStatus, type Owner, redirectFor, type Screen } from './cluster/screen.ts';
 import { useCluster } from './cluster/use-cluster.ts';
 import { Fault } from './components/fault.tsx';
 import { Loading } from './components/page.tsx';
@@ -16,6 +16,7 @@ import { useNamespace, useSession, useStore } from './session/use-store.ts';
 import { Shell } from './shell/shell.tsx';
 
 const NamespaceGate = fetched<{ readonly children: ReactNode }>(() => import('./shell/namespace-gate.tsx'));
+const StatusLocked = fetched(() => import('./pages/dr/status-locked.tsx'));
 
 export function App() {
   const { screen } = useCluster();
@@ -54,7 +55,7 @@ function Pages() {
 
 /** Pages of another screen are never rendered, not even for a moment. */
 function Gate({ children }: { readonly children: ReactNode }) {
-  const { screen: reached, dr } = useCluster();
+  const { screen: reached, dr, locked } = useCluster();
   const screen = useStore(initialisingStore) ? 'uninitialized' : reached;
   const [path, go] = useLocation();
   const owner = useOwner(path);
@@ -69,6 +70,14 @@ function Gate({ children }: { readonly children: ReactNode }) {
   if (keys !== undefined) return <InitialKeysPage keys={keys} />;
   if (screen === 'connecting') return <Loading what="Loading the server status" />;
   if (redirect !== undefined) return null;
+  if (locked !== undefined && needsStatus(path))
+    return (
+      <div key="locked" className="page">
+        <Fault place={path}>
+          <StatusLocked />
+        </Fault>
+      </div>
+    );
   // A key of the role: components, and with them whatever was typed into them, do not survive a change. The login is the
   // same in every role, and shows before the role is known: what is being typed there stays.
   const role = screen === 'login' ? screen : `${screen}/${dr?.mode ?? ''}`;

@@ -5,6 +5,7 @@ import { isObject } from '@holdfast/api/values';
 import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { namespaceHeader, namespaceStore } from '../session/namespace.ts';
 import { currentToken, forgetSession } from '../session/session.ts';
+import { needsStatusToken, statusToken } from '../session/status-token.ts';
 import { endpointPath, endpointRequest, type FieldValues, type HttpRequest } from './endpoint-request.ts';
 import { ServerError } from './server-error.ts';
 
@@ -25,7 +26,7 @@ export type Answer = {
 export type CallOptions = {
   /** Where the backend is mounted, with its slash; see `endpointPath`. */
   readonly mount?: string;
-  /** A token in place of the session's; `null` sends none. */
+  /** A token in place of the session's; `null` sends none, unless a hardened server needs one for its status. */
   readonly token?: string | null;
   /** In place of the one that shows; '' is the root. */
   readonly namespace?: string | undefined;
@@ -49,7 +50,12 @@ export async function call(
   options: CallOptions = {},
 ): Promise<Answer> {
   const request = endpointRequest(endpoint, operation, values, options.mount, options.document);
-  return callPath(request, { ...options, namespace: options.namespace ?? namespaceOf(endpoint) });
+  const token = !options.token && needsStatusToken(endpoint, operation) ? statusToken() : undefined;
+  return callPath(request, {
+    ...options,
+    ...(token && { token }),
+    namespace: options.namespace ?? namespaceOf(endpoint),
+  });
 }
 
 /** As `call`, for a path that a user typed. */

@@ -63,6 +63,8 @@ export function reaches(acl: Json, { path, without, except, change, can, sudo, a
   for (const grant of grantsBelow(acl, path)) {
     if (without !== undefined && grant.path.startsWith(without)) continue;
     if (except?.test(grant.path.slice(path.length))) continue;
+    // These open no page of the area: a recovery has its own.
+    if (grant.capabilities.every((name) => name === 'recover' || name === 'sudo')) continue;
     if (sudo && !grant.capabilities.includes('sudo')) continue;
     if (!change || grant.capabilities.some((name) => CHANGING.includes(name))) return true;
   }

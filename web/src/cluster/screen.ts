@@ -23,15 +23,29 @@ export type Facts = {
   readonly seal: Seal | undefined;
   /** Undefined while it is not told: sealed, or switched off. */
   readonly dr: DrStatus | undefined;
+  /** Defined while the listener hides the status from this page. */
+  readonly locked?: Locked | undefined;
+};
+
+export type Locked = {
+  /** As far as sys/health tells. */
+  readonly role: 'primary' | 'secondary' | 'fenced' | 'other';
+  /** A token was sent. */
+  readonly isRefused: boolean;
 };
 
 export function screenFor(facts: Facts, loggedIn: boolean): Screen {
   if (facts.seal === undefined) return 'connecting';
   if (!facts.seal.initialized) return 'uninitialized';
   if (facts.seal.sealed) return 'sealed';
-  if (facts.dr?.role === 'fenced') return 'fenced';
-  if (facts.dr?.mode === 'secondary') return 'dr-secondary';
+  if ((facts.dr ?? facts.locked)?.role === 'fenced') return 'fenced';
+  if (facts.dr?.mode === 'secondary' || facts.locked?.role === 'secondary') return 'dr-secondary';
   return loggedIn ? 'app' : 'login';
+}
+
+/** Whether the page at `path` has nothing to show without the status of replication. Key holders need none. */
+export function needsStatus(path: string): boolean {
+  return /^\/(?:dr|dr-secondary|fenced)(?:\/|$)/.test(path) && path !== '/dr/key';
 }
 
 /** Where a screen begins. */

@@ -1,12 +1,13 @@
 /**
  * Asks the server every moment what it is, so that pages follow every change of role by themselves. The three
- * answers need no token. A step to another screen forgets what must not outlive it.
+ * answers need a token only on a hardened listener. A step to another screen forgets what must not outlive it.
  */
 
 import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
+import { STATUS_CLOSED } from '@holdfast/api/who-serves';
 import { type Answer, call, type Json } from '../api/call.ts';
 import { isUnanswered, ServerError } from '../api/server-error.ts';
 import { resumeCeremony } from '../session/ceremony.ts';
@@ -14,6 +15,7 @@ import { chrootStore, learnChroot } from '../session/namespace.ts';
 import { clearSecrets, keepSecret, secretsStore } from '../session/secrets.ts';
 import { learnServerTime } from '../session/server-clock.ts';
 import { forgetSession, sessionStore } from '../session/session.ts';
+import { hardenedStore, statusToken } from '../session/status-token.ts';
 import { createStore, type Store } from '../session/store.ts';
 import {
   type DrStatus,
@@ -27,7 +29,7 @@ import {
 import { addLag, type LagHistory } from './lag.ts';
 import { nextPatience, PATIENCE_MS_MIN, pauseMs } from './patience.ts';
 import { joinedAsSecondary, performanceIn } from './performance.ts';
-import { endsSession, keepsOperationToken, type Screen, screenFor } from './screen.ts';
+import { endsSession, keepsOperationToken, type Locked, type Screen, screenFor } from './screen.ts';
 import { RESTORED } from './words.ts';
 
 export type Cluster = {
@@ -39,6 +41,8 @@ export type Cluster = {
   readonly reachable: boolean;
   /** Whether the status of replication is switched off for this listener (`disabled path`). */
   readonly redacted: boolean;
+  /** Defined while a valid token would show it. */
+  readonly locked?: Locked | undefined;
   readonly lag: LagHistory;
   readonly screen: Screen;
   /** Ms since the page was opened, of the last answer. */
@@ -72,10 +76,13 @@ export const saidStore: Store<readonly string[]> = createStore<readonly string[]
 /** For the next answer. */
 let patienceMs = PATIENCE_MS_MIN;
 
-type Outcome = { readonly json?: Json; readonly error?: ServerError };
+type Outcome = { readonly json?: Json; readonly status?: number; readonly error?: ServerError };
 
 /** A listener with a chroot has no replication status, and would audit each refusal. */
 const UNASKED: Outcome = {};
+
+/** Only its status code tells a fenced primary from one that serves. */
+const FENCED_STATUS = 203;
 
 const ALL_OK = {
   standbycode: 200,
@@ -83,7 +90,7 @@ const ALL_OK = {
   uninitcode: 200,
   drsecondarycode: 200,
   performancestandbycode: 200,
-  fencedcode: 200,
+  fencedcode: FENCED_STATUS,
 } as const;
 
 /** Begins to watch; the answer ends it. */
@@ -103,7 +110,15 @@ export function watchCluster(): () => void {
   const now = (): void => void tick();
   // A page that comes back to the front shows the truth at once.
   document.addEventListener('visibilitychange', now);
-  const unsubscribe = [awaitedStore.subscribe(now), sessionStore.subscribe(settle)];
+  const onToken = (): void => {
+    if (hardenedStore.get()) queueMicrotask(now);
+  };
+  const unsubscribe = [
+    awaitedStore.subscribe(now),
+    sessionStore.subscribe(settle),
+    sessionStore.subscribe(onToken),
+    secretsStore.subscribe(onToken),
+  ];
   now();
   return () => {
     ended = true;
@@ -130,11 +145,17 @@ export async function refresh(): Promise<void> {
   const begun = performance.now();
   const options = { token: null, namespace: '', signal: AbortSignal.timeout(waitedMs) };
   const sent = Date.now();
+  const hasSentToken = hardenedStore.get() && statusToken() !== undefined;
   const [seal, health, replication] = await Promise.all([
     ask(() => call(sysSealStatus, 'read', {}, options)),
     ask(() => call(sysHealth, 'read', ALL_OK, options)),
     chrootStore.get() === '' ? ask(() => call(sysReplicationStatus, 'read', {}, options)) : UNASKED,
   ]);
+  const isDisabled = replication.error?.errors.includes(STATUS_CLOSED) ?? false;
+  if (isDisabled || seal.json?.['version'] === '' || health.json?.['cluster_name'] === '') {
+    hardenedStore.set(true);
+    if (!hasSentToken && statusToken() !== undefined) return refresh();
+  }
   const told = health.json === undefined ? undefined : parseHealth(health.json);
   // Without its status a standby would pass for a cluster with a login, and lead the visitor away from the link they opened.
   const isUnsure =
@@ -155,7 +176,6 @@ export async function refresh(): Promise<void> {
   if (isUnsure) return;
   if (told?.time !== undefined) learnServerTime(told.time, sent, Date.now());
   const at = performance.now();
-  const isDisabled = replication.error?.errors.some((line) => line.includes('disabled path')) ?? false;
   const redacted = isDisabled || chrootStore.get() !== '';
   const dr = drOf(replication.json);
   const last = redacted || seal.json['sealed'] === true ? undefined : before;
@@ -168,10 +188,21 @@ export async function refresh(): Promise<void> {
     performance: performanceIn(replication.json) ?? last?.performance,
     reachable: true,
     redacted,
+    locked:
+      isDisabled || (dr === undefined && last?.locked)
+        ? { role: roleIn(health) ?? before.locked?.role ?? 'other', isRefused: isDisabled && hasSentToken }
+        : undefined,
     lag: addLag(before.lag, dr, at),
     screen: before.screen,
     at,
   });
+}
+
+function roleIn({ json, status }: Outcome): Locked['role'] | undefined {
+  if (json === undefined) return undefined;
+  const mode = json['replication_dr_mode'];
+  if (status === FENCED_STATUS && json['write_lease_lapsed'] !== true) return 'fenced';
+  return mode === 'primary' || mode === 'secondary' ? mode : 'other';
 }
 
 function drOf(status: Json | undefined): DrStatus | undefined {
@@ -181,9 +212,10 @@ function drOf(status: Json | undefined): DrStatus | undefined {
   return typeof dr === 'object' && dr !== null ? parseDr({ ...dr }) : undefined;
 }
 
-async function ask(question: () => Promise<{ readonly data: Json }>): Promise<Outcome> {
+async function ask(question: () => Promise<Answer>): Promise<Outcome> {
   try {
-    return { json: (await question()).data };
+    const { data, status } = await question();
+    return { json: data, status };
   } catch (error) {
     return { error: error instanceof ServerError ? error : new ServerError(0, []) };
   }
@@ -196,8 +228,11 @@ function publish(next: Cluster): void {
   const token = keepsOperationToken(before.screen, screen)
     ? secretsStore.get()['operation-token']
     : undefined;
-  if (roleChanged(before, next)) clearSecrets();
+  const held = secretsStore.get()['operation-token'] ?? secretsStore.get()['status-token'];
+  const isNewRole = roleChanged(before, next);
+  if (isNewRole) clearSecrets();
   if (screen !== before.screen && endsSession(screen)) forgetSession(screen === 'sealed' ? 'sealed' : 'role');
+  if (isNewRole && held && hardenedStore.get()) keepSecret('status-token', held);
   if (token !== undefined) keepSecret('operation-token', token);
   if (screen !== 'connecting') resumeCeremony(screen === 'dr-secondary' || screen === 'fenced');
   clusterStore.set({ ...next, screen });
@@ -210,6 +245,8 @@ function publish(next: Cluster): void {
 
 /** A repair that begins or ends leaves the secondary a secondary. */
 function roleChanged(before: Cluster, next: Cluster): boolean {
+  // A promotion may end the token that has shown the status.
+  if (before.screen === 'dr-secondary' && next.locked?.role === 'primary') return true;
   if (before.dr === undefined || next.dr === undefined) return false;
   return before.dr.mode !== next.dr.mode || before.dr.setId !== next.dr.setId;
 }

@@ -4,6 +4,7 @@ import type { DrRole } from '@holdfast/api/dr-status';
 import type { Sighting } from '@holdfast/api/failover';
 import type { Tone } from '../components/tone.ts';
 import type { DrStatus, Seal } from './facts.ts';
+import type { Locked } from './screen.ts';
 
 export type Words = { readonly text: string; readonly tone: Tone };
 
@@ -23,10 +24,10 @@ const ROLE: Readonly<Record<DrRole, Words>> = {
   bootstrapping: { text: 'Becoming a DR secondary', tone: 'warning' },
 };
 
-export function roleWords(seal: Seal, dr: DrStatus | undefined): Words {
+export function roleWords(seal: Seal, dr: DrStatus | undefined, locked?: Locked): Words {
   if (!seal.initialized) return { text: 'Not initialized', tone: 'warning' };
   if (seal.sealed) return { text: 'Sealed', tone: 'warning' };
-  if (dr === undefined) return { text: 'Active', tone: 'neutral' };
+  if (dr === undefined) return WITHOUT_STATUS[locked?.role ?? 'other'];
   if (dr.source !== undefined) {
     const state = dr.source.state === 'starting' || dr.mode === 'bootstrapping' ? 'syncing' : 'not updating';
     return dr.source.state === 'following'
@@ -35,6 +36,13 @@ export function roleWords(seal: Seal, dr: DrStatus | undefined): Words {
   }
   return dr.role === 'primary' ? primaryWords(dr) : ROLE[dr.role];
 }
+
+const WITHOUT_STATUS: Readonly<Record<Locked['role'], Words>> = {
+  primary: { text: 'DR primary', tone: 'neutral' },
+  secondary: { text: 'DR secondary', tone: 'neutral' },
+  fenced: ROLE.fenced,
+  other: { text: 'Role unknown', tone: 'neutral' },
+};
 
 /** Green says that another cluster could take over. */
 function primaryWords({ protection, gaps }: DrStatus): Words {

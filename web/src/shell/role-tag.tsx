@@ -17,7 +17,7 @@ import { useStore } from '../session/use-store.ts';
  * only operators see them. Trouble that affects other users has a banner.
  */
 export function RoleTag() {
-  const { seal, dr, performance, health, reachable, screen } = useCluster();
+  const { seal, dr, performance, health, reachable, screen, locked } = useCluster();
   const isShown = useIsOperator() || screen !== 'app';
   const outage = useOutageTitle();
   const unknownSince = useUnknownSince();
@@ -32,7 +32,8 @@ export function RoleTag() {
   if (!reachable) return <Tag tone="danger">No response</Tag>;
   if (!isShown) return null;
   const ofPerformance = performanceWords(performance);
-  const ofDr = ofPerformance !== undefined && dr?.mode === 'disabled' ? undefined : roleWords(seal, dr);
+  const ofDr =
+    ofPerformance !== undefined && dr?.mode === 'disabled' ? undefined : roleWords(seal, dr, locked);
   const roles = [ofPerformance, ofDr].filter((role) => role !== undefined);
   const state = healthWords({
     isKnown: dr !== undefined && unknownSince === undefined,

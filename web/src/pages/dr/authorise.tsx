@@ -7,6 +7,7 @@ import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-ge
 import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { decodeToken, newOtp } from '../../api/operation-token.ts';
+import { ServerError } from '../../api/server-error.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { keyName } from '../../cluster/words.ts';
 import { Button } from '../../components/button.tsx';
@@ -48,34 +49,64 @@ export function Authorise() {
       </div>
     );
   }
-  const takePrepared = (prepared: string): void => {
-    noteCopied(prepared);
-    keepSecret('operation-token', prepared);
-  };
+  return <NewToken />;
+}
+
+function NewToken() {
+  const reading = useAttempt();
+  const isLocked = useCluster().locked !== undefined;
+  if (needsToken(reading.error)) {
+    return (
+      <>
+        <PreparedToken />
+        <p className="help">
+          This server requires an existing token. To let key holders generate one, add{' '}
+          <code>generate-operation-token</code> to <code>enable_unauthenticated_access</code> on its active
+          node, and send it SIGHUP.
+        </p>
+      </>
+    );
+  }
+  // The form would move, and lose what was pasted, if the ceremony turns out to be closed.
+  if (isLocked && reading.loading) return <Loading what="Requesting key shares" />;
   return (
     <>
-      <KeyHolders />
-      <details className="more">
+      <KeyHolders {...reading} />
+      <details className="more" open={isLocked}>
         <summary>I already have a token</summary>
-        <PastedToken
-          label="DR Operation Token"
-          help="An operation token of this cluster, or a batch token from the primary."
-          take={takePrepared}
-        />
+        <PreparedToken />
       </details>
     </>
   );
 }
 
-function KeyHolders() {
-  const { attempt, error, again } = useAttempt();
+/** Whether a key ceremony has refused this browser for want of a token. */
+export function needsToken(error: unknown): boolean {
+  return error instanceof ServerError && error.status === 403;
+}
+
+export function PreparedToken() {
+  const take = (prepared: string): void => {
+    noteCopied(prepared);
+    keepSecret('operation-token', prepared);
+  };
+  return (
+    <PastedToken
+      label="DR Operation Token"
+      help="An operation token of this cluster, or a batch token from the primary, such as the on-call token."
+      take={take}
+    />
+  );
+}
+
+function KeyHolders({ attempt, error, again }: ReturnType<typeof useAttempt>) {
   const nonce = useSecret('otp-nonce');
   const otp = useSecret('otp');
   if (attempt === undefined) {
     return error === undefined ? (
       <Loading what="Requesting key shares" />
     ) : (
-      <ErrorNotice error={error} title="This server requires an existing token" />
+      <ErrorNotice error={error} title="Key shares cannot be requested" />
     );
   }
   if (otp !== undefined && attempt.last?.outcome === 'completed' && attempt.last.nonce === nonce) {

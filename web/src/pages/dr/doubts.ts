@@ -68,6 +68,17 @@ function ofSecondary(cluster: Sighting, self: Sighting | undefined, now: number)
     ];
   }
   const epochs = (cluster.epoch ?? 0) - (self?.epoch ?? 0);
+  if (epochs === 0 && cluster.last_index === null) {
+    const known = `${name} may have newer data`;
+    return [
+      {
+        cluster,
+        title: `${known}.`,
+        text: 'It shows its last WAL entry only to a token. Compare it there.',
+        known,
+      },
+    ];
+  }
   const ahead = (cluster.last_index ?? 0) - (self?.last_index ?? 0);
   if (epochs < 0 || (epochs === 0 && ahead <= 0)) return [];
   const has = epochs > 0 ? 'data of a later epoch' : countedText(ahead, 'more WAL entry', 'more WAL entries');

@@ -7,6 +7,7 @@ import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components
 import { useNow } from '../../components/use-now.ts';
 import { WhichCluster } from '../replication/role-button.tsx';
 import { contactTitle } from '../secondary/contact-title.ts';
+import { needsToken, PreparedToken } from './authorise.tsx';
 import { KeyForm, useAttempt } from './key-form.tsx';
 
 export default function Key() {
@@ -35,6 +36,12 @@ function Request() {
   const { dr, seal } = useCluster();
   const here = useThisCluster();
   const now = useNow();
+  if (needsToken(error))
+    return (
+      <Card title="This server accepts key shares only with a valid token">
+        <PreparedToken />
+      </Card>
+    );
   if (attempt === undefined)
     return error === undefined ? <Loading what="Loading the request" /> : <ErrorNotice error={error} />;
   if (attempt.last?.outcome === 'completed' && attempt.last.nonce === nonce) {

@@ -11,7 +11,7 @@ export function NotEnabled({ type }: { readonly type: ReplicationType }) {
   if (redacted) {
     return (
       <Notice tone="warning" title="The replication status is disabled on this listener.">
-        Use the address of a listener that exposes it.
+        Log in to the root namespace, or use the address of a listener that exposes it.
       </Notice>
     );
   }

@@ -1,0 +1,24 @@
+/** Stands in for a replication page until this browser has a token to which a hardened listener shows the status. */
+import { useCluster } from '../../cluster/use-cluster.ts';
+import { Notice, PageHeader } from '../../components/page.tsx';
+import { Authorised } from './authorised.tsx';
+
+export default function StatusLocked() {
+  const { locked } = useCluster();
+  return (
+    <>
+      <PageHeader title="A token is required">
+        This listener shows the replication status only to a valid token, such as the on-call token.
+      </PageHeader>
+      <Authorised>
+        {() =>
+          locked?.isRefused && (
+            <Notice tone="danger" live title="This cluster refuses the token.">
+              It has expired, was revoked, or does not belong to the root namespace of this cluster.
+            </Notice>
+          )
+        }
+      </Authorised>
+    </>
+  );
+}

@@ -1,0 +1,23 @@
+/** The token for endpoints that are public by default, and that a hardened server opens only to a valid token. */
+import { accessIn, type Endpoint, type OperationName } from '@holdfast/api';
+import { secretsStore } from './secrets.ts';
+import { currentToken } from './session.ts';
+import { createStore, type Store } from './store.ts';
+
+/** Whether the listener has hidden something from this page. Until then its status is polled without a token. */
+export const hardenedStore: Store<boolean> = createStore(false);
+
+const STATUS = /^(?:replication\/|health$|seal-status$)/;
+const CEREMONY = /\/(?:generate-operation-token|lost-rekey)\//;
+
+export function statusToken(): string | undefined {
+  const secrets = secretsStore.get();
+  return secrets['operation-token'] || currentToken() || secrets['status-token'];
+}
+
+export function needsStatusToken({ backend, path, operations }: Endpoint, operation: OperationName): boolean {
+  const declaration = operations[operation];
+  if (backend !== 'sys' || !declaration || accessIn(declaration, 'dr-secondary') !== 'unauthenticated')
+    return false;
+  return CEREMONY.test(path) || (hardenedStore.get() && STATUS.test(path));
+}
