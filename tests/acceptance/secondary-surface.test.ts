@@ -171,14 +171,15 @@ test('a DR secondary writes nothing to audit devices and keeps a record of its o
   assert.ok(!kept.includes(token), 'the record shows the token');
 });
 
-test('status endpoints can be switched off for a listener', async (t) => {
+test('a listener can close the status endpoints to anonymous callers', async (t) => {
   const a = await startSite(t, 'a', { listenerConfig: '  disable_replication_status_endpoints = true' });
   for (const path of [
     'sys/replication/status',
     'sys/replication/dr/status',
     'sys/replication/performance/status',
   ]) {
-    const answer = await a.call('GET', path);
+    await a.must('GET', path);
+    const answer = await a.call('GET', path, undefined, { token: '' });
     assert.equal(answer.status, 404, path);
     assert.deepEqual(answer.json.errors, ['disabled path'], path);
   }

@@ -1,0 +1,114 @@
+/** Which token each command uses on hardened servers, and how key holders fail over without one. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
+import { until } from '../../tools/cluster/node.ts';
+import { inSync, type Site, startPair } from './site.ts';
+
+const DR = 'sys/replication/dr';
+const SWITCHES = [
+  'disable_replication_status_endpoints',
+  'redact_addresses',
+  'redact_cluster_name',
+  'redact_version',
+];
+
+async function reload(
+  { node }: Site,
+  change: (text: string) => string,
+  path: string,
+  status: number,
+): Promise<void> {
+  const file = join(node.folder, 'holdfast.hcl');
+  writeFileSync(file, change(readFileSync(file, 'utf8')));
+  node.signal('SIGHUP');
+  await until('the reload', async () => (await node.call('GET', path)).status === status);
+}
+
+function harden(site: Site): Promise<void> {
+  const lines = SWITCHES.map((name) => `\n${name} = true`).join('');
+  const change = (text: string) =>
+    `enable_unauthenticated_access = []\n${text.replace('listener "tcp" {', `$&${lines}`)}`;
+  return reload(site, change, `${DR}/status`, 404);
+}
+
+function openCeremony(site: Site): Promise<void> {
+  const change = (text: string) => text.replace('[]', '["generate-operation-token"]');
+  return reload(site, change, `${DR}/secondary/generate-operation-token/attempt`, 200);
+}
+
+/** Returns both streams. */
+async function operator(
+  site: Site,
+  line: string,
+  { token = '', stdin = '', code = 0 } = {},
+): Promise<string> {
+  const { status, stdout, stderr } = await site.cli(['operator', ...line.split(' ')], { token, stdin });
+  assert.equal(status, code, `${line}\n${stdout}${stderr}`);
+  return stdout + stderr;
+}
+
+test('hardened clusters change roles with the on-call token, or with key shares', async (t) => {
+  const { a, b } = await startPair(t);
+  await a.must('PUT', 'sys/policies/acl/on-call', { policy: ON_CALL_POLICY });
+  await a.must('PUT', 'auth/token/roles/on-call', ON_CALL_ROLE);
+  const create = async (ttl: string): Promise<string> =>
+    (await a.must('PUT', 'auth/token/create/on-call', { ttl })).auth.client_token;
+  const [token, expired] = [await create('8h'), await create('1s')];
+  const shares = `${a.keys.join('\n')}\n`;
+  await inSync(a, b);
+  await Promise.all([a, b].map(harden));
+  const reaches = (site: Site, field: string, value: string) =>
+    until(
+      value,
+      async () => (await site.call('GET', `${DR}/status`, undefined, { token })).json.data?.[field] === value,
+    );
+  const inspect = async (site: Site) => {
+    for (const line of ['dr status', 'dr stranded', 'dr auto-failover status', 'raft list-peers'])
+      await Promise.all([
+        operator(site, line, { token }),
+        operator(site, `${line} -dr-token=-`, { stdin: `${token}\n` }),
+      ]);
+  };
+
+  await inspect(a);
+  await inspect(b);
+  const status = await operator(b, 'dr status', { token });
+  for (const row of [/^failover /m, /^switchover /m, /^follow /m, /^recover +no /m, /^promote +yes /m])
+    assert.match(status, row);
+  for (const line of ['dr status', 'dr serving', 'performance status', 'dr failover -dry-run'])
+    assert.match(await operator(b, line, { code: 2 }), /Set VAULT_TOKEN to the on-call token/, line);
+  assert.match((await b.cli(['status'], { token: '' })).stdout, /^Replication +unknown/m);
+  assert.match(await operator(a, 'rekey -status', { code: 2 }), /Set VAULT_TOKEN to the on-call token/);
+  await operator(a, 'rekey -status', { token });
+
+  await a.stop('SIGKILL');
+  await until(
+    'the expiry',
+    async () => (await b.call('GET', `${DR}/status`, undefined, { token: expired })).status === 404,
+  );
+  await until(
+    'the link is down',
+    async () => (await b.must('GET', `${DR}/failover`)).data.possible === 'yes',
+  );
+  assert.match(
+    await operator(b, 'dr failover', { token: expired, stdin: shares, code: 2 }),
+    /enable_unauthenticated_access/,
+  );
+  await openCeremony(b);
+  assert.match(await operator(b, 'dr failover', { token: expired, stdin: shares }), /in epoch 2/);
+
+  await a.node.start();
+  await a.unseal();
+  await reaches(a, 'role', 'fenced');
+  await inspect(a);
+  await operator(a, 'generate-root -dr-token -status', { token });
+  await operator(a, `dr follow -dr-token=${token}`);
+  await reaches(a, 'state', 'stream-wals');
+
+  await b.stop('SIGKILL');
+  await openCeremony(a);
+  assert.match(await operator(a, 'dr promote', { stdin: shares }), /primary, in epoch 3/);
+});
