@@ -42,7 +42,11 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   ],
   [
     /^token create .*-role/,
-    commands('write -f auth/token/roles/failover-handler', 'write -f auth/token/roles/app'),
+    commands(
+      'write -f auth/token/roles/failover-handler',
+      'write -f auth/token/roles/app',
+      'write -f auth/token/roles/on-call',
+    ),
   ],
   [/^audit (list|disable)|audit-hash/, commands('audit enable file file_path=stdout')],
   [/^namespace (?!create (\S+ )?engineering$)(list|.*engineering)/, engineering],
