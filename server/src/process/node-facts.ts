@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { PUBLIC_NAME } from '@holdfast/api/doctor/report';
 import { pem, pemBlocks } from '@holdfast/api/pem';
+import { ENTRY_BYTES_MAX } from '@holdfast/core/base/limits';
 import { goDuration } from '@holdfast/core/base/time';
 import type { NodeFacts } from '@holdfast/core/replication/operations/deps';
 import { isLoopback } from '../config/address.ts';
@@ -66,7 +67,7 @@ function ofDeployment(config: ServerConfig): Values {
   const fence = safety.writeLease;
   return {
     public_addr: config.publicAddr,
-    max_entry_size: config.entryBytesMax,
+    max_entry_size: config.entryBytesMax ?? ENTRY_BYTES_MAX,
     default_lease_ttl: goDuration(config.defaultLeaseTtlMs),
     max_lease_ttl: goDuration(config.maxLeaseTtlMs),
     default_max_request_duration: goDuration(config.defaultMaxRequestMs),
