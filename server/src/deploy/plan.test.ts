@@ -237,10 +237,23 @@ test('the Helm values give a site a Raft cluster that finds its pods and has its
   );
 });
 
+test('a shared region and a secret beside the description are pointed out', async (t) => {
+  const { plan, write } = workspace(t);
+  const seal = (region: string) => `seal "awskms" { region = "${region}", kms_key_id = "alias/a" }`;
+  write('token', 'x');
+  const shared = await plan({ seal: seal('eu-west-1'), more: 'files = ["token"]' });
+  assert.match(shared.notes.join(), /Both seals are in the region eu-west-1.*git does not ignore token/);
+  const apart = await plan({
+    seal: seal('eu-west-1'),
+    second: `site "b" { hosts = "x,y,z", ${seal('us-east-1')} }`,
+  });
+  assert.match(apart.notes.join(), /^The backup is in the region of the seal of b/);
+});
+
 test('the examples of the manual are accepted', async (t) => {
   const { plan, write } = workspace(t);
-  for (const name of ['witness-ca.pem', 'secrets/witness-password', 'secrets/transit-token'])
-    write(name, 'x');
+  for (const name of ['secrets/witness-password', 'secrets/transit-token']) write(name, 'x');
+  write('witness-ca.pem', (await certify('CN=witness')).pem);
   const [seal = '', more = ''] = examplesIn('deploy-reference.md');
   const [second = ''] = examplesIn('kubernetes.md');
   for (const given of [examplesIn('deploy.md').join(''), { seal, more }, { second }])

@@ -1,9 +1,11 @@
 /** Everything that `deploy generate` would change. Every refusal is made here, before a file is written. */
 
 import { readFileSync, statSync } from 'node:fs';
-import { basename, relative } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
 import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
+import { certificatesIn } from './certificate-check.ts';
 import { authorityOf, certify } from './certificates.ts';
 import { type Change, changesOf, replacement } from './changes.ts';
 import { type Description, directoryOf, type Site } from './description.ts';
@@ -11,9 +13,9 @@ import { checksum, Draft } from './draft.ts';
 import { haproxyConfig } from './haproxy.ts';
 import { helmValues } from './helm.ts';
 import { hostFiles } from './host-files.ts';
-import { GENERATED_NOTICE, LAYOUT, NODE_FILES } from './layout.ts';
+import { GENERATED_NOTICE, isSecret, LAYOUT, NODE_FILES } from './layout.ts';
 import { checkChanges, type LockedSite, lockFiles, readLock, sealNames } from './lock.ts';
-import { FILE_NAME } from './names.ts';
+import { FILE_NAME, isWithin } from './names.ts';
 import { nodeConfig } from './node-config.ts';
 import { prometheusFiles } from './prometheus.ts';
 import { regionNotes } from './safety.ts';
@@ -70,7 +72,7 @@ export async function planFiles(description: Description, folder: string, option
     files: Object.fromEntries(tracked.map(([path, { content }]) => [path, checksum(content)])),
   }).flatMap(([path, text]) => replacement(draft, path, Buffer.from(text)));
   const { isNew, notes, unsigned } = draft;
-  return { isNew, notes, unsigned, changes: [...changes, ...locks] };
+  return { isNew, notes: [...new Set(notes)], unsigned, changes: [...changes, ...locks] };
 }
 
 function draftSite(
@@ -119,7 +121,7 @@ function draftSite(
 }
 
 /** Those of `files`, by name. All count as secrets. */
-function suppliedFiles(site: Site, { findings, folder }: Draft): Map<string, Buffer> {
+function suppliedFiles(site: Site, { findings, folder, notes }: Draft): Map<string, Buffer> {
   const files = new Map<string, Buffer>();
   for (const { value: path, place } of site.files) {
     const name = basename(path);
@@ -131,7 +133,13 @@ function suppliedFiles(site: Site, { findings, folder }: Draft): Map<string, Buf
       const stats = statSync(path);
       if (!stats.isFile() || stats.size > FILE_BYTES_MAX)
         throw new Error('it is not a regular file of at most 1 MiB');
-      files.set(name, readFileSync(path));
+      const content = readFileSync(path);
+      const isCertificate = certificatesIn(content).length > 0 && !pemText(content).includes('PRIVATE KEY');
+      if (!isCertificate && isWithin(path, resolve(folder)) && !isSecret(relative(folder, path)))
+        notes.push(
+          `git does not ignore ${relative(folder, path)}. If it is a secret, move it to ${LAYOUT.secrets}/.`,
+        );
+      files.set(name, content);
     } catch (error) {
       findings.problem(place, `"files" cannot include ${JSON.stringify(name)}: ${messageOf(error)}`);
     }
