@@ -81,11 +81,12 @@ class ProductionSite extends Site {
       ? !options.token
       : method === 'GET' && STATUS.test(path) && options.token === '';
     if (!isClosed) return super.call(method, path, body, options);
-    // After an activation or a restore, the token of another site is the valid one.
-    for (const token of new Set([
+    // An activation or a restore replaces the valid token with another site's, also between two attempts.
+    const tokens = new Set([
       onCallTokens.get(this.rootToken) ?? this.rootToken,
       ...[...onCallTokens.values()].reverse(),
-    ])) {
+    ]);
+    for (const token of [...tokens, ...tokens]) {
       const answer = await super.call(method, path, body, { ...options, token });
       if (!/permission denied|disabled path/.test(answer.text)) return answer;
     }

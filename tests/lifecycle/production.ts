@@ -27,6 +27,7 @@ export function clusterOf(production: Production, at: 0 | 1, software: Software)
     newStanzas: '',
     create,
   });
+  cluster.isHardened = true;
   cluster.servers = servers.map(({ node }, n) => new Host(production, node, `${name}-${n + 1}`));
   cluster.everyServer.push(...cluster.servers);
   return cluster;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
-import type { AnyJson } from './api.ts';
+import type { Answer, AnyJson } from './api.ts';
 import { until } from './node.ts';
 import { insist, type Site } from './site.ts';
 
@@ -33,6 +33,8 @@ export class Cluster<S extends Site = Site> {
   /** The members. */
   servers: readonly S[];
   threshold = 2;
+  /** Whether its listeners redact addresses. */
+  isHardened = false;
   keys: readonly string[] = [];
   /** The shares of a rekey that this secondary is about to receive. */
   nextKeys: readonly string[] | undefined;
@@ -154,13 +156,12 @@ export class Cluster<S extends Site = Site> {
   active(): Promise<S> {
     return eventually(async () => {
       const views = await Promise.all(this.servers.map((server) => server.call('GET', 'sys/leader')));
-      const claimants = this.servers.filter((_, at) => this.isLone || views[at]?.json.is_self);
-      // A listener may redact the address. Then exactly one node has to say that it is active.
-      const isRedacted = claimants.length === 1 && views.every(({ json }) => json.leader_address === '');
-      const active =
-        this.isLone || isRedacted
-          ? claimants[0]
-          : this.servers.find(({ node }) => views.every(({ json }) => json.leader_address === node.address));
+      const claimants = this.servers.filter((_, at) => views[at]?.json.is_self);
+      // A hardened listener may redact the address. Then exactly one node has to say that it is active.
+      const names = ({ json }: Answer, server: S) =>
+        json.leader_address === server.node.address ||
+        (this.isHardened && json.leader_address === '' && claimants.length === 1 && claimants[0] === server);
+      const active = this.servers.find((server) => this.isLone || views.every((view) => names(view, server)));
       return active ?? assert.fail(`${this.name} has no active node: ${views.map(({ text }) => text)}`);
     });
   }

@@ -189,6 +189,7 @@ export class Deployment {
     writeFileSync(join(this.folder, DESCRIPTION), this.#describe(witness));
     await this.deploy('generate');
     for (const [at, site] of this.sites.entries()) {
+      site.isHardened = true;
       site.servers = hostsOf(at).map((host) => new Site(this.#createNode(host)));
       for (const server of site.servers) this.ship(server);
     }
