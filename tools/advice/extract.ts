@@ -25,6 +25,8 @@ const GROUPS = ['', 'operator dr ', 'operator ', 'operator raft ', 'operator per
 /** Quoted messages may begin like a command: `namespace not found`. */
 const SENTENCE =
   / (?:is|are|was|has|not|already|must|can|cannot|failed|of|the|to|in|and|deleted peers\.json)(?:[ ;:]|$)/;
+/** Not the command `operator seal`. */
+const SEAL_STANZA = /^seal "/;
 /** The last two words of each command, such as `filter set`. */
 const ENDINGS = commandNames().flatMap((name) => /\S+ \S+$/.exec(name) ?? []);
 const FENCED = /^( *)```(\w*).*\n([\s\S]*?)^ *```$/gm;
@@ -129,7 +131,7 @@ function isMistyped(text: string): boolean {
 /** The whole command line that `text` stands for, if it is one. */
 function commandOf(text: string): string | undefined {
   if (/^(?:\w+=\S+ )*holdfast \S/.test(text)) return text;
-  if (!text.includes(' ') || SENTENCE.test(text)) return undefined;
+  if (!text.includes(' ') || SENTENCE.test(text) || SEAL_STANZA.test(text)) return undefined;
   if (PROGRAM.test(text)) return text;
   const wordsOf = (group: string) => (find(`${group}${text}`.split(' '))?.length ?? 0) - group.length;
   const [group = ''] = GROUPS.toSorted((a, b) => wordsOf(b) - wordsOf(a));

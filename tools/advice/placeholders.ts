@@ -1,6 +1,7 @@
 /** What a reader supplies: values for placeholders, the operands that a sentence leaves out, files, and answers to prompts. */
 
 import { generateKeyPairSync } from 'node:crypto';
+import { ON_CALL, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
 import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { ANNS_TOKEN } from '@holdfast/core/backends/auth/github/testing/github';
 import { CLIENT, signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
@@ -150,6 +151,7 @@ const FILES: Table<(world: World) => Promise<string>> = [
     async (world) => activationToken(await world.once(clusters.performancePrimary), PERFORMANCE),
   ],
   [/^token.txt/, async (world) => (await world.once(primary)).token],
+  [/^on-call-token /, onCallToken],
   [/^source-token.txt/, async ({ source }) => source.token.id],
   [/^activation.txt/, drActivation],
   [/^key.txt/, (world) => world.once(unlockKey)],
@@ -313,4 +315,11 @@ async function jwt(world: World): Promise<string> {
 async function strandedSet(world: World, site: Site): Promise<string> {
   const token = site.vault.core.nodeState() === 'dr-secondary' ? ` -dr-token=${OPERATION_TOKEN}` : '';
   return shown(`operator dr stranded${token}`, /^\d+-\w+/m)(world, site);
+}
+
+async function onCallToken(world: World): Promise<string> {
+  const site = await world.once(primary);
+  await site.write(`sys/policies/acl/${ON_CALL}`, { policy: ON_CALL_POLICY });
+  await site.write(`auth/token/roles/${ON_CALL}`, ON_CALL_ROLE);
+  return (await site.write(`auth/token/create/${ON_CALL}`)).auth.client_token;
 }
