@@ -39,7 +39,7 @@ server:
     - { name: ca, mountPath: /vault/ca, readOnly: true }
   extraEnvironmentVars:
     VAULT_CACERT: /vault/ca/ca.pem
-    NODE_EXTRA_CA_CERTS: /vault/ca/ca.pem
+    SSL_CERT_FILE: /vault/ca/ca.pem
 
   # Ready means unsealed, also on a DR secondary. Unlike the chart's default, this starts no process.
   readinessProbe:

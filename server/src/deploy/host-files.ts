@@ -26,9 +26,10 @@ export function hostFiles(
     ...audited.filter((path) => dirname(path) !== directories.log || !path.endsWith('.log')),
   ];
   const passwords = installed.find((name) => `${config}/${name}` === passwordFileOf(description));
+  // The system's CA directories still apply. NODE_EXTRA_CA_CERTS would cause a warning at each start.
   const unit = asset('unit')
     .replaceAll('/etc/holdfast', config)
-    .replace(/^(?=EnvironmentFile=)/m, `Environment=NODE_EXTRA_CA_CERTS=${config}/${NODE_FILES.ca}\n`)
+    .replace(/^(?=EnvironmentFile=)/m, `Environment=SSL_CERT_FILE=${config}/${NODE_FILES.ca}\n`)
     .replace(
       /(?:^#.*\n)*^ReadWritePaths=.*/m,
       `ReadWritePaths=${writable.map((path) => `-${path}`).join(' ')}`,

@@ -52,7 +52,7 @@ test('a node loads its hardened files without a warning, and secrets stay in sec
   }
   assert.equal(read('.gitignore'), '*.bak\n/secrets/\n');
   assert.ok(read('etc/holdfast.service').includes(`\nReadWritePaths=-${path('data')} -/var/log/holdfast\n`));
-  assert.ok(read('etc/holdfast.service').includes(`NODE_EXTRA_CA_CERTS=${path('etc/ca.pem')}\n`));
+  assert.ok(read('etc/holdfast.service').includes(`SSL_CERT_FILE=${path('etc/ca.pem')}\n`));
   assert.deepEqual((await generate(lines)).changes, []);
 
   chmodSync(path(KEY), 0o644);
