@@ -14,7 +14,7 @@ export type SecretName =
   | 'seen-nonce'
   /** What the attempt has produced, once it is decoded or decrypted. */
   | 'attempt-token'
-  /** The operation token of the previous role. A hardened listener shows the report only with it. */
+  /** The operation token from before a role change or a new attempt. A hardened server still needs it. */
   | 'status-token'
   /** The one that operations use. It may also have been pasted. */
   | 'operation-token';

@@ -165,6 +165,9 @@ function Start({
       const answer = await call(sysGenerateOperationTokenAttempt, 'update', body, { token: null });
       const started = parseAttempt(answer.data);
       onStarted(started);
+      // A hardened server takes the key shares only with the token that has started the attempt.
+      const held = secretsStore.get()['operation-token'];
+      if (held) keepSecret('status-token', held);
       dropSecrets('operation-token', 'attempt-token');
       keepSecret('otp-nonce', started.nonce);
       keepSecret('pgp-fingerprint', started.pgpFingerprint);
