@@ -48,6 +48,6 @@ function findingOf(own: RoleInEpoch, status: number, health: Fields): Finding {
   if (set !== own.set) return ['elsewhere', `reaches ${name}, the primary of another replication set`];
   // Two promotions can have one counter. Any cluster but the primary may be behind.
   return id === own.epochId || (own.role !== 'primary' && counter > own.epoch)
-    ? ['reaches', `reaches ${name}, the primary in epoch ${counter}`]
+    ? ['reaches', `reaches ${given === '' ? '' : `${name}, `}the primary in epoch ${counter}`]
     : ['elsewhere', `reaches ${name} in epoch ${counter}, not the primary of epoch ${own.epoch}`];
 }
