@@ -46,7 +46,7 @@ test('no text is explained that no source has', () => {
   assert.deepEqual(staleTexts('- `this was removed long ago` (503): Wait.', ''), [
     'this was removed long ago',
   ]);
-  const sources = globSync('{core,server}/src/**/*.ts', { cwd: ROOT })
+  const sources = globSync(['{core,server}/src/**/*.ts', 'api/src/who-serves.ts'], { cwd: ROOT })
     .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
     .map((path) => read(path).replace(/\\'/g, "'"))
     .join('\n');
