@@ -55,6 +55,7 @@ export async function openVault(options: {
   readonly log?: ServerLog;
   readonly registry: MetricsRegistry;
   readonly release: Release;
+  readonly selfInit?: CoreConfig['selfInit'];
   readonly edges: VaultEdges;
   readonly workers?: VaultDeps['workers'];
   readonly storageFailed: (reason: string) => void;
@@ -66,7 +67,7 @@ export async function openVault(options: {
   const { env, log, registry, edges } = options;
   const { storage } = options.current();
   const deps: Omit<VaultDeps, 'env' | 'ledger' | 'place' | 'handlers'> = {
-    config: coreConfig(options.current, options.release),
+    config: coreConfig(options),
     ...edges,
     loadRegex,
     ...(options.workers && { workers: options.workers }),
@@ -86,7 +87,7 @@ export async function openVault(options: {
       waiting: options.waiting,
       vault: (node) => ({
         ...deps,
-        config: coreConfig(options.current, options.release, node.id),
+        config: coreConfig(options, node.id),
         hostFacts: () => standbyFacts(options.current(), node.isMember()),
         handlers: loadHandlers,
       }),
@@ -142,7 +143,10 @@ async function loadHandlers(): Promise<Handlers> {
 }
 
 /** Getters, because SIGHUP changes some of it. */
-function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = () => ''): CoreConfig {
+function coreConfig(
+  { current, release, selfInit }: Parameters<typeof openVault>[0],
+  raftNodeId = () => '',
+): CoreConfig {
   const start = current();
   const { type } = start.storage;
   const raft = 'raft' in start.storage ? start.storage.raft : undefined;
@@ -153,6 +157,7 @@ function coreConfig(current: () => ServerConfig, release: Release, raftNodeId = 
     defaultLeaseTtlMs: start.defaultLeaseTtlMs,
     maxLeaseTtlMs: start.maxLeaseTtlMs,
     ...release,
+    selfInit,
     storageType: type,
     get raftNodeId() {
       return raftNodeId();

@@ -3,9 +3,11 @@
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { HTTP_REQUESTS_IN_FLIGHT_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
+import { createScope } from '@holdfast/core/base/scope';
 import type { Vault } from '@holdfast/core/node/vault';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
 import { gaugeState } from '@holdfast/core/requests/system/state-gauges';
@@ -40,6 +42,7 @@ import { systemClock, systemEntropy, systemTimers } from './process/world.ts';
 import type { Registration } from './registration/registration.ts';
 import type { Release } from './release.ts';
 import { Seals } from './seal/seals.ts';
+import { SelfInit } from './self-init.ts';
 import { sumThread } from './snapshot/sum-thread.ts';
 import { openThreadPrograms } from './threads/programs.ts';
 import type { Witness } from './witness/witness.ts';
@@ -138,6 +141,8 @@ export async function startServer(options: {
   let sealsConfig = config.seals;
   const seals = new Seals(config.seals, log.named('seal'));
   const versions = new VersionClient(log.named('core'));
+  const selfInit = new SelfInit(config, env);
+  const founding = createScope();
   let open: OpenVault | undefined;
   let witness: Witness | undefined;
   let forwarded: ClusterListener | undefined;
@@ -158,6 +163,7 @@ export async function startServer(options: {
   };
   const closeAll = async (): Promise<void> => {
     start.resolve();
+    await founding.end();
     const deregistered = registration?.stop();
     front.closeConnections();
     const drained = Promise.all([
@@ -215,6 +221,7 @@ export async function startServer(options: {
             listeners.map((listener) => listener.settings()),
           ),
       },
+      selfInit: selfInit.shown,
       workers: workers?.writer,
       storageFailed: options.storageFailed,
       waiting() {
@@ -226,9 +233,7 @@ export async function startServer(options: {
     await clearScratch(config.storage, env.log.named('backup'));
     if (config.storage.kind === 'embedded')
       stopMeasuring = reportDisk(registry, config.storage.path, () => handler?.core.raft !== undefined);
-    if (config.unobeyed !== undefined && open.vault.core.nodeState() === 'uninitialized') {
-      throw new Error(`a new node does not start with unsupported settings:\n${config.unobeyed.join('\n')}`);
-    }
+    await selfInit.atStart(open.vault);
     if (open.vault.forwardedBy !== undefined && config.storage.type !== 'raft') {
       forwarded = await clusterPort?.serve(forStandbys);
     }
@@ -244,6 +249,16 @@ export async function startServer(options: {
   const { vault } = open;
   handler = vault;
   start.resolve();
+  founding.run(
+    async (signal) => {
+      if (!(await selfInit.isFounder(vault, signal))) return;
+      // Neither clients nor joining nodes see a cluster that is half configured.
+      handler = undefined;
+      await selfInit.run(vault);
+      handler = vault;
+    },
+    (error) => options.storageFailed(messageOf(error)),
+  );
   return {
     vault,
     env,

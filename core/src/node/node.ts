@@ -4,6 +4,7 @@
  * Two locks order the transitions. The seal's mutex serialises unseal, takeover, seal and retirement. The gate serialises
  * whatever starts or stops a role, and holds client requests meanwhile.
  */
+
 import type { NodeState } from '@holdfast/api';
 import { assert } from '../base/assert.ts';
 import { type Bytes, wipe } from '../base/bytes.ts';
@@ -23,6 +24,7 @@ import type { RequestWorkers } from '../requests/serving/request-workers.ts';
 import type { ServingScope } from '../requests/serving/serving-scope.ts';
 import { StandbyReads } from '../requests/serving/standby-reads.ts';
 import type { WriteAccess } from '../storage/seal/control.ts';
+import { mustBeFinishedOrOwn } from '../storage/seal/self-init-marker.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
 import type { Conversions } from './conversions.ts';
 import type { HaMode } from './ha-mode.ts';
@@ -232,6 +234,8 @@ export class Node {
   async #start(continues: boolean): Promise<void> {
     const { gate, replication, conversions } = this.#deps;
     const started = stopwatch(this.#core.env, 'vault.core.post_unseal');
+    const { selfInit } = this.#core.config;
+    if (selfInit) await this.#core.barrier.read((tx) => mustBeFinishedOrOwn(tx, selfInit.id));
     if (conversions !== undefined) await conversions.pending.takeOver();
     const cluster = await this.#storeClusterInfo();
     this.#become({ kind: 'starting', cluster });

@@ -50,6 +50,8 @@ import { standInState } from './state.ts';
 export type { VaultDeps };
 
 export interface Vault extends RequestHandler {
+  /** On a Raft node: no join begins while `work` runs. */
+  withoutJoin?<T>(work: () => Promise<T>): Promise<T>;
   readonly core: Core;
   /** Seals, and stops everything that runs. The ledger and its engine stay open. */
   close(): Promise<void>;

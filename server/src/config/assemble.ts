@@ -1,4 +1,5 @@
 /** Makes the finished configuration: environment over files over defaults, and checks across settings. */
+
 import { resolve } from 'node:path';
 import { messageOf, parseBool } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
@@ -9,6 +10,7 @@ import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
 import { etcdOf } from './etcd-stanza.ts';
 import { checkHooks } from './hook-stanza.ts';
+import { checkInitialize } from './initialize-stanza.ts';
 import type { Endpoint, ListenerConfig } from './listener-stanza.ts';
 import { type Findings, type Placed, placeText } from './place.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
@@ -75,7 +77,7 @@ export function assemble(
   const disableClustering =
     settings.disableClustering?.value ?? settings.storage?.disableClustering?.value ?? false;
   checkListeners(settings.listeners, findings);
-  const { hooks = [] } = settings;
+  const { hooks = [], initialize = [] } = settings;
   checkHooks(hooks, findings);
   if (!disableClustering) checkClusterPorts(settings.listeners, findings);
   const addresses = addressesOf(settings, environment, findings);
@@ -85,6 +87,7 @@ export function assemble(
   const ui = booleanFrom('VAULT_UI', environment, findings) ?? settings.ui?.value ?? false;
   const seals = sealsOf(settings.seals ?? [], settings.multiseal?.value ?? false, environment, findings);
   const requestWorkers = requestWorkersFrom(environment, findings) ?? settings.requestWorkers?.value ?? 0;
+  checkInitialize(initialize, seals, findings);
   checkVariables(environment, findings);
   findings.stopOnProblems();
   if (storage === undefined) throw new Error('a storage stanza without findings gave no storage');
@@ -97,6 +100,7 @@ export function assemble(
     seals,
     ...addresses,
     ...(hooks.length > 0 && { hooks }),
+    ...(initialize.length > 0 && { initialize: initialize.map(({ value }) => value) }),
     clusterName: settings.clusterName?.value || undefined,
     ui,
     defaultLeaseTtlMs,

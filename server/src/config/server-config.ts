@@ -1,6 +1,8 @@
 /** The finished configuration: every setting with its value, whether from a file, the environment or by default. */
+
 import type { LockoutConfig } from '@holdfast/core/backends/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
+import type { Step } from '@holdfast/core/node/self-init/steps';
 import type { LogFormat } from '../process/log-line.ts';
 import type { HookConfig } from './hook-stanza.ts';
 import type { ListenerConfig } from './listener-stanza.ts';
@@ -40,6 +42,8 @@ export type ServerConfig = {
   readonly publicAddr?: string;
   /** Absent when there are none. */
   readonly hooks?: readonly HookConfig[];
+  /** The requests of all `initialize` stanzas. Absent when there are none. */
+  readonly initialize?: readonly Step[];
   readonly clusterName: string | undefined;
   readonly ui: boolean;
   readonly defaultLeaseTtlMs: number;

@@ -5,12 +5,14 @@ import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settin
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { HclObject } from '@holdfast/core/base/hcl/ast';
 import { didYouMean } from '@holdfast/core/base/suggest';
+import type { Step } from '@holdfast/core/node/self-init/steps';
 import type { WriteLeaseSettings } from '@holdfast/core/replication/dr/safety/settings';
 import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { isOneInterface } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
 import { type HookConfig, readHooks } from './hook-stanza.ts';
+import { readInitialize } from './initialize-stanza.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
 import { readLockouts } from './lockout-stanza.ts';
 import type { Findings, Placed } from './place.ts';
@@ -32,6 +34,7 @@ export const REQUEST_WORKERS_MAX = 64;
 /** Every member that is undefined was not set. */
 export type Settings = {
   readonly storage?: StorageStanza | undefined;
+  readonly initialize?: readonly Placed<Step>[];
   readonly witness?: Placed<WitnessConfig> | undefined;
   readonly listeners: readonly ListenerConfig[];
   readonly seals?: readonly SealStanza[] | undefined;
@@ -85,7 +88,6 @@ const IGNORED: Readonly<Record<string, string>> = {
   disable_sealwrap: 'the seal wraps only the root key',
   administrative_namespace_path: 'only the root namespace manages the cluster',
   observations: 'use the audit log instead',
-  initialize: 'initialize the server with "operator init"',
   unsafe_cross_namespace_identity: 'a group has members only from its own namespace and its ancestors',
   auto_auth: FOR_AGENTS,
   api_proxy: FOR_AGENTS,
@@ -146,6 +148,7 @@ export function readSettings(
     apiAddr: filled(reader.string('api_addr'), findings),
     clusterAddr: filled(reader.string('cluster_addr'), findings),
     publicAddr: reader.given('public_addr'),
+    initialize: readInitialize(reader),
     hooks: readHooks(reader),
     clusterName: reader.string('cluster_name'),
     ui: reader.bool('ui'),
@@ -198,7 +201,7 @@ export function readSettings(
   return settings;
 }
 
-/** `later` wins, with Vault's exceptions: listeners, seals and hooks add up, switches that are on stay on, TTLs take the longer. */
+/** `later` wins, with Vault's exceptions: listeners, seals, hooks and `initialize` add up, switches that are on stay on, TTLs take the longer. */
 export function mergeSettings(earlier: Settings, later: Settings): Settings {
   const merged = { ...earlier };
   for (const [name, value] of Object.entries(later)) {
@@ -208,6 +211,7 @@ export function mergeSettings(earlier: Settings, later: Settings): Settings {
     ...merged,
     listeners: [...earlier.listeners, ...later.listeners],
     seals: [...(earlier.seals ?? []), ...(later.seals ?? [])],
+    initialize: [...(earlier.initialize ?? []), ...(later.initialize ?? [])],
     hooks: [...(earlier.hooks ?? []), ...(later.hooks ?? [])],
     multiseal: either(earlier.multiseal, later.multiseal),
     ui: either(earlier.ui, later.ui),

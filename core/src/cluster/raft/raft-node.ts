@@ -69,6 +69,7 @@ function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
   return {
     isMember: () => life.state.kind !== 'lone',
     quorumLost: () => ('member' in life.state ? life.state.member.quorumLost() : undefined),
+    withoutJoin: (work) => life.initialize(work),
     get core() {
       return life.vault.core;
     },

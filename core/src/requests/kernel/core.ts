@@ -38,6 +38,8 @@ export type CoreConfig = {
   readonly apiAddress: string;
   /** `cluster_addr` (`https://host:8201`), '' when none. */
   readonly clusterAddress: string;
+  /** The ID of this process. A Raft node that may found a cluster also has `sees` (`node/self-init/founder.ts`). */
+  readonly selfInit?: { readonly id: string; readonly sees?: string } | undefined;
   readonly clusterName: string | undefined;
   readonly defaultLeaseTtlMs: number;
   readonly maxLeaseTtlMs: number;

@@ -17,7 +17,9 @@ const PREPARED_ROOT_TOKEN = /^[A-Za-z0-9]{24,128}$/;
 
 const read: SystemHandler<typeof sysInit> = async ({ core }) => {
   const { initialized } = await core.seal.status();
-  return { bare: { initialized } };
+  const { selfInit } = core.config;
+  const isCandidate = !initialized && selfInit?.sees !== undefined;
+  return { bare: { initialized, ...(isCandidate && { self_initialization: selfInit }) } };
 };
 
 const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {

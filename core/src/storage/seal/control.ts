@@ -60,6 +60,8 @@ export type InitOptions = ShareOptions & {
   readonly rootTokenPgpKey: string | undefined;
   /** Under an auto seal: the recovery keys cannot decrypt the root key. */
   readonly strict?: boolean;
+  /** The ID of the process, in a self-initialization. Nobody gets the shares then. */
+  readonly selfInitBy?: string;
 };
 
 export type InitResult = {

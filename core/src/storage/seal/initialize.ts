@@ -1,4 +1,5 @@
 /** The init of an empty storage: generates the shares of the root key, and writes the first commit. */
+
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
@@ -12,6 +13,7 @@ import {
 } from '../barrier/barrier.ts';
 import { putJson } from '../barrier/json-entry.ts';
 import type { InitOptions, InitResult, SealHooks } from './control.ts';
+import { markUnfinished } from './self-init-marker.ts';
 import { makeShareSet } from './share-set.ts';
 
 /** `wrappedRootKey` is undefined under a Shamir seal. */
@@ -29,7 +31,8 @@ export async function initialize(
   { rootKey, wrappedRootKey }: FirstKeys,
   options: InitOptions,
 ): Promise<InitResult> {
-  const pgpKey = options.rootTokenPgpKey;
+  const { rootTokenPgpKey: pgpKey, selfInitBy } = options;
+  if (selfInitBy && wrappedRootKey === undefined) throw badRequest('self-initialization needs an auto seal');
   if (pgpKey !== undefined) await checkPgpKey(env, pgpKey);
   const strict = wrappedRootKey !== undefined && options.strict === true;
   const invalid = `invalid ${wrappedRootKey ? 'recovery' : 'seal'} configuration: `;
@@ -37,7 +40,8 @@ export async function initialize(
   if (await barrier.initialized()) throw badRequest('Vault is already initialized');
   let rootToken = '';
   await barrier.initialize(rootKey, async (tx) => {
-    putJson(tx, SEAL_CONFIG_KEY, set.config);
+    putJson(tx, SEAL_CONFIG_KEY, { ...set.config, ...(selfInitBy && { unissued: true }) });
+    if (selfInitBy) markUnfinished(tx, selfInitBy);
     tx.put(SEALED_ROOT_KEY, set.sealedRootKey);
     if (wrappedRootKey !== undefined) tx.put(WRAPPED_ROOT_KEY, wrappedRootKey);
     await hooks.prepare(tx);

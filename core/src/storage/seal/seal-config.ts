@@ -19,6 +19,8 @@ export type SealConfig = {
   readonly keyFingerprint?: string;
   /** The shares are strict recovery keys: a verifier is stored in place of the sealed root key. */
   readonly strict?: true;
+  /** A self-initialization has discarded the shares, so the first rekey needs none. */
+  readonly unissued?: true;
   /** The shares' public key under the root key (`sealed-shares.ts`). Absent if they are strict, or an earlier release made them. */
   readonly sealingKey?: string;
   /** Nonces of the sets before this one, newest first. Absent in the first set, and after a rekey by release 0.1.0. */

@@ -47,7 +47,9 @@ function piecesOf(source: string): Piece[] {
     rest = rest.slice(open.index + open[0].length);
     for (;;) {
       const found =
-        /^\s*(?:(-\}\}\s*|\}\})|\/\*.*?\*\/|("(?:[^"\\]|\\.)*"|`[^`]*`|:=|[()|=]|[-.$]?\w+))/s.exec(rest);
+        /^\s*(?:(-\}\}\s*|\}\})|\/\*.*?\*\/|("(?:[^"\\]|\\.)*"|`[^`]*`|:=|[()|=]|(?:\.\w+)+|[-$]?\w+))/s.exec(
+          rest,
+        );
       if (found === null)
         throw new TemplateError(
           rest.trim() === '' ? 'unclosed action' : `unexpected "${rest.trim()[0]}" in an action`,

@@ -7,20 +7,25 @@ import {
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
+import { rekeyResponse } from './update.ts';
 
 const read: RekeyHandler<typeof sysRekeyInit> = async (_context, rekey) => ({ bare: await rekey.status() });
 
-const update: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
-  const { fields, request } = context;
-  const options = {
-    shares: fields.secret_shares,
-    threshold: fields.secret_threshold,
-    pgpKeys: fields.pgp_keys ?? [],
-    backup: fields.backup,
-    verification: fields.require_verification,
+const startWith =
+  (start: 'start' | 'startAuthorized'): RekeyHandler<typeof sysRekeyInit> =>
+  async (context, rekey) => {
+    const { fields, request } = context;
+    const options = {
+      shares: fields.secret_shares,
+      threshold: fields.secret_threshold,
+      pgpKeys: fields.pgp_keys ?? [],
+      backup: fields.backup,
+      verification: fields.require_verification,
+    };
+    return rekeyResponse(await rekey[start](options, request.remoteAddress));
   };
-  return { bare: await rekey.start(options, request.remoteAddress) };
-};
+
+const update = startWith('start');
 
 const cancel: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
   const { fields, request } = context;
@@ -48,7 +53,7 @@ export const rekeyInitRoutes = [
   }),
   systemRoute(sysRotateRecoveryInit, {
     read: atRotate('recoveryRekey', read),
-    update: atRotate('recoveryRekey', update),
+    update: atRotate('recoveryRekey', startWith('startAuthorized')),
     delete: atRotate('recoveryRekey', cancel),
   }),
 ];

@@ -5,6 +5,8 @@ import {
   sysRotateRootUpdate,
 } from '@holdfast/api/endpoints/sys-rekey';
 import { toBase64, toHex, wipe } from '../../../base/bytes.ts';
+import type { Response } from '../../../model/logical/request.ts';
+import type { RekeyResult, RekeyStatus } from '../../../storage/seal/ceremonies.ts';
 import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
@@ -13,25 +15,28 @@ const update: RekeyHandler<typeof sysRekeyUpdate> = async (context, rekey) => {
   const { fields, request } = context;
   const share = decodeShare(shareText(fields.key));
   try {
-    const result = await rekey.update(share, fields.nonce, request.remoteAddress);
-    if (!('shares' in result)) return { bare: result };
-    const answer = {
-      nonce: result.nonce,
-      complete: true,
-      keys: result.shares.map(toHex),
-      keys_base64: result.shares.map(toBase64),
-      pgp_fingerprints: result.pgpFingerprints,
-      backup: result.backup,
-      verification_required: result.verificationRequired,
-      ...(result.verificationRequired && { verification_nonce: result.verificationNonce }),
-      ...(result.warnings.length > 0 && { warnings: result.warnings }),
-    };
-    result.shares.forEach(wipe);
-    return { bare: answer };
+    return rekeyResponse(await rekey.update(share, fields.nonce, request.remoteAddress));
   } finally {
     wipe(share);
   }
 };
+
+export function rekeyResponse(result: RekeyStatus | RekeyResult): Response {
+  if (!('shares' in result)) return { bare: result };
+  const answer = {
+    nonce: result.nonce,
+    complete: true,
+    keys: result.shares.map(toHex),
+    keys_base64: result.shares.map(toBase64),
+    pgp_fingerprints: result.pgpFingerprints,
+    backup: result.backup,
+    verification_required: result.verificationRequired,
+    ...(result.verificationRequired && { verification_nonce: result.verificationNonce }),
+    ...(result.warnings.length > 0 && { warnings: result.warnings }),
+  };
+  result.shares.forEach(wipe);
+  return { bare: answer };
+}
 
 export const rekeyUpdateRoutes = [
   systemRoute(sysRekeyUpdate, { update: atRekey('rekey', update) }),

@@ -28,7 +28,7 @@ import {
 } from '../ceremonies.ts';
 import type { NewShares, SealControl } from '../control.ts';
 import { NotRotated } from '../root-rotation.ts';
-import { checkShareNumbers, type SealConfig } from '../seal-config.ts';
+import { checkShareNumbers, readSealConfig, type SealConfig } from '../seal-config.ts';
 import { createShareCollection, failedRoundText } from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
 import { SEAL_TEXT } from '../texts.ts';
@@ -65,6 +65,8 @@ const INVALID = {
   barrier: 'invalid rekey seal configuration: ',
   recovery: 'invalid recovery configuration: ',
 };
+const NO_KEYS_YET =
+  'this cluster has no recovery keys yet: generate them with a token at sys/rotate/recovery/init';
 const KEEPS_SHARES =
   'This cluster has an auto seal, so this rekey concerns only the root key. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key).';
 
@@ -104,7 +106,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
   }
 
   async function status(): Promise<RekeyStatus> {
-    const { threshold } = await open();
+    const { threshold, unissued } = await open();
     const isRecovery = await hasRecoveryKeys(deps);
     return {
       nonce: attempt?.nonce ?? '',
@@ -112,7 +114,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       t: attempt?.options.threshold ?? 0,
       n: attempt?.options.shares ?? 0,
       progress: present.progress(),
-      required: threshold,
+      required: unissued ? 0 : threshold,
       pgp_fingerprints: attempt?.pgpFingerprints ?? null,
       backup: attempt?.options.backup ?? false,
       verification_required: attempt?.options.verification ?? false,
@@ -123,7 +125,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  async function start(asked: RekeyOptions, address: string): Promise<RekeyStatus> {
+  async function start(asked: RekeyOptions, address: string, needsNoShares = false): Promise<RekeyStatus> {
     deps.rekeyGuard?.mustAllow?.();
     const keepsShares = target === 'barrier' && (await hasRecoveryKeys(deps));
     const options = keepsShares ? withoutShares(asked) : asked;
@@ -135,7 +137,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     }
     checkShareNumbers(options, INVALID[target]);
     const fingerprints = await fingerprintsOf(env, options.pgpKeys, INVALID[target]);
-    await open();
+    if ((await open()).unissued && !needsNoShares) throw badRequest(NO_KEYS_YET);
     if (attempt !== undefined) throw badRequest('rekey already in progress');
     limitStart(address);
     const warnings = keepsShares ? [KEEPS_SHARES] : ((await deps.rekeyGuard?.admit(true)) ?? []);
@@ -155,6 +157,23 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       verification_required: options.verification,
     });
     return status();
+  }
+
+  async function isFirst(): Promise<boolean> {
+    return target === 'recovery' && (await readSealConfig(deps.ledger))?.unissued === true;
+  }
+
+  async function startAuthorized(options: RekeyOptions, address: string): Promise<RekeyStatus | RekeyResult> {
+    if (!(await isFirst())) return start(options, address);
+    await start(options, address, true);
+    if (attempt === undefined) throw badRequest(`no ${target} rekey in progress`);
+    try {
+      return await issue(attempt);
+    } catch (error) {
+      // No share could continue this attempt.
+      cancel();
+      throw error;
+    }
   }
 
   async function update(share: Bytes, nonce: string, address: string): Promise<RekeyStatus | RekeyResult> {
@@ -202,7 +221,10 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
     const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
     if (!isQuorum) throw await failed(current.nonce, address);
-    if (current.keepsShares) return completeWithoutShares(current);
+    return current.keepsShares ? completeWithoutShares(current) : issue(current);
+  }
+
+  async function issue(current: Attempt): Promise<RekeyResult> {
     const { options, nonce, pgpFingerprints } = current;
     const made = await deps.seal.newShares(options);
     // Copies: the originals may still have to be written to the backup, and are wiped after that.
@@ -343,6 +365,8 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       else if (attempt !== undefined) ended = { nonce: attempt.nonce, ...ENDED_BY_NODE };
       cancel();
     },
+    isFirst,
+    startAuthorized: (options, address) => alone.run(() => startAuthorized(options, address)),
     start: (options, address) => alone.run(() => start(options, address)),
     update: (share, nonce, address) => alone.run(() => update(share, nonce, address)),
     verify: (share, nonce, address) => alone.run(() => verify(share, nonce, address)),

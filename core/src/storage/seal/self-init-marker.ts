@@ -1,0 +1,31 @@
+/**
+ * The first commit of a self-initialization stores the ID of its process, and the last one deletes it. In between only that
+ * process may become active, so data that a failure or a crash has left half configured is never served.
+ */
+import { Fault } from '../../base/refusal.ts';
+import { getJson, putJson } from '../barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../barrier/store.ts';
+import type { EntryReader } from './seal-config.ts';
+
+const KEY = 'own/core/self-initialization';
+
+export const UNFINISHED =
+  'the self-initialization of this storage has not finished, so it is not served: correct the cause, empty the storage, and start again';
+
+export function markUnfinished(tx: Tx, processId: string): void {
+  putJson(tx, KEY, { processId });
+}
+
+export function markFinished(tx: Tx): void {
+  tx.delete(KEY);
+}
+
+/** It needs no key. */
+export async function isUnfinished(ledger: EntryReader): Promise<boolean> {
+  return (await ledger.begin().get(KEY)) !== undefined;
+}
+
+export async function mustBeFinishedOrOwn(tx: ReadTx, processId: string): Promise<void> {
+  const marker = await getJson<{ readonly processId: string }>(tx, KEY);
+  if (marker !== undefined && marker.processId !== processId) throw new Fault(UNFINISHED);
+}

@@ -1,0 +1,56 @@
+/** OpenBao's `initialize` stanzas. Released versions ignored them, so a mistake stops only a new node. */
+import { checkStep, STEP_FIELDS, type Step, stepProblem } from '@holdfast/core/node/self-init/steps';
+import type { BlockReader } from './block-reader.ts';
+import type { Findings, Placed } from './place.ts';
+import type { SealsConfig } from './seal-stanza.ts';
+
+const NAME = /^[A-Za-z_][\w-]*$/;
+
+export function readInitialize(file: BlockReader): readonly Placed<Step>[] {
+  const { findings } = file;
+  return findings.leniently(() =>
+    file.blocks('initialize', 1).flatMap(({ labels: [outer = ''], body, place }) => {
+      const block = file.inner(body, ` in initialize "${outer}"`);
+      const when = block.plain('when') ?? true;
+      const requests = block.blocks('request', 1);
+      block.finish('refuse');
+      if (requests.length === 0) findings.problem(place, `initialize "${outer}" needs a "request" block`);
+      return requests.map(({ labels: [inner = ''], ...request }) => {
+        const name = `${outer}.${inner}`;
+        if (!NAME.test(outer) || !NAME.test(inner))
+          findings.problem(
+            request.place,
+            `initialize request "${name}": each name must match ${NAME.source}`,
+          );
+        const reader = block.inner(request.body, ` in initialize request "${name}"`);
+        const fields = Object.fromEntries(
+          STEP_FIELDS.map((field) => [field, reader.plain(field) ?? undefined]),
+        );
+        const conditions = [when, reader.plain('when') ?? true];
+        reader.finish('refuse');
+        return { value: { name, conditions, fields }, place: request.place };
+      });
+    }),
+  );
+}
+
+/** For the stanzas of all files together. */
+export function checkInitialize(
+  steps: readonly Placed<Step>[],
+  { seals }: SealsConfig,
+  findings: Findings,
+): void {
+  const [first] = steps;
+  if (first !== undefined && seals.every(({ disabled }) => disabled))
+    findings.restriction(first.place, '"initialize" needs an auto seal, because it returns no unseal keys');
+  const earlier = new Set<string>();
+  for (const { value: step, place } of steps) {
+    if (earlier.has(step.name)) findings.restriction(place, stepProblem(step, 'the name is used twice'));
+    try {
+      checkStep(step, earlier);
+    } catch (error) {
+      findings.restriction(place, stepProblem(step, error));
+    }
+    earlier.add(step.name);
+  }
+}
