@@ -35,16 +35,22 @@ export class Check {
   #ended: number | undefined;
 
   /** For the server's own code: what it would log as a warning is a warning of this check. */
-  readonly log: Log = {
-    named: () => this.log,
-    write: (level, message, fields = {}) => {
-      if (level === 'warn' || level === 'error') this.warn([message, ...Object.values(fields)].join(': '));
-    },
-  };
+  readonly log: Log = this.logAs((text) => text);
 
   constructor(name: string, options: CheckOptions) {
     this.#name = name;
     this.#options = options;
+  }
+
+  logAs(worded: (text: string) => string): Log {
+    const log: Log = {
+      named: () => log,
+      write: (level, message, fields = {}) => {
+        if (level === 'warn' || level === 'error')
+          this.warn(worded([message, ...Object.values(fields)].join(': ')));
+      },
+    };
+    return log;
   }
 
   note(message: string): undefined {

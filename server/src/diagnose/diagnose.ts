@@ -2,6 +2,8 @@
  * `operator diagnose`: tries what a start would do with a configuration, beside the running server.
  * No check takes a lock, a lease or a vote, creates a table, or writes to the storage or the witness.
  */
+
+import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { type Environment, withGivenNames, withOwnNames } from '../config/assemble.ts';
 import { loadConfig } from '../config/load.ts';
@@ -13,6 +15,7 @@ import { commandEnv } from '../process/command-env.ts';
 import { descriptorLimit, lowLimitWarning, shareDescriptors } from '../process/descriptors.ts';
 import { disableReports, restrictFileMode } from '../process/hardening.ts';
 import { logFileAt } from '../process/log-file.ts';
+import { checkNewNode, sourcesOf } from '../self-init.ts';
 import { checkOutgoingCertificates } from './certificates.ts';
 import { Check, type CheckResult } from './check.ts';
 import { mustBeWritable } from './folder.ts';
@@ -65,14 +68,31 @@ export async function diagnose({ configPaths, skip, began, ...given }: DiagnoseO
 async function checkAll(root: Check, config: ServerConfig, environment: Environment): Promise<void> {
   const env = commandEnv(root.log);
   const { storage } = config;
-  await root.child('Check Files', (check) => checkFiles(check, config, environment, env));
-  const stored = await root.child('Check Storage', (check) => checkStorage(check, config));
+  const atStart = await root.child('Check Files', (check) => checkFiles(check, config, environment, env));
+  const stored = await root.child('Check Storage', (check) =>
+    checkStorage(check, config, env, (access) =>
+      checkWithoutData(access, atStart ?? config, environment, env),
+    ),
+  );
   if (storage.type === 'raft')
     await root.child('Check Raft', (check) => checkRaft(check, { ...config, storage }, environment, env));
   await root.child('Start Listeners', (check) => checkListeners(check, config));
   await root.child('Check Outgoing TLS', (check) => checkOutgoingCertificates(check, config));
   await root.child('Check Autounseal Encryption', (check) => checkSeals(check, config.seals, stored, env));
   await root.child('Check Witness', (check) => checkWitness(check, config.witness));
+}
+
+function checkWithoutData(check: Check, config: ServerConfig, environment: Environment, env: Env): undefined {
+  try {
+    if (checkNewNode(config, env, environment)) return check.note('a start initializes it');
+  } catch (error) {
+    return check.fail(messageOf(error));
+  }
+  try {
+    sourcesOf(config, env, environment);
+  } catch (error) {
+    check.warn(`this node can join a cluster, but not initialize one: ${messageOf(error)}`);
+  }
 }
 
 function checkFileLimit(check: Check): void {
@@ -99,10 +119,11 @@ async function checkFiles(
   config: ServerConfig,
   environment: Environment,
   env: Env,
-): Promise<void> {
+): Promise<ServerConfig> {
+  let atStart = config;
   try {
-    const { warnings } = loadConfig(config.sources, environment, 'start');
-    for (const warning of warnings) if (!config.warnings.includes(warning)) check.warn(warning);
+    atStart = loadConfig(config.sources, environment, 'start');
+    for (const warning of atStart.warnings) if (!config.warnings.includes(warning)) check.warn(warning);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const ofListeners = config.listeners.flatMap(({ tls }) => (tls ? tlsFileErrors(tls) : []));
@@ -111,4 +132,5 @@ async function checkFiles(
   }
   hookEdge({ ...env, log: check.log }, config);
   if (config.log.file !== undefined) await mustBeWritable(logFileAt(config.log.file), 'file');
+  return atStart;
 }

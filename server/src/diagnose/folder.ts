@@ -1,5 +1,5 @@
 /** Whether the server could use its storage directory: permissions and free space. */
-import { access, constants, readdir, stat, statfs } from 'node:fs/promises';
+import { access, constants, lstat, mkdtemp, readdir, readlink, rmdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -19,10 +19,13 @@ const FREE_PART_MIN = 0.05;
 export async function mustBeWritable(path: string, kind: 'file' | 'directory'): Promise<void> {
   try {
     const nearest = await nearestExisting(path);
+    // Opening a file creates the target of a symbolic link, but not its directory.
+    if (kind === 'file' && nearest === path && !(await exists(path)))
+      return await mustTakeEntries(dirname(resolve(dirname(path), await readlink(path))));
     const needed = nearest === path ? kind : 'directory';
     if ((await stat(nearest)).isDirectory() !== (needed === 'directory'))
       throw new Fault(`${nearest} is not a ${needed}`);
-    await access(nearest, constants.W_OK);
+    await (nearest === path ? access(path, constants.W_OK) : mustTakeEntries(nearest));
   } catch (error) {
     throw new Fault(`cannot write ${path}: ${messageOf(error)}`);
   }
@@ -49,8 +52,14 @@ export async function checkDisk(check: Check, path: string): Promise<void> {
   else check.note(usage);
 }
 
+/** Permissions do not show a file system that takes no new files. */
+async function mustTakeEntries(folder: string): Promise<void> {
+  await rmdir(await mkdtemp(join(folder, '.holdfast-diagnose-')));
+}
+
+/** A symbolic link counts even if its target is missing. */
 async function nearestExisting(path: string): Promise<string> {
-  return (await exists(path)) ? path : nearestExisting(dirname(resolve(path)));
+  return (await lstat(path).catch(() => exists(path))) ? path : nearestExisting(dirname(resolve(path)));
 }
 
 /** A start as root leaves files that the server's user cannot open. The running server deletes files meanwhile. */

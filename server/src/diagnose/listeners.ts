@@ -1,13 +1,17 @@
 /** Whether the listeners could be opened once the running server has stopped. */
-import { once } from 'node:events';
-import { access, constants, lstat, realpath } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import { dirname } from 'node:path';
+import { randomBytes } from 'node:crypto';
+import { lstat, realpath } from 'node:fs/promises';
+import { createServer, type Server } from 'node:net';
+import { basename, join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
 import { CLUSTER_PORT, distinctSockets, hostPortText, parseHostPort } from '../config/address.ts';
+import type { Endpoint } from '../config/listener-stanza.ts';
 import type { ServerConfig } from '../config/server-config.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
-import { bindProblem } from '../http/listener.ts';
-import { listeningProcess } from '../process/port-owner.ts';
+import { bind } from '../http/listener.ts';
+import { holderOf, listeningProcess } from '../process/port-owner.ts';
+import { DATABASE_FOLDER } from '../storage/embedded.ts';
+import { codeOf } from '../storage/level-files.ts';
 import { checkListenerTls } from './certificates.ts';
 import type { Check } from './check.ts';
 
@@ -17,44 +21,76 @@ const SERVER_NAMES: readonly string[] = ['holdfast', 'vault'];
 export async function checkListeners(parent: Check, config: ServerConfig): Promise<void> {
   await parent.child('Check Listener TLS', (check) => checkListenerTls(check, config));
   await parent.child('Create Listeners', async (check) => {
+    // As in a start, all are open together: two names may stand for one address.
+    using open = new DisposableStack();
+    const newServer = () =>
+      open.adopt(
+        createServer((socket) => socket.destroy()),
+        (server) => void server.close(),
+      );
     for (const { endpoint } of config.listeners) {
-      if (endpoint.type === 'unix') await checkSocketPath(check, endpoint.path);
-      else await checkPort(check, endpoint, config.storage);
+      if (endpoint.type === 'unix') await checkSocket(check, newServer(), endpoint);
+      else await checkPort(check, newServer(), endpoint, config.storage);
     }
-    if (config.disableClustering) return;
-    const binds = config.listeners.flatMap(
-      ({ clusterAddress }) => parseHostPort(clusterAddress, CLUSTER_PORT) ?? [],
-    );
-    for (const bind of distinctSockets(binds)) await checkPort(check, bind, config.storage);
+    const clusterPorts = config.disableClustering
+      ? []
+      : config.listeners.flatMap(({ clusterAddress }) => parseHostPort(clusterAddress, CLUSTER_PORT) ?? []);
+    for (const port of distinctSockets(clusterPorts))
+      await checkPort(check, newServer(), port, config.storage);
+    open.dispose();
+    await checkLock(check, config);
   });
 }
 
-/** Listening there would take the socket from the running server. */
-async function checkSocketPath(check: Check, path: string): Promise<void> {
-  await access(dirname(path), constants.W_OK);
-  const found = await lstat(path).catch(() => undefined);
-  if (found?.isSocket() === false) check.fail(`${path} exists, and is not a socket`);
+/** The holder may be this node before a change of its addresses, so this only warns. */
+async function checkLock(check: Check, { storage, listeners }: ServerConfig): Promise<void> {
+  const ports = listeners.flatMap(({ endpoint }) => (endpoint.type === 'tcp' ? [endpoint] : []));
+  if (storage.kind !== 'embedded' || ports.length === 0) return;
+  const lock = await realpath(join(storage.path, DATABASE_FOLDER, 'LOCK')).catch(() => undefined);
+  const holder = lock && holderOf(new Set([lock]));
+  if (holder && !ports.some(({ host, port }) => listeningProcess(host, port)?.id === holder.id))
+    check.warn(
+      `process ${holder.id} has locked ${storage.path}, and has none of these addresses: a start fails while it runs`,
+    );
+}
+
+/** Listening at its own path would take the socket from the running server, so this uses another name of that length. */
+async function checkSocket(
+  check: Check,
+  server: Server,
+  endpoint: Extract<Endpoint, { type: 'unix' }>,
+): Promise<void> {
+  const { path } = endpoint;
+  const at = (name: string) => lstat(name).catch(() => undefined);
+  if ((await at(path))?.isSocket() === false) return check.fail(`${path} exists, and is not a socket`);
+  const name = basename(path);
+  const other = path.slice(0, -name.length) + randomBytes(name.length).toString('hex').slice(name.length);
+  if ((await at(other)) !== undefined) return check.note(`it is unknown whether ${path} can be created`);
+  await bind(server, { address: path, endpoint: { ...endpoint, path: other } }).catch((error: unknown) =>
+    check.fail(messageOf(error).replaceAll(other, path)),
+  );
 }
 
 async function checkPort(
   check: Check,
+  server: Server,
   { host, port }: { readonly host: string; readonly port: number },
   storage: StorageConfig,
 ): Promise<void> {
   const address = hostPortText({ host, port });
-  const server = createServer((socket) => socket.destroy()).listen(port, host);
-  const error = await once(server, 'listening').then(
-    () => void server.close(),
-    (failure: Error & { code?: string }) => failure,
+  const error = await bind(server, { address, endpoint: { type: 'tcp', host, port } }).catch(
+    (failure: Error) => failure,
   );
   if (error === undefined) return check.note(`${address} is free`);
-  const problem = `${address}: ${bindProblem(error, { type: 'tcp', host, port })}`;
+  const [problem, code] = [error.message, codeOf(error.cause)];
   // A service manager may give the server a capability that this shell lacks.
-  if (error.code === 'EACCES') return check.warn(problem);
-  if (error.code !== 'EADDRINUSE') return check.fail(problem);
+  if (code === 'EACCES') return check.warn(problem);
+  if (code !== 'EADDRINUSE') return check.fail(problem);
   const owner = listeningProcess(host, port);
   if (owner === undefined)
     return check.warn(`${address} is in use by an unknown process, which may be the running server`);
+  if (owner.id === String(process.pid))
+    return check.fail(`${address} is the address of another listener too (EADDRINUSE)`);
   if (!SERVER_NAMES.includes(owner.name)) return check.fail(problem);
   check.note(`${address} is in use by the running server (process ${owner.id})`);
   if (storage.kind !== 'embedded') return;

@@ -1,4 +1,5 @@
 /** Whether a Raft node would return to its cluster, and whether the cluster keeps its quorum meanwhile. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
@@ -22,19 +23,13 @@ import {
 } from '../raft/member/directory.ts';
 import { findEtcd } from '../raft/member/find-etcd.ts';
 import { newInstance, ownPin } from '../raft/member/identity.ts';
-import { parsePeers } from '../raft/member/peers-file.ts';
-import {
-  mustKeepId,
-  type NodeRecord,
-  nodeWithPin,
-  quorumOf,
-  type Registry,
-  votes,
-} from '../raft/member/registry.ts';
+import { listedNodes } from '../raft/member/recovery.ts';
+import { mustKeepId, type NodeRecord, nodeWithPin, votes } from '../raft/member/registry.ts';
 import { unsafePatchWarning, versionProblem } from '../raft/member/versions.ts';
 import { NodeId } from '../raft/node-id.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import type { Check } from './check.ts';
+import { checkQuorum, REMOVED } from './quorum.ts';
 
 type Config = ServerConfig & { readonly storage: RaftConfig };
 
@@ -54,6 +49,8 @@ export async function checkRaft(
     ? await parsedFile<MemberState>(join(folder, STATE_FILE), parseState)
     : undefined;
   const self = state && nodeWithPin(state.registry, ownPin(crypto, state));
+  const nodeId = await NodeId.read(storage);
+  const diallerOf = (member: MemberState) => new Dialler(crypto, newInstance(member), multiplierOf(storage));
   if (state === undefined && retryJoin.length === 0)
     return parent.skip('a single node needs no etcd and no peers');
   await parent.child('Check etcd', async (check) => {
@@ -66,21 +63,24 @@ export async function checkRaft(
   });
   await parent.child('Check Raft Membership', async (check) => {
     // A start generates the ID of a new node.
-    const id = (await NodeId.read(storage)).value ?? (state === undefined ? 'unnamed' : undefined);
+    const id = nodeId.value ?? (state === undefined ? 'unnamed' : undefined);
     const configured = idAndAddress(id, config.disableClustering ? '' : config.clusterAddr);
     if (state === undefined) check.note('this node is not a member of a cluster');
-    else await checkMembership(check, configured, folder, self);
+    else
+      await checkMembership(check, configured, folder, self, () =>
+        listedNodes(
+          peersFile(folder),
+          { id: configured.id, pin: ownPin(crypto, state) },
+          state.former ?? state.registry,
+          diallerOf(state),
+        ),
+      );
   });
   await parent.child('Check For Raft Quorum', async (check) => {
     if (state === undefined || self === undefined) {
       await Promise.all(retryJoin.map((target) => checkJoinTarget(check, target)));
     } else {
-      await checkQuorum(
-        check,
-        new Dialler(crypto, newInstance(state), multiplierOf(storage)),
-        state.registry,
-        self,
-      );
+      await checkQuorum(check, diallerOf(state), state.registry, self, multiplierOf(storage));
     }
   });
 }
@@ -90,55 +90,24 @@ async function checkMembership(
   { id, address }: ReturnType<typeof idAndAddress>,
   folder: string,
   self: NodeRecord | undefined,
+  readListed: () => ReturnType<typeof listedNodes>,
 ): Promise<void> {
   if (await isIsolated(folder)) check.warn('this node is an isolated copy');
   if (await exists(peersFile(folder))) {
-    const listed = await parsedFile(peersFile(folder), (text) => parsePeers(text, id));
+    const listed = await readListed().catch((error: unknown) => {
+      throw new Fault(`cannot use ${peersFile(folder)}: ${messageOf(error)}`);
+    });
     return check.warn(
       `${peersFile(folder)} exists: a start recovers the cluster with only ${listed.map((peer) => peer.id).join(', ')}`,
     );
   }
-  if (self === undefined)
-    return check.fail('this node was removed from its cluster: empty its storage directory to join again');
+  if (self === undefined) return check.fail(REMOVED);
   mustKeepId(self, id, folder);
   check.note(`node "${id}" is a ${votes(self) ? 'voter' : 'non-voter'}`);
   if (address !== self.address)
     check.warn(
       `"cluster_addr" changes from https://${self.address} to https://${address}: the other nodes must reach it there`,
     );
-}
-
-/** A TLS handshake proves a peer's key. A status request would make it take this process for the node. */
-async function checkQuorum(
-  check: Check,
-  dialler: Dialler,
-  { nodes }: Registry,
-  self: NodeRecord,
-): Promise<void> {
-  const problems = await Promise.all(nodes.map((node) => whyUnreachable(dialler, node)));
-  const running = nodes.filter((_, at) => problems[at] === undefined);
-  for (const [at, node] of nodes.entries())
-    if (node !== self && problems[at] !== undefined) check.warn(`node "${node.id}": ${problems[at]}`);
-  const voters = nodes.filter(votes);
-  const quorum = quorumOf(voters.length);
-  const others = voters.filter((node) => node !== self);
-  const left = others.filter((node) => running.includes(node)).length;
-  check.note(`${left} of ${others.length} other voters respond; the quorum is ${quorum}`);
-  if (left + Number(votes(self)) < quorum) check.warn('the cluster has no quorum until more voters run');
-  else if (left >= quorum || !running.includes(self)) return;
-  else if (others.length < quorum)
-    check.warn('with fewer than three voters, the cluster is unavailable during a restart');
-  else check.fail('a restart now would cost the cluster its quorum: start the other voters first');
-}
-
-async function whyUnreachable(dialler: Dialler, node: NodeRecord): Promise<string | undefined> {
-  try {
-    const { socket, pin } = await dialler.dial(node.address, 'status');
-    socket.destroy();
-    return pin === node.pin ? undefined : `another node responds at ${node.address}`;
-  } catch (error) {
-    return messageOf(error);
-  }
 }
 
 /** A start keeps trying, and the nodes of a new cluster start in any order, so these are warnings. */

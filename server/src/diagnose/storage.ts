@@ -1,24 +1,39 @@
-/** Reaches the storage as a reader, and reads its seal entries. */
+/** Reads the seal entries of the storage. The embedded store is opened as by a start, in a copy, or else only read. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
-import { hasUncommittedMember, savedSealEntries } from '@holdfast/core/cluster/raft/embedded-store';
-import { MEMBER_FILES_MISSING, UNKNOWN_MEMBER } from '@holdfast/core/cluster/raft/first-state';
-import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
+import {
+  EmbeddedStore,
+  hasUncommittedMember,
+  savedSealEntries,
+} from '@holdfast/core/cluster/raft/embedded-store';
+import {
+  isMemberAfterRepair,
+  MEMBER_FILES_MISSING,
+  UNKNOWN_MEMBER,
+} from '@holdfast/core/cluster/raft/first-state';
+import { DamagedData, type StorageEngine } from '@holdfast/core/storage/engine/engine';
 import { HEAD } from '@holdfast/core/storage/ledger/folder/frame';
 import { GENERATIONS_FOLDER, GenerationStore } from '@holdfast/core/storage/ledger/folder/generation-store';
 import { hasFormatMarker, rootRow } from '@holdfast/core/storage/ledger/folder/root-rows';
 import { isMovedToRaft, readCurrent, readHead } from '@holdfast/core/storage/ledger/layout/generations';
 import { COPY_ROW, keyClassOf, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import { openLedger } from '@holdfast/core/storage/ledger/open';
+import type { EntryReader } from '@holdfast/core/storage/seal/seal-config';
 import { readSealEntries, type SealEntries } from '@holdfast/core/storage/seal/seal-entries';
+import { isUnfinished, UNFINISHED } from '@holdfast/core/storage/seal/self-init-marker';
 import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { ServerConfig } from '../config/server-config.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { hasMember } from '../raft/member/directory.ts';
+import { openStore } from '../raft/open.ts';
 import { openDiskVolume } from '../storage/disk-volume.ts';
-import { DATABASE_FOLDER } from '../storage/embedded.ts';
+import { DATABASE_FOLDER, openLoneStore } from '../storage/embedded.ts';
 import { ALARMS } from '../storage/etcd/api.ts';
 import { openExternal } from '../storage/etcd/external.ts';
 import { openLevelView } from '../storage/level-view.ts';
@@ -28,6 +43,7 @@ import { isMissingTable } from '../storage/postgresql/tables.ts';
 import { Spare } from '../storage/room.ts';
 import type { Check } from './check.ts';
 import { checkDisk, checkPermissions } from './folder.ts';
+import { copyOfStore } from './store-copy.ts';
 
 /** `entries` is undefined in a storage that is not initialized. */
 export type Stored = { readonly entries: SealEntries | undefined };
@@ -36,7 +52,9 @@ type Rows = Pick<StorageEngine, 'get'>;
 
 export async function checkStorage(
   parent: Check,
-  { storage, unobeyed }: ServerConfig,
+  { storage }: ServerConfig,
+  env: Env,
+  checkNewNode: (check: Check) => void,
 ): Promise<Stored | undefined> {
   if (storage.kind === 'embedded') {
     await parent.child('Check Folder Permissions', (check) => checkPermissions(check, storage.path));
@@ -47,10 +65,9 @@ export async function checkStorage(
     if (storage.kind === 'memory') check.warn('the storage is in memory: a restart loses all data');
     else if (storage.kind === 'postgresql') entries = await readPostgresql(check, storage);
     else if (storage.kind === 'etcd') entries = await readEtcd(check, storage);
-    else entries = await readFolder(storage.path, storage.type);
+    else entries = await checkFolder(check, storage.path, storage.type, env);
     check.note(`storage "${storage.type}" is ${entries === undefined ? 'not ' : ''}initialized`);
-    if (entries === undefined && unobeyed !== undefined)
-      check.fail('a new node does not start with the unsupported settings above');
+    if (entries === undefined) checkNewNode(check);
     return { entries };
   });
 }
@@ -85,6 +102,66 @@ async function readEtcd(check: Check, storage: EtcdConfig): Promise<SealEntries 
   }
 }
 
+async function checkFolder(
+  check: Check,
+  path: string,
+  type: 'raft' | 'file',
+  env: Env,
+): Promise<SealEntries | undefined> {
+  const made = await copyOfStore(path);
+  if (typeof made === 'string') {
+    check.note(`the store was read, but not opened as by a start: ${made}`);
+    return readFolder(path, type);
+  }
+  await using copy = made;
+  const inOriginal = (text: string) => text.replaceAll(copy.path, path);
+  const log = check.logAs((text) => `a start would report: ${inOriginal(text)}`);
+  return await openAsStart(copy.path, join(path, MEMBER_FOLDER), type, { ...env, log }).catch(
+    (error: unknown) => {
+      throw new Fault(inOriginal(messageOf(error)));
+    },
+  );
+}
+
+/** It changes `copy`, and only looks into `memberFolder`. */
+async function openAsStart(
+  copy: string,
+  memberFolder: string,
+  type: 'raft' | 'file',
+  env: Env,
+): Promise<SealEntries | undefined> {
+  const options = { type, log: env.log };
+  const engine = await (type === 'raft'
+    ? openStore(copy, options, memberFolder)
+    : openLoneStore(copy, options));
+  try {
+    const store = await EmbeddedStore.open(env, engine);
+    const host = { hasMember: () => hasMember(memberFolder), discardMember: async () => undefined };
+    if (type === 'raft' && (await isMemberAfterRepair(env, host, store))) return await readMember(store, env);
+    const ledger = await openLedger(engine, store.fence, env);
+    return await entriesOf(ledger).finally(() => ledger.close());
+  } finally {
+    await engine.close();
+  }
+}
+
+async function readMember(store: EmbeddedStore, { log }: Env): Promise<SealEntries> {
+  const saved = await store.sealEntries();
+  if ((await store.kind()) !== 'member') return saved;
+  try {
+    return (await readRows(store.engine)) ?? saved;
+  } catch (error) {
+    if (!(error instanceof DamagedData)) throw error;
+    log.write('warn', 'this node needs a copy of the data from another node', { reason: error.message });
+    return saved;
+  }
+}
+
+async function entriesOf(reader: EntryReader): Promise<SealEntries | undefined> {
+  if (await isUnfinished(reader)) throw new Fault(UNFINISHED);
+  return readSealEntries(reader);
+}
+
 async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntries | undefined> {
   const has = (name: string) => existsSync(join(path, name));
   if (!has(DATABASE_FOLDER)) {
@@ -117,7 +194,7 @@ async function readGeneration(path: string, generation: number): Promise<SealEnt
   await using own = await openLevelView(join(folder, 'own'));
   const get = async (key: string) =>
     (recent.has(key) ? recent : keyClassOf(key) === 'own' ? own : data).get(key);
-  return await readSealEntries({ begin: () => ({ get }) });
+  return await entriesOf({ begin: () => ({ get }) });
 }
 
 async function readRows(engine: Rows): Promise<SealEntries | undefined> {
@@ -126,7 +203,7 @@ async function readRows(engine: Rows): Promise<SealEntries | undefined> {
   const rows = new RowKeys(generation);
   // It refuses a format or a feature that this version lacks.
   await readHead(engine, rows, sha256);
-  return readSealEntries({ begin: () => ({ get: (key) => engine.get(rows.dataRow(key)) }) });
+  return entriesOf({ begin: () => ({ get: (key) => engine.get(rows.dataRow(key)) }) });
 }
 
 async function currentOf(engine: Rows): Promise<number | undefined> {

@@ -54,11 +54,12 @@ function loadSettings(config: ListenerConfig, { clock, log }: HttpServerDeps): H
   return { config, tls: loaded?.options, certificateEnd: loaded?.ends };
 }
 
-function bind(server: Server, config: ListenerConfig): Promise<void> {
+/** The `cause` of its Error is the system's. */
+export function bind(server: Server, config: Pick<ListenerConfig, 'address' | 'endpoint'>): Promise<void> {
   const { endpoint } = config;
   return new Promise((resolve, reject) => {
     const fail = (error: Error): void =>
-      reject(new Error(`listener ${config.address}: ${bindProblem(error, endpoint)}`));
+      reject(new Error(`listener ${config.address}: ${bindProblem(error, endpoint)}`, { cause: error }));
     server.once('error', fail);
     const bound = (): void => {
       server.off('error', fail);
@@ -78,7 +79,7 @@ function bind(server: Server, config: ListenerConfig): Promise<void> {
 }
 
 /** What keeps a server from listening, with what an operator needs to end it. */
-export function bindProblem(error: Error & { code?: string }, endpoint: ListenerConfig['endpoint']): string {
+function bindProblem(error: Error & { code?: string }, endpoint: ListenerConfig['endpoint']): string {
   if (endpoint.type === 'unix') return error.message;
   const owner = error.code === 'EADDRINUSE' ? portOwner(endpoint.host, endpoint.port) : undefined;
   if (owner !== undefined) return `the port is in use by ${owner} (EADDRINUSE)`;

@@ -1,6 +1,8 @@
 /** Who listens on a port, for the message of a server that finds it taken. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
+export type Holder = { readonly id: string; readonly name: string; readonly files: readonly string[] };
+
 /** State LISTEN in /proc/net/tcp. */
 const LISTENS = '0A';
 
@@ -11,18 +13,19 @@ export function portOwner(host: string, port: number): string | undefined {
 }
 
 /** The same with the files that it has open. */
-export function listeningProcess(
-  host: string,
-  port: number,
-): { readonly id: string; readonly name: string; readonly files: readonly string[] } | undefined {
+export function listeningProcess(host: string, port: number): Holder | undefined {
   const sockets = new Set(
     ['tcp', 'tcp6'].flatMap((table) => socketsOn(host, port, read(`/proc/net/${table}`))),
   );
-  if (sockets.size === 0) return undefined;
+  return sockets.size === 0 ? undefined : holderOf(sockets);
+}
+
+/** A process that has one of these files open. */
+export function holderOf(wanted: ReadonlySet<string>): Holder | undefined {
   for (const process of list('/proc').filter((name) => /^\d+$/.test(name))) {
     const folder = `/proc/${process}/fd`;
     const files = list(folder).map((file) => target(`${folder}/${file}`));
-    if (files.some((file) => sockets.has(file)))
+    if (files.some((file) => wanted.has(file)))
       return { id: process, name: read(`/proc/${process}/comm`).trim(), files };
   }
   return undefined;

@@ -127,7 +127,8 @@ export class MachineHost implements RaftHost {
     const options = { env, folder: this.#folder, port, etcd: await this.#findEtcd(), self, seeds, embedded };
     const listener = await port.serve(forStandbys);
     try {
-      const started = await start({ ...options, performanceMultiplier });
+      const isSealed = () => ['sealed', 'uninitialized'].includes(this.#node?.core.nodeState() ?? 'sealed');
+      const started = await start({ ...options, isSealed, performanceMultiplier });
       await this.readIsolation();
       const member = withStorage(
         env,

@@ -74,11 +74,12 @@ export async function openRaftNode(
 export async function openStore(
   path: string,
   options: EmbeddedOptions,
+  memberFolder: string = join(path, MEMBER_FOLDER),
 ): ReturnType<typeof openEmbeddedStore> {
   try {
     return await openEmbeddedStore(path, options);
   } catch (error) {
-    if (!(error instanceof DamagedData && (await hasMember(join(path, MEMBER_FOLDER))))) throw error;
+    if (!(error instanceof DamagedData && (await hasMember(memberFolder)))) throw error;
     const root = join(path, DATABASE_FOLDER);
     const aside = `${root}.damaged`;
     if (await exists(aside))

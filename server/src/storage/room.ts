@@ -39,7 +39,7 @@ const FRESH_MS = 100;
 /** With so much room, commits go on for this long while a new answer is fetched. Waiting for it would show in their p99. */
 const AMPLE_BYTES: number = 4096 * MIB;
 const AMPLE_FRESH_MS = 500;
-const SPARE_FILE = 'room.spare';
+export const SPARE_FILE = 'room.spare';
 const PROBE_FILE = 'room.probe';
 
 /** What stays free when clients write: the reserve, or the room to merge `stored` bytes of data where that is more. */

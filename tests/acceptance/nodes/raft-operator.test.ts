@@ -73,6 +73,9 @@ test('the vault command operates a Raft cluster', async (t) => {
       );
       assert.equal(status, 1);
       await third.node.start();
+      await until('diagnose sees the sealed node', async () =>
+        /node "r-2": it is sealed/.test((await diagnose()).stdout),
+      );
       await unseal(third);
       await reaches('one voter can fail', (now) => now.healthy && now.failure_tolerance === 1);
     },

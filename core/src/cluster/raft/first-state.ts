@@ -1,8 +1,10 @@
 /** Decides from the storage directory what a starting node is, and repairs what a crash left of a join or a conversion. */
+import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { Fault } from '../../base/refusal.ts';
-import { hasUncommittedMember } from './embedded-store.ts';
+import { type EmbeddedStore, hasUncommittedMember } from './embedded-store.ts';
 import { HeldKeys } from './held-keys.ts';
+import type { RaftHost } from './host.ts';
 import type { LifecycleDeps } from './lifecycle.ts';
 import { openEmptyVault, openLocalVault } from './local-vault.ts';
 import { recoverRoot } from './lost-root.ts';
@@ -18,10 +20,25 @@ export const MEMBER_FILES_MISSING =
 
 export async function firstState(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
   const { env, host, store, vault } = deps;
+  if (await isMemberAfterRepair(env, host, store)) return resume(deps, settings);
+  const local = await openLocalVault(env, vault, store);
+  // A node that has data and no ID has always reported its cluster ID, and keeps that.
+  if (host.nodeId() === undefined && local.vault.core.nodeState() === 'uninitialized') {
+    await host.saveNodeId(uuid(env.entropy));
+  }
+  return { kind: 'lone', local };
+}
+
+/** Throws Fault for a directory with which the node cannot start. */
+export async function isMemberAfterRepair(
+  env: Env,
+  host: Pick<RaftHost, 'hasMember' | 'discardMember'>,
+  store: EmbeddedStore,
+): Promise<boolean> {
   const log = env.log.named('raft');
   const kind = await store.kind();
   if (kind !== 'lone') {
-    if (await host.hasMember()) return resume(deps, settings);
+    if (await host.hasMember()) return true;
     if (kind === 'member') throw new Fault(MEMBER_FILES_MISSING);
     log.write('warn', 'the files of the Raft member were deleted; this node starts uninitialized');
     await store.reset();
@@ -30,15 +47,10 @@ export async function firstState(deps: LifecycleDeps, settings: RaftSettings): P
     await host.discardMember();
     await store.setUncommittedMember(false);
   } else if (await host.hasMember()) {
-    if (await recoverRoot(env, store)) return resume(deps, settings);
+    if (await recoverRoot(env, store)) return true;
     throw new Fault(UNKNOWN_MEMBER);
   }
-  const local = await openLocalVault(env, vault, store);
-  // A node that has data and no ID has always reported its cluster ID, and keeps that.
-  if (host.nodeId() === undefined && local.vault.core.nodeState() === 'uninitialized') {
-    await host.saveNodeId(uuid(env.entropy));
-  }
-  return { kind: 'lone', local };
+  return false;
 }
 
 async function resume(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {

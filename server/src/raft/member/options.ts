@@ -17,6 +17,8 @@ export type MemberOptions = {
   readonly port: ClusterPort;
   readonly etcd: EtcdProgram;
   readonly self: Omit<RaftCandidate, 'etcdVersion'>;
+  /** For `operator diagnose` on the other nodes. */
+  readonly isSealed?: () => boolean;
   /** `performance_multiplier`. */
   readonly performanceMultiplier?: number | undefined;
   /** Hosts at which other nodes may run, such as those of `retry_join`. Asked while no other node can be reached. */

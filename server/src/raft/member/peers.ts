@@ -25,6 +25,7 @@ import {
   answerTo,
   claimOf,
   editionOf,
+  type Inspection,
   isRemoval,
   type Question,
   type Report,
@@ -196,8 +197,22 @@ export class Peers {
   async #serve(connection: FrameSocket, caller: Remote): Promise<void> {
     const roster = this.#roster;
     for (let frame = await connection.receive(); frame !== undefined; frame = await connection.receive()) {
-      if (roster.peer(caller.pin) === undefined && !roster.registry.removed.includes(caller.pin)) break;
-      const answer = await this.#answer(JSON.parse(text(frame)), caller);
+      const isRemoved = roster.peer(caller.pin) === undefined && roster.registry.removed.includes(caller.pin);
+      const isKnown = roster.peer(caller.pin) !== undefined || isRemoved;
+      if (!isKnown && caller.pin !== roster.pin) break;
+      const question: Question | Inspection = JSON.parse(text(frame));
+      if ('inspect' in question) {
+        const isSealed = this.#options.isSealed?.();
+        await send(
+          connection,
+          isRemoved
+            ? { kind: 'caller-removed' }
+            : { kind: 'report', report: await this.#parts.report(), isSealed },
+        );
+        continue;
+      }
+      if (!isKnown) break;
+      const answer = await this.#answer(question, caller);
       await send(connection, { ...answer, edition: editionOf(roster.registry), claim: this.#claim() });
     }
     connection.close();

@@ -81,24 +81,35 @@ export async function readRecoveryRequest(
     const { registry, data } = state;
     const pin = ownPin(env.crypto, state);
     const node = nodeWithPin(registry, pin);
-    const isRenamed = node?.id !== self.id;
-    const entries = parsePeers(await readFile(path, 'utf8'), self.id).map((entry) =>
-      entry.id === self.id ? { ...entry, pin } : entry,
-    );
-    const listed = await identified(entries, registry, dialler);
-    const [unknown] = unknownAmong(listed, registry);
-    // Beside a node with a new ID, another new ID is no typo: the recovery waits for that node.
-    if (unknown !== undefined && !isRenamed) {
-      throw new Fault(
-        `"${unknown.id}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join after the recovery. If it is a survivor with a new node_id, start it first`,
-      );
-    }
+    const listed = await listedNodes(path, { id: self.id, pin }, registry, dialler);
     // The files of a member that was removed are of no use: etcd never takes its ID back.
     const hasCopy = data !== undefined && node?.member?.id === data.memberId;
     return await examined(options, listed, hasCopy ? data.memberId : undefined);
   } catch (error) {
     throw new Fault(`cannot recover with ${path}: ${messageOf(error)}`);
   }
+}
+
+/** The nodes of the `peers.json` at `path`. Throws for a file with which no recovery begins. */
+export async function listedNodes(
+  path: string,
+  { id: ownId, pin }: { readonly id: string; readonly pin: string },
+  registry: MemberState['registry'],
+  dialler: Dialler,
+): Promise<readonly Listed[]> {
+  const isRenamed = nodeWithPin(registry, pin)?.id !== ownId;
+  const entries = parsePeers(await readFile(path, 'utf8'), ownId).map((entry) =>
+    entry.id === ownId ? { ...entry, pin } : entry,
+  );
+  const listed = await identified(entries, registry, dialler);
+  const [unknown] = unknownAmong(listed, registry);
+  // Beside a node with a new ID, another new ID is no typo: the recovery waits for that node.
+  if (unknown !== undefined && !isRenamed) {
+    throw new Fault(
+      `"${unknown.id}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join after the recovery. If it is a survivor with a new node_id, start it first`,
+    );
+  }
+  return listed;
 }
 
 async function examined(

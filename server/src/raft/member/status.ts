@@ -48,19 +48,29 @@ export type Answer = Message & {
   readonly objection?: { readonly kind: Objection; readonly hasLeader: boolean };
 };
 
+/** From `operator diagnose`, which has a node's key and is not that node. Version 0.3.0 closes the connection. */
+export type Inspection = { readonly inspect: true };
+
+export type Inspected =
+  | { readonly kind: 'caller-removed' }
+  | { readonly kind: 'report'; readonly report: Report; readonly isSealed: boolean | undefined };
+
 export function statusConnection(socket: TLSSocket): FrameSocket {
   return new FrameSocket(socket, 'the node', EMPTY, MESSAGE_BYTES_MAX);
 }
 
-export function send(connection: FrameSocket, message: Question | Answer): Promise<void> {
+export function send(
+  connection: FrameSocket,
+  message: Question | Answer | Inspection | Inspected,
+): Promise<void> {
   return connection.send(utf8(JSON.stringify(message)));
 }
 
-export async function answerTo(
+export async function answerTo<T extends Answer | Inspected = Answer>(
   connection: FrameSocket,
-  question: Question,
+  question: Question | Inspection,
   multiplier = 1,
-): Promise<Answer | 'late'> {
+): Promise<T | 'late'> {
   const frame = await within(
     send(connection, question).then(() => connection.receive()),
     SILENCE_MS * multiplier,

@@ -1,0 +1,101 @@
+/** Whether a Raft cluster serves while this node restarts. Nodes are asked at their cluster ports, so no listener setting matters. */
+import { messageOf } from '@holdfast/api/values';
+import { DEFAULT_SETTINGS } from '@holdfast/core/model/ha/autopilot-settings';
+import type { Dialler } from '../raft/member/dialler.ts';
+import { type NodeRecord, quorumOf, type Registry, votes } from '../raft/member/registry.ts';
+import { answerTo, type Inspected, statusConnection } from '../raft/member/status.ts';
+import type { Check } from './check.ts';
+
+export type Seen = { readonly id: string; readonly isVoter: boolean } & (
+  | Inspected
+  | { readonly kind: 'unreachable'; readonly problem: string }
+  | { readonly kind: 'silent' }
+);
+
+/** Whether a node could become active. */
+type Fitness = { readonly kind: 'fit' } | { readonly kind: 'unfit' | 'unknown'; readonly reason: string };
+
+export const REMOVED = 'this node was removed from its cluster: empty its storage directory to join again';
+
+export async function checkQuorum(
+  check: Check,
+  dialler: Dialler,
+  { nodes }: Registry,
+  self: NodeRecord,
+  multiplier: number,
+): Promise<void> {
+  const ask = (node: NodeRecord) => inspect(dialler, node, multiplier);
+  const [own, ...peers] = await Promise.all([ask(self), ...nodes.filter((node) => node !== self).map(ask)]);
+  judgeRestart(check, own, peers);
+}
+
+export function judgeRestart(check: Check, self: Seen, peers: readonly Seen[]): undefined {
+  if (peers.some(({ kind }) => kind === 'caller-removed')) return check.fail(REMOVED);
+  const newest = Math.max(
+    ...[self, ...peers].map((node) => (node.kind === 'report' && node.report.store?.applied) || 0),
+  );
+  for (const peer of peers) {
+    const fitness = fitnessOf(peer, newest);
+    if (fitness.kind !== 'fit') check.warn(`node "${peer.id}": ${fitness.reason}`);
+  }
+  const others = peers.filter(({ isVoter }) => isVoter);
+  const quorum = quorumOf(others.length + Number(self.isVoter));
+  const left = others.filter(takesPart).length;
+  check.note(`${left} of ${others.length} other voters respond; the quorum is ${quorum}`);
+  if (left + Number(self.isVoter) < quorum)
+    return check.warn('the cluster has no quorum until more voters run');
+  if (!self.isVoter || !takesPart(self)) return;
+  if (others.length < quorum)
+    return check.warn('with fewer than three voters, the cluster is unavailable during a restart');
+  if (left < quorum)
+    return check.fail('a restart now would cost the cluster its quorum: start the other voters first');
+  const successors = others.map((node) => fitnessOf(node, newest).kind);
+  if (successors.includes('fit') || (self.kind === 'report' && self.isSealed)) return;
+  if (successors.includes('unknown')) check.warn('it is unknown whether another voter can take over');
+  else check.fail('a restart now would leave no node that can serve: unseal or repair another voter first');
+}
+
+/** A sealed node votes too. */
+function takesPart(node: Seen): boolean {
+  return node.kind === 'silent' || (node.kind === 'report' && node.report.raft !== undefined);
+}
+
+function fitnessOf(node: Seen, newest: number): Fitness {
+  const unfit = (reason: string): Fitness => ({ kind: 'unfit', reason });
+  const unknown = (reason: string): Fitness => ({ kind: 'unknown', reason });
+  if (node.kind === 'unreachable') return unfit(node.problem);
+  if (node.kind !== 'report' || node.isSealed === undefined)
+    return unknown(
+      'it is unknown whether it is unsealed and has caught up; versions up to 0.3.0 do not report that',
+    );
+  const { raft, store, disk } = node.report;
+  if (raft === undefined) return unfit('its etcd does not respond');
+  if (node.isSealed) return unfit('it is sealed');
+  if (store === undefined) return unknown('the state of its data is unknown');
+  if (store.state === 'incomplete') return unfit('its data is incomplete');
+  if (store.state === 'damaged' || store.problem) return unknown(store.problem ?? 'its data is damaged');
+  if (disk.room !== 'enough') return unknown('its disk is short of space');
+  const behind = newest - store.applied;
+  return behind > DEFAULT_SETTINGS.maxTrailingLogs
+    ? unknown(`it is ${behind} commits behind`)
+    : { kind: 'fit' };
+}
+
+/** An ordinary status request would make the peer take this process for the node. */
+async function inspect(dialler: Dialler, node: NodeRecord, multiplier: number): Promise<Seen> {
+  const named = { id: node.id, isVoter: votes(node) };
+  try {
+    const { socket, pin } = await dialler.dial(node.address, 'status');
+    using _connection = { [Symbol.dispose]: () => void socket.destroy() };
+    if (pin !== node.pin)
+      return { ...named, kind: 'unreachable', problem: `another node responds at ${node.address}` };
+    const answer = await answerTo<Inspected>(statusConnection(socket), { inspect: true }, multiplier).catch(
+      () => undefined,
+    );
+    return typeof answer === 'object' && 'kind' in answer
+      ? { ...named, ...answer }
+      : { ...named, kind: 'silent' };
+  } catch (error) {
+    return { ...named, kind: 'unreachable', problem: messageOf(error) };
+  }
+}

@@ -1,0 +1,68 @@
+/** A temporary copy of the embedded store, on which the code of a start may repair and convert whatever it finds. */
+import { constants, copyFile, mkdir, mkdtempDisposable, readdir, stat, statfs } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { STORE_FOLDERS } from '../storage/embedded.ts';
+import { codeOf } from '../storage/level-files.ts';
+import { SPARE_FILE } from '../storage/room.ts';
+
+export type StoreCopy = AsyncDisposable & { readonly path: string };
+
+type Item = {
+  readonly name: string;
+  readonly isFolder: boolean;
+  readonly bytes: number;
+  readonly changedMs: number;
+};
+
+/** The temporary directory may be in memory, and belongs to the running server too. */
+const BYTES_MAX = 128 * 1024 * 1024;
+const FREE_BYTES_MIN = 4 * BYTES_MAX;
+const ATTEMPTS_MAX = 3;
+
+/** Gives the reason if there can be none. A copy during which no file has changed is what a crash would have left. */
+export async function copyOfStore(path: string): Promise<StoreCopy | string> {
+  const { bavail, bsize } = await statfs(tmpdir());
+  if (bavail * bsize < FREE_BYTES_MIN) return `${tmpdir()} has no room for a copy`;
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const items = await itemsIn(path, '');
+    if (items.reduce((sum, { bytes }) => sum + bytes, 0) > BYTES_MAX) return 'it is too large to copy';
+    await using unused = new AsyncDisposableStack();
+    const copy = unused.use(await mkdtempDisposable(join(tmpdir(), 'holdfast-diagnose-')));
+    for (const { name, isFolder } of items) {
+      if (isFolder) await mkdir(join(copy.path, name));
+      else
+        await copyFile(join(path, name), join(copy.path, name), constants.COPYFILE_FICLONE).catch(unlessGone);
+    }
+    if (!isDeepStrictEqual(await itemsIn(path, ''), items)) continue;
+    unused.move();
+    return copy;
+  }
+  return 'the server is writing to it';
+}
+
+async function itemsIn(path: string, folder: string): Promise<readonly Item[]> {
+  const items: Item[] = [];
+  for (const entry of (await readdir(join(path, folder)).catch(unlessGone)) ?? []) {
+    const name = join(folder, entry);
+    const stats = isNeeded(folder, entry) && (await stat(join(path, name)).catch(unlessGone));
+    if (!stats) continue;
+    if (stats.isDirectory())
+      items.push({ name, isFolder: true, bytes: 0, changedMs: 0 }, ...(await itemsIn(path, name)));
+    else if (stats.isFile())
+      items.push({ name, isFolder: false, bytes: stats.size, changedMs: stats.ctimeMs });
+  }
+  return items;
+}
+
+/** A conversion or a repair leaves folders such as `db.next`. */
+function isNeeded(folder: string, entry: string): boolean {
+  return folder === ''
+    ? STORE_FOLDERS.includes(entry.replace(/\.(next|old|damaged)$/, ''))
+    : entry !== SPARE_FILE;
+}
+
+function unlessGone(error: unknown): undefined {
+  if (codeOf(error) !== 'ENOENT') throw error;
+}
