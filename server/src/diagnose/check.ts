@@ -54,7 +54,7 @@ export class Check {
   }
 
   note(message: string): undefined {
-    this.#messages.push(message);
+    if (!this.#messages.includes(message)) this.#messages.push(message);
   }
 
   warn(message: string): undefined {

@@ -1,4 +1,5 @@
 /** Whether a Raft cluster serves while this node restarts. Nodes are asked at their cluster ports, so no listener setting matters. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { DEFAULT_SETTINGS } from '@holdfast/core/model/ha/autopilot-settings';
 import type { Dialler } from '../raft/member/dialler.ts';
@@ -15,6 +16,10 @@ export type Seen = { readonly id: string; readonly isVoter: boolean } & (
 /** Whether a node could become active. */
 type Fitness = { readonly kind: 'fit' } | { readonly kind: 'unfit' | 'unknown'; readonly reason: string };
 
+/** A busy etcd may miss one status call of its node. */
+const ATTEMPTS_MAX = 6;
+const RETRY_MS = 1000;
+
 export const REMOVED = 'this node was removed from its cluster: empty its storage directory to join again';
 
 export async function checkQuorum(
@@ -24,8 +29,16 @@ export async function checkQuorum(
   self: NodeRecord,
   multiplier: number,
 ): Promise<void> {
-  const ask = (node: NodeRecord) => inspect(dialler, node, multiplier);
-  const [own, ...peers] = await Promise.all([ask(self), ...nodes.filter((node) => node !== self).map(ask)]);
+  const ask = async (node: NodeRecord, attempt = 1): Promise<Seen> => {
+    const seen = await inspect(dialler, node, multiplier);
+    if (seen.kind !== 'report' || !seen.isVoter || takesPart(seen) || attempt === ATTEMPTS_MAX) return seen;
+    await pause(RETRY_MS * multiplier);
+    return ask(node, attempt + 1);
+  };
+  const [own, ...peers] = await Promise.all([
+    ask(self),
+    ...nodes.filter((node) => node !== self).map((node) => ask(node)),
+  ]);
   judgeRestart(check, own, peers);
 }
 
@@ -69,7 +82,8 @@ function fitnessOf(node: Seen, newest: number): Fitness {
       'it is unknown whether it is unsealed and has caught up; versions up to 0.3.0 do not report that',
     );
   const { raft, store, disk } = node.report;
-  if (raft === undefined) return unfit('its etcd does not respond');
+  // A non-voter may have no etcd member.
+  if (raft === undefined && node.isVoter) return unfit('its etcd does not respond');
   if (node.isSealed) return unfit('it is sealed');
   if (store === undefined) return unknown('the state of its data is unknown');
   if (store.state === 'incomplete') return unfit('its data is incomplete');

@@ -118,7 +118,7 @@ async function checkFolder(
   const log = check.logAs((text) => `a start would report: ${inOriginal(text)}`);
   return await openAsStart(copy.path, join(path, MEMBER_FOLDER), type, { ...env, log }).catch(
     (error: unknown) => {
-      throw new Fault(inOriginal(messageOf(error)));
+      throw new Fault([inOriginal(messageOf(error)), lostRoot(path)].filter(Boolean).join(': '));
     },
   );
 }
@@ -162,13 +162,15 @@ async function entriesOf(reader: EntryReader): Promise<SealEntries | undefined> 
   return readSealEntries(reader);
 }
 
+function lostRoot(path: string): string | undefined {
+  const isLost = existsSync(join(path, GENERATIONS_FOLDER)) && !existsSync(join(path, DATABASE_FOLDER));
+  return isLost ? `${path} has data, but its "${DATABASE_FOLDER}" folder is missing` : undefined;
+}
+
 async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntries | undefined> {
-  const has = (name: string) => existsSync(join(path, name));
-  if (!has(DATABASE_FOLDER)) {
-    if (has(GENERATIONS_FOLDER))
-      throw new Fault(`${path} has data, but its "${DATABASE_FOLDER}" folder is missing`);
-    return undefined;
-  }
+  const lost = lostRoot(path);
+  if (lost !== undefined) throw new Fault(lost);
+  if (!existsSync(join(path, DATABASE_FOLDER))) return undefined;
   await using database = await openLevelView(join(path, DATABASE_FOLDER));
   if (!(await hasFormatMarker(database, sha256))) return await readRows(database);
   const root: Rows = { get: (key) => database.get(rootRow(key)) };

@@ -10,7 +10,7 @@ import type { EntryReader } from './seal-config.ts';
 const KEY = 'own/core/self-initialization';
 
 export const UNFINISHED =
-  'the self-initialization of this storage has not finished, so it is not served: correct the cause, empty the storage, and start again';
+  'the self-initialization of this storage has not finished, so it is not served. Unless another node is still running it, correct the cause, empty the storage, and start again';
 
 export function markUnfinished(tx: Tx, processId: string): void {
   putJson(tx, KEY, { processId });
