@@ -30,6 +30,11 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     why: 'takes over its process',
     runBy: ['server/src/main.test.ts', '`-config='],
   },
+  {
+    pattern: /^holdfast operator deploy up( deployment\.hcl)?$/,
+    why: 'needs the hosts of a deployment',
+    runBy: ['tools/cluster/production.ts', "deploy('up')"],
+  },
   { pattern: /^lego /, why: 'an ACME client', runBy: ['tests/acceptance/hosts/acme.test.ts', '--eab --kid'] },
   {
     pattern: /^vault debug/,

@@ -116,7 +116,7 @@ async function execute(world: World, advice: Advice, invocation: Invocation): Pr
   const [program = '', ...args] = written.split(' ');
   const elsewhere = ELSEWHERE.find(({ pattern }) => pattern.test(written));
   if (elsewhere !== undefined) {
-    if (program === 'holdfast') parseArguments(args.slice(1), {});
+    if (program === 'holdfast' && args[0] === 'server') parseArguments(args.slice(1), {});
     if (program === 'npm') checkScript(args);
     return { kind: 'not run', text: `${elsewhere.why} (${elsewhere.runBy?.[0] ?? 'no test'})` };
   }

@@ -52,17 +52,24 @@ export async function bringUp(options: UpOptions): Promise<ExitCode> {
   return 0;
 }
 
-function isDone({ state }: Run, { fingerprint }: Step): boolean {
-  return fingerprint !== undefined && state.done.includes(fingerprint);
+function isDone({ state }: Run, { once }: Step): boolean {
+  return once !== undefined && state.done[once.name] === once.fingerprint;
 }
 
 /** Never rejects. After a failure, no further step begins. */
 async function perform(run: Run, step: Step): Promise<void> {
   if (isDone(run, step)) return;
+  const { once } = step;
+  const { done } = run.state;
   try {
+    if (once && once.name in done) {
+      // From here on, the result of the former input may be gone.
+      delete done[once.name];
+      run.save();
+    }
     await run.until(step.perform);
-    if (step.fingerprint !== undefined) {
-      run.state.done.push(step.fingerprint);
+    if (once) {
+      done[once.name] = once.fingerprint;
       run.save();
     }
     run.options.call.terminal.output(`  done  ${step.title}`);

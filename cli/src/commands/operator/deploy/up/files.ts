@@ -37,6 +37,7 @@ export function readGenerated(folder: string, name: string): string {
   );
 }
 
+/** The temporary file has a fixed name, so that the next write removes a root token that a killed run has left in it. */
 export function writeSecret(folder: string, name: string, line: string): void {
   const path = join(folder, name);
   const partial = `${path}~`;

@@ -12,13 +12,13 @@ export async function checkPgpKeys(keys: readonly string[], shares: number): Pro
   for (const [at, key] of keys.entries()) await encrypted('', key, at);
 }
 
-export async function writeKeyShares({ run, keys }: Cluster): Promise<void> {
+export async function writeKeyShares({ run, keys }: Cluster, which: 'all' | 'missing'): Promise<void> {
   const { folder } = run.options;
   for (const [at, share] of keys.shares.entries()) {
     const key = run.state.pgpKeys[at];
-    const text = key === undefined ? share : await encrypted(share, key, at);
     const name = LAYOUT.keyShare(at + 1);
-    if (readOptional(folder, name)?.trim() !== text) writeSecret(folder, name, text);
+    if (which === 'missing' && readOptional(folder, name)) continue;
+    writeSecret(folder, name, key === undefined ? share : await encrypted(share, key, at));
   }
 }
 

@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts';
 import { readGenerated } from './files.ts';
 import { awaitVoters, initialize } from './initialize.ts';
 import { writeKeyShares } from './key-shares.ts';
-import { BACKUP_NAME, runDrill, verifyBackup } from './rehearsals.ts';
+import { BACKUP_NAME, runDrill, verifyBackup, warnOfUnsharedBackup } from './rehearsals.ts';
 import {
   awaitReplication,
   awaitSecondary,
@@ -22,8 +22,8 @@ import { fingerprint, finished, writeState } from './state.ts';
 export type Step = {
   readonly title: string;
   readonly after: readonly Step[];
-  /** Recorded when the step is done; it changes with the step's input. A step without one is part of every run. */
-  readonly fingerprint: string | undefined;
+  /** Recorded when the step is done. It runs again if its input changes. A step without this is part of every run. */
+  readonly once: { readonly name: string; readonly fingerprint: string } | undefined;
   perform(): Promise<unknown>;
 };
 
@@ -38,15 +38,20 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
     title: string,
     after: readonly Step[],
     perform: Step['perform'],
-    once?: readonly unknown[],
+    once?: readonly [name: string, input?: unknown],
   ) => {
-    const added = { title, after, perform, fingerprint: once && fingerprint(once) };
+    const added = { title, after, perform, once: once && { name: once[0], fingerprint: fingerprint(once) } };
     steps.push(added);
     return added;
   };
+  const writeShares = (after: readonly Step[]) =>
+    step(`Write ${description.keyShares} key shares`, after, () => writeKeyShares(primary, 'all'), [
+      'shares',
+      run.state.pgpKeys,
+    ]);
   const last = () =>
     step('Revoke the root token, and delete its copy', [...steps], () => finish(primary, secondary));
-  if (run.state.phase === 'revoking') return [last()];
+  if (run.state.phase === 'revoking') return [writeShares([]), last()];
 
   const caPem = readGenerated(folder, LAYOUT.ca);
   const policyTexts = ([ADMIN, ON_CALL] as const).map(
@@ -66,15 +71,12 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   };
   const voters = ({ site }: Cluster) => `Unseal ${site.name}, and wait for its ${site.voters} voters`;
 
-  const initA = step(`Initialize ${a}`, [], () => initialize(primary), ['init', a]);
-  const shares = step(`Write ${description.keyShares} key shares`, [initA], () => writeKeyShares(primary), [
-    'shares',
-    run.state.pgpKeys,
-  ]);
+  const initA = step(`Initialize ${a}`, [], () => initialize(primary), [`init ${a}`]);
+  const shares = writeShares([initA]);
   // Of two runs from two copies of the directory, only the one that has initialized the first site continues.
-  const initB = step(`Initialize ${b}`, [initA], () => initialize(secondary), ['init', b]);
-  const votersA = step(voters(primary), [shares], () => awaitVoters(primary), ['voters', a]);
-  const votersB = step(voters(secondary), [initB], () => awaitVoters(secondary), ['voters', b]);
+  const initB = step(`Initialize ${b}`, [initA], () => initialize(secondary), [`init ${b}`]);
+  const votersA = step(voters(primary), [shares], () => awaitVoters(primary), [`voters ${a}`]);
+  const votersB = step(voters(secondary), [initB], () => awaitVoters(secondary), [`voters ${b}`]);
   const audit = step(
     `Enable audit devices: ${auditFiles.join(', ')}`,
     [votersA],
@@ -108,7 +110,10 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
       'witness',
     ]);
   step(`Run a drill on ${b}`, [synced], () => runDrill(secondary), ['drill']);
-  step(`Check the readiness of ${b}`, [...steps], () => checkReadiness(primary, secondary));
+  step(`Check the readiness of ${b}`, [...steps], async () => {
+    await checkReadiness(primary, secondary);
+    await warnOfUnsharedBackup(primary);
+  });
   last();
   return steps;
 }
@@ -121,6 +126,6 @@ async function finish(primary: Cluster, secondary: Cluster): Promise<void> {
   // A failover must not revive the token.
   await awaitReplication(primary, secondary);
   // The state is about to forget the shares, so it first replaces any file that was lost meanwhile.
-  await writeKeyShares(primary);
+  await writeKeyShares(primary, 'missing');
   writeState(run.options.folder, finished(run.state));
 }

@@ -1,5 +1,5 @@
 /** The first restore test and the first drill. */
-import type { BackupRow, BackupStatus } from '@holdfast/api/backup';
+import { type BackupRow, type BackupStatus, NODE_ACCESS_TEXT } from '@holdfast/api/backup';
 import type { DrillStatus, SignedDrill } from '@holdfast/api/drill';
 import { Failure } from '../../../../failure.ts';
 import { recordText } from '../../dr/drill/print.ts';
@@ -26,6 +26,17 @@ export async function verifyBackup(primary: Cluster): Promise<void> {
   const { proof } = taken.proof && taken.proof.time !== earlier ? taken : await after('verify');
   if (proof === null || proof.time === earlier) throw new Pending('the restore test was interrupted');
   if (!proof.passed) throw new Failure(2, `The restore test failed: ${proof.error}`);
+}
+
+/** Nodes that have not reported yet are left to the doctor. */
+export async function warnOfUnsharedBackup(primary: Cluster): Promise<void> {
+  const { url, recovery_window } = await backupOf(primary);
+  for (const { node, access } of recovery_window?.nodes ?? []) {
+    if (access === 'missing' || access === 'unreadable')
+      primary.run.options.call.terminal.warn(
+        `WARNING: All nodes must share ${url}, but ${node} ${NODE_ACCESS_TEXT[access]}.`,
+      );
+  }
 }
 
 /** The on-call token starts it, and an administrator logs in to the promoted copy. */

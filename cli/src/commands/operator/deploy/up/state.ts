@@ -24,8 +24,8 @@ export type State = {
   readonly sites: readonly [SiteState, SiteState];
   /** From `revoking` on, the root token may be invalid. */
   phase: 'configuring' | 'revoking' | 'finished';
-  /** Fingerprints of the completed steps. */
-  readonly done: string[];
+  /** The completed steps by their names, each with a fingerprint of its input. */
+  readonly done: Record<string, string>;
   pgpKeys: readonly string[];
   /** Present once the second site may have been asked to become a secondary; '' after the token has failed. */
   activationToken?: string;
@@ -39,7 +39,7 @@ export function readState(folder: string, { sites: [first, second] }: Descriptio
     return {
       sites: [{ name: first.name }, { name: second.name }],
       phase: 'configuring',
-      done: [],
+      done: {},
       pgpKeys: [],
     };
   const path = join(folder, LAYOUT.upState);
@@ -68,7 +68,7 @@ export function writeState(folder: string, state: State): void {
 
 export function finished({ sites: [first, second], pgpKeys }: State): State {
   const withoutKeys = ({ keys: _, ...site }: SiteState) => site;
-  return { sites: [withoutKeys(first), withoutKeys(second)], phase: 'finished', done: [], pgpKeys };
+  return { sites: [withoutKeys(first), withoutKeys(second)], phase: 'finished', done: {}, pgpKeys };
 }
 
 export function fingerprint(value: unknown): string {
