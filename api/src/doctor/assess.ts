@@ -25,6 +25,7 @@ const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
   settings: 'The settings and versions agree.',
   network: 'Every node reaches the others.',
   clocks: 'The clocks agree.',
+  'public-name': 'It leads to the serving primary.',
   certificates: 'The names match, and none expires soon.',
   backups: 'The backups are recent, and every node finds the files.',
 };

@@ -164,7 +164,9 @@ function wholeText(report: TreeMap): readonly string[] {
   const deployment = report.get('deployment');
   if (deployment === undefined) return reportText(report);
   return [
-    ...(rowsOf(report.get('hops')).length > 0 ? reportText(report) : []),
+    ...(rowsOf(report.get('hops')).length > 0
+      ? ['== Connection', ...reportText(report), '== Deployment']
+      : []),
     ...deploymentText(plain(deployment)),
   ];
 }

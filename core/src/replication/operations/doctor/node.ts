@@ -140,7 +140,10 @@ async function witnessChecks(dr: Dr, signal: Signal): Promise<readonly NodeCheck
 }
 
 async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Promise<readonly NodeCheck[]> {
-  const { state, summary } = await checkPublicAddress(dr, address, signal);
+  const first = await checkPublicAddress(dr, address, signal);
+  // Its deadline is short, and the first attempt competes with the handshakes of all nodes.
+  const { state, summary } =
+    first.state === 'unknown' ? await checkPublicAddress(dr, address, signal) : first;
   const remedy =
     state === 'reaches'
       ? ''

@@ -6,6 +6,7 @@ import type { Caller } from '../../../model/logical/context.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { go, stop, warn } from '../readiness/check.ts';
+import { UNTESTED_BY_AUTO_UNSEAL } from '../readiness/keys-check.ts';
 
 /** A week of on-call duty. */
 const LIFETIME_MS_MIN: number = 7 * 24 * 60 * 60 * 1000;
@@ -43,6 +44,18 @@ export function onCallTokenChecks(holder: Caller | undefined, now: number): read
     ...rightsChecks(acl),
   ];
   return findings.length > 0 ? findings : [go('token', '', `The token covers the runbook, and ${end}.`)];
+}
+
+/** Readiness warns of recovery keys that were never used, because it cannot know whether a batch token was prepared. */
+export function withTokenChecks(
+  checks: readonly NodeCheck[],
+  ofToken: readonly NodeCheck[],
+): readonly NodeCheck[] {
+  const isPrepared = ofToken.every(({ state }) => state === 'go');
+  return [
+    ...checks.filter(({ reason }) => !(isPrepared && reason.includes(UNTESTED_BY_AUTO_UNSEAL))),
+    ...ofToken,
+  ];
 }
 
 function rightsChecks(acl: Acl): readonly NodeCheck[] {

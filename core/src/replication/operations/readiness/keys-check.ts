@@ -7,6 +7,7 @@ import { go, warn } from './check.ts';
 /** Half a year: people leave, and their shares with them. */
 const QUORUM_AGE_DAYS_MAX = 183;
 const REMEDY = 'Have the key holders run "holdfast operator dr token" on this cluster.';
+export const UNTESTED_BY_AUTO_UNSEAL = 'and auto-unseal does not test them';
 
 export type KeyFacts = {
   readonly seal: Pick<SealConfig, 'shares' | 'threshold'>;
@@ -25,9 +26,7 @@ export function keysCheck({ seal, quorumTime, hasToken, hasAutoSeal }: KeyFacts,
     : `A failover needs ${shares}, or a prepared batch token.`;
   const remedy = hasToken ? `${REMEDY} The new token replaces the current one.` : REMEDY;
   if (quorumTime === undefined) {
-    const why = hasAutoSeal
-      ? 'and auto-unseal does not test them'
-      : 'for example after a rekey without verification';
+    const why = hasAutoSeal ? UNTESTED_BY_AUTO_UNSEAL : 'for example after a rekey without verification';
     const unused = `No quorum is known to have used the current shares, ${why}.`;
     return warn('keys', '', `${unused} ${needs}`, remedy);
   }

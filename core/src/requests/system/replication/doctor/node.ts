@@ -10,6 +10,7 @@ import {
   isPortable,
   onCallTokenChecks,
   ownTokenChecks,
+  withTokenChecks,
 } from '../../../../replication/operations/doctor/on-call-token.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
 import { tokenDeps } from '../../../kernel/matrix/steps.ts';
@@ -28,7 +29,7 @@ export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
       ...node,
       time: clock.now(),
       token_is_portable: caller !== undefined && isPortable(caller.token),
-      checks: [...node.checks, ...ofBackups, ...ofToken],
+      checks: withTokenChecks([...node.checks, ...ofBackups], ofToken),
     };
     return { data };
   },

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { go } from '../readiness/check.ts';
+import { keysCheck } from '../readiness/keys-check.ts';
+import { onCallTokenChecks, withTokenChecks } from './on-call-token.ts';
+
+test('a working on-call token settles the warning about unused recovery keys, but not that about unseal keys', () => {
+  const facts = { seal: { shares: 5, threshold: 3 }, quorumTime: undefined, hasToken: false };
+  const states = (hasAutoSeal: boolean, works: boolean) =>
+    withTokenChecks(
+      [{ ...keysCheck({ ...facts, hasAutoSeal }, 0), name: 'readiness' }],
+      works ? [go('token', '', '')] : onCallTokenChecks(undefined, 0),
+    ).map(({ state }) => state);
+  assert.deepEqual(states(true, true), ['go']);
+  assert.deepEqual(states(true, false), ['warn', 'stop']);
+  assert.deepEqual(states(false, true), ['warn', 'go']);
+});
