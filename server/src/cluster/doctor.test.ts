@@ -1,4 +1,5 @@
 /** The doctor on two clusters of three nodes in memory. Each case plants one fault, and expects its finding on that node. */
+
 import assert from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
 import { mkdtempDisposableSync } from 'node:fs';
@@ -17,6 +18,7 @@ import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/mem
 import type { NodeFacts } from '@holdfast/core/replication/operations/deps';
 import type { Trace } from '@holdfast/core/replication/operations/doctor/prober';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
+import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { SeveralNodes } from '@holdfast/core/testing/several-nodes';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { backupEdge } from '../backup/edge.ts';
@@ -43,6 +45,8 @@ test('the doctor checks every node of both sites', async (t) => {
   const network = new MemoryNetwork(env.timers);
   const record = new MemoryWitness();
   const witnesses = new Map(ALL.split(' ').map((name) => [name, record.client()]));
+  const keyService = new TestKeyService(env);
+  const seals = sealsOf(keyService.wrapper());
   const files = backupEdge(env, { kind: 'memory', type: 'inmem' });
   let faults: Record<string, Faults> = {};
   const gotToken = new Set<string>();
@@ -81,6 +85,7 @@ test('the doctor checks every node of both sites', async (t) => {
     const cluster = new SeveralNodes({
       env,
       prefix,
+      ...(prefix === 'a' && { seals: () => seals }),
       network: (address) => network.at(address),
       unwrapAtPrimary: async ({ token }) =>
         Object((await a.call(nodeAt('a1'), 'update', 'sys/wrapping/unwrap', {}, token)).json['data']),
@@ -272,7 +277,7 @@ test('the doctor checks every node of both sites', async (t) => {
       { token: await tokenWith({ ttl: '48h' }) },
     );
     await finds(
-      /warn token.* needs update on sys\/replication\/dr\/failover\./,
+      /stop token.* needs update on sys\/replication\/dr\/failover\./,
       {},
       { token: await tokenWith({ policies: ['on-call', 'less'] }) },
     );
@@ -325,6 +330,29 @@ test('the doctor checks every node of both sites', async (t) => {
     assert.match(scheduleCheck(schedule.row(), schedule, env.clock.now() + 3 * DAY_MS).reason, /overdue/);
     await a.ask(nodeAt(PUBLIC), 'delete', `${DR}/backup/config/main`);
   });
+
+  await t.test('a seal that would not unseal a node fails', async () => {
+    const { state } = keyService;
+    keyService.state = 'key-unusable';
+    await replicated();
+    const { findings } = await doctor();
+    keyService.state = state;
+    const found = findings.find(({ subject }) => subject === 'seal');
+    assert.deepEqual([found?.state, found?.nodes.length], ['stop', 3]);
+    await replicated();
+  });
+
+  await t.test(
+    'a secondary that is cut off fails, but not one that only the operator cannot reach',
+    async () => {
+      const down = { b1: { isDown: true }, b2: { isDown: true }, b3: { isDown: true } } as const;
+      const link = async () => (await doctor(down)).findings.find(({ subject }) => subject === 'link')?.state;
+      assert.equal(await link(), undefined);
+      for (const { name } of b.nodes) network.cut(`${a.active()?.name}.test:8201`, `${name}.test:8201`);
+      await a.settle(env.timers.sleep(15_000));
+      assert.equal(await link(), 'stop');
+    },
+  );
 
   await t.test('a sealed node and a revoked secondary get no token', async () => {
     await b.settle(b.ask(nodeAt('b3'), 'update', 'sys/seal', {}, onCall));

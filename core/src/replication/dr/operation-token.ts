@@ -155,7 +155,7 @@ export async function mayReadStatus(
   });
 }
 
-function isGranted(acl: Acl, question: AccessQuestion, sudo: boolean): boolean {
+export function isGranted(acl: Acl, question: AccessQuestion, sudo: boolean): boolean {
   const grants = (asked: AccessQuestion) => {
     const answer = acl.decide(asked);
     return answer.allowed && (!sudo || answer.sudo);

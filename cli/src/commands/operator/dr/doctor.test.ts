@@ -102,3 +102,12 @@ test('an unverified address gets no request, unless the operator names it', asyn
   assert.equal(requests, 1);
   assert.match(await doctor('-nodes=two'), /^1 -nodes takes URLs/);
 });
+
+test('beside a connection check, a failure of the deployment changes the exit code only with a new flag', async (t) => {
+  const { one, two, report, doctor } = await cluster(t);
+  one.answer(DOCTOR, json({ data: { verdict: 'go', hops: [] } }));
+  two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
+  assert.match(await doctor('-dr-token=on-call'), /^0 .* Split brain.* add -strict/);
+  assert.match(await doctor('-strict'), /^2 /);
+  assert.match(await doctor('-on-call-token=other'), /^2 /);
+});

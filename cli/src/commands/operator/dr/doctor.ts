@@ -66,8 +66,9 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
 
       $ {program} operator dr doctor -dr-token="$token"
 
-  The exit code is 2 if a check fails. A warning or an unknown result changes
-  it only with -strict.
+  The exit code is 2 if a check fails. On a DR secondary or with a witness,
+  only the connection check counts by default. With -strict, every finding
+  counts.
 `,
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
@@ -80,7 +81,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
       usage:
         'Comma-separated API addresses of nodes that the doctor cannot find or verify by itself. They receive your token.',
     },
-    strict: { kind: 'bool', usage: 'Exit with 2 for a warning or an unknown result too.' },
+    strict: { kind: 'bool', usage: 'Exit with 2 for any failure, warning or unknown result.' },
   }),
   output: ['format'],
   async run(call) {
@@ -100,8 +101,16 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
       fields.size > 0 ? client.write(DOCTOR, fields) : diagnoseAll(client, { addresses, onCallToken });
     const explained = answer.catch((error: unknown) => explainDenial(client, call.program, error));
     const report = await printAnswer(call, FAILURE, explained, wholeText);
-    const states = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
-    return states.some((state) => (call.flags.strict ? state !== 'go' : state === 'stop')) ? 2 : 0;
+    const [verdict, state] = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
+    if (call.flags.strict) return verdict === 'go' && state === 'go' ? 0 : 2;
+    if (verdict === 'stop') return 2;
+    if (state !== 'stop') return 0;
+    // Scripts that use only the flags of 0.3.0 rely on the exit code of the connection check.
+    if (addresses.length > 0 || onCallToken !== '') return 2;
+    call.terminal.warn(
+      'The deployment fails a check. The exit code is that of the connection check; add -strict to include the deployment.',
+    );
+    return 0;
   },
 });
 

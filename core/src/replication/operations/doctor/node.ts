@@ -1,4 +1,5 @@
 /** What one node, active or standby, finds from where it stands. It dials only the addresses that it knows itself. */
+
 import {
   type DoctorPeer,
   isFinding,
@@ -13,6 +14,7 @@ import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { sealReportOf } from '../../dr/protocol/seal-report.ts';
 import type { Peer } from '../../dr/rows.ts';
@@ -24,10 +26,10 @@ import { storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, peerOf, primaryIn, selfOf } from '../facts/peers.ts';
 import type { PublicAddress } from '../hooks/edge.ts';
 import { checkPublicAddress } from '../hooks/public-address.ts';
-import { go, warn } from '../readiness/check.ts';
+import { go, stop, warn } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { certificateCheck, checksOf } from '../readiness/host-checks.ts';
-import { ownSealCheck } from '../readiness/seal-checks.ts';
+import { ownSealCheck, wouldStaySealed } from '../readiness/seal-checks.ts';
 import { witnessRows } from './doctor.ts';
 import { routeChecks } from './routes.ts';
 
@@ -64,6 +66,7 @@ export async function examineNode(
     routeChecks(dr, host.prober, siblings, peers),
     witnessChecks(dr, signal),
     publicAddress ? publicChecks(dr, publicAddress, signal) : [],
+    membership.active ? linkChecks(dr, peers) : [],
     readinessChecks(dr, readiness, membership.active),
   ]).finally(end);
   return {
@@ -151,28 +154,58 @@ async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Pro
   return [{ name: 'public-name', subject: '', state: PUBLIC_STATES[state], reason: summary, remedy }];
 }
 
-/** These only warn: a secondary that is still syncing is not ready, and nothing is wrong with its deployment. */
+/** Only the primary can tell a secondary that is down from one that the operator's machine cannot reach. */
+function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly NodeCheck[] {
+  if (state.role() !== 'primary') return [];
+  const now = deps.env.clock.monotonic();
+  const heard = state
+    .sessions()
+    .filter((one) => one.connected && now - one.lastHeardMonotonic <= SILENT_MS_MAX);
+  if (peers.length === 0)
+    return [
+      stop('readiness', 'link', 'The primary has no DR secondary.', 'Add one, or rejoin the former primary.'),
+    ];
+  return peers
+    .filter(({ cluster_id }) => !heard.some(({ clusterId }) => clusterId === cluster_id))
+    .map(({ cluster_name }) =>
+      stop(
+        'readiness',
+        'link',
+        `The DR secondary ${cluster_name} is not connected.`,
+        'Start and unseal its nodes, or repair the route from them.',
+      ),
+    );
+}
+
 async function readinessChecks(
   { deps }: Dr,
   readiness: ReadinessChecker,
   active: boolean,
 ): Promise<readonly NodeCheck[]> {
+  if (hasAutoSeal(deps.seal)) await deps.seal?.checkNow();
+  const seal = sealReportOf(deps.seal);
+  // Readiness only warns of this, because the node can take over for as long as it runs.
+  const isBrokenSeal = ({ name, subject }: Check) =>
+    name === 'seal' && subject === '' && seal !== undefined && wouldStaySealed(seal);
   const findingsIn = (checks: readonly Check[]) =>
     checks
       .filter((check) => isFinding(check) && !COVERED.includes(check.name))
-      .map(({ name, subject, reason, remedy }) =>
-        warn('readiness', `${name} ${subject}`.trim(), reason, remedy),
+      .map(
+        (check): NodeCheck => ({
+          ...check,
+          name: 'readiness',
+          subject: `${check.name} ${check.subject}`.trim(),
+          state: isBrokenSeal(check) ? 'stop' : check.state,
+        }),
       );
-  if (hasAutoSeal(deps.seal)) await deps.seal?.checkNow();
   if (active) {
     const { checks, summary, can_take_over } = await readiness.refreshed();
-    const refusal = warn('readiness', '', summary, 'Run "holdfast operator dr readiness" there.');
+    const refusal = stop('readiness', '', summary, 'Run "holdfast operator dr readiness" there.');
     return [
       ...(can_take_over === null ? [] : [can_take_over ? go('readiness', '', summary) : refusal]),
       ...findingsIn(checks),
     ];
   }
-  const seal = sealReportOf(deps.seal);
   const ofHost = checksOf(await readiness.host.probeNow(), {
     now: deps.env.clock.now(),
     clockSkewMs: undefined,

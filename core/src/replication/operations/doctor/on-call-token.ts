@@ -1,15 +1,23 @@
 /** Whether a token can do what the runbook asks of the on-call token, by the data of this node. */
+
 import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
 import { ON_CALL_NEEDS } from '@holdfast/api/operator-policies';
 import { utc } from '@holdfast/api/time';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { isGranted } from '../../dr/operation-token.ts';
 import { go, stop, warn } from '../readiness/check.ts';
 import { UNTESTED_BY_AUTO_UNSEAL } from '../readiness/keys-check.ts';
 
 /** A week of on-call duty. */
 const LIFETIME_MS_MIN: number = 7 * 24 * 60 * 60 * 1000;
+const FAILOVER = {
+  operation: 'update',
+  path: 'sys/replication/dr/failover',
+  body: {},
+  wrapTtlMs: undefined,
+} as const;
 const PATHS_SHOWN_MAX = 4;
 const REPLACE = 'Have an administrator create a new token with the token role "on-call".';
 
@@ -70,7 +78,8 @@ function rightsChecks(acl: Acl): readonly NodeCheck[] {
   const shown = gaps.slice(0, PATHS_SHOWN_MAX).map(({ text }) => text);
   if (gaps.length > shown.length) shown.push(`and ${gaps.length - shown.length} more`);
   const reason = `The token lacks capabilities to ${tasks}. It needs ${shown.join('; ')}.`;
+  const finding = isGranted(acl, FAILOVER, false) ? warn : stop;
   return [
-    warn('token', '', reason, 'Have an administrator write the policy "on-call" as the runbook has it.'),
+    finding('token', '', reason, 'Have an administrator write the policy "on-call" as the runbook has it.'),
   ];
 }

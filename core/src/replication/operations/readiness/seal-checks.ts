@@ -46,6 +46,10 @@ const PROBLEMS: { readonly [condition in Exclude<SealCondition, 'healthy'>]: Pro
   'wrong-key': { reason: `cannot decrypt the stored root key. ${WOULD_STAY_SEALED}`, remedy: NO_RESTART },
 };
 
+export function wouldStaySealed({ condition }: SealReport): boolean {
+  return !['healthy', 'unknown', 'degraded', 'not-wrapped'].includes(condition);
+}
+
 export function ownSealCheck(report: SealReport): Check {
   return sealCheck('', 'this cluster', report);
 }
