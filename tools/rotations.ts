@@ -186,6 +186,11 @@ export const ROTATIONS: readonly Rotation[] = [
       cli('operator/dr/source'),
     ],
   }),
+  // Interruptions of `deploy up`. The production shape runs the command itself in every run.
+  rotation('tests', 2, {
+    'acceptance/deploy/up': [cli('operator/deploy/'), support('deploy/small-pair')],
+    'production/up': [cli('operator/deploy/')],
+  }),
   // docs/guide.md by CLI and by cURL. tests/acceptance/guide.test.ts takes its five steps in every run.
   rotation('tests/acceptance', 2, { 'docs-guide': GUIDE, 'hosts/guide-by-curl': GUIDE }),
 ];

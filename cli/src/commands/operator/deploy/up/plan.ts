@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts';
 import { readGenerated } from './files.ts';
 import { awaitVoters, initialize } from './initialize.ts';
 import { writeKeyShares } from './key-shares.ts';
-import { BACKUP_NAME, runDrill, verifyBackup, warnOfUnsharedBackup } from './rehearsals.ts';
+import { BACKUP_NAME, checkSharedBackup, runDrill, verifyBackup } from './rehearsals.ts';
 import {
   awaitReplication,
   awaitSecondary,
@@ -104,16 +104,19 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   const synced = step(`Wait until ${b} has the data, and all its nodes are unsealed`, [follows], () =>
     awaitSecondary(primary, secondary),
   );
-  step('Schedule backups, and verify the first one', [leads], backUp, ['backup', backup.fields]);
+  const backedUp = step('Schedule backups, and verify the first one', [leads], backUp, [
+    'backup',
+    backup.fields,
+  ]);
+  step('Check that every node finds the backup', [backedUp, synced], () =>
+    checkSharedBackup(primary, secondary),
+  );
   if (description.witness)
     step('Set automatic failover to "observe"', [synced], () => observeWitness(primary, secondary), [
       'witness',
     ]);
   step(`Run a drill on ${b}`, [synced], () => runDrill(secondary), ['drill']);
-  step(`Check the readiness of ${b}`, [...steps], async () => {
-    await checkReadiness(primary, secondary);
-    await warnOfUnsharedBackup(primary);
-  });
+  step(`Check the readiness of ${b}`, [...steps], () => checkReadiness(primary, secondary));
   last();
   return steps;
 }

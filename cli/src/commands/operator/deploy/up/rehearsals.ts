@@ -28,15 +28,22 @@ export async function verifyBackup(primary: Cluster): Promise<void> {
   if (!proof.passed) throw new Failure(2, `The restore test failed: ${proof.error}`);
 }
 
-/** Nodes that have not reported yet are left to the doctor. */
-export async function warnOfUnsharedBackup(primary: Cluster): Promise<void> {
-  const { url, recovery_window } = await backupOf(primary);
-  for (const { node, access } of recovery_window?.nodes ?? []) {
-    if (access === 'missing' || access === 'unreadable')
-      primary.run.options.call.terminal.warn(
-        `WARNING: All nodes must share ${url}, but ${node} ${NODE_ACCESS_TEXT[access]}.`,
-      );
+/** Otherwise the first election or failover would empty the recovery window. A node reports a change within seconds. */
+export async function checkSharedBackup(primary: Cluster, secondary: Cluster): Promise<void> {
+  const { run } = primary;
+  const { url, recovery_window: own } = await backupOf(primary);
+  if (own === undefined) {
+    run.options.call.terminal.warn(`WARNING: Servers before 0.4.0 do not report whether they share ${url}.`);
+    return;
   }
+  const { recovery_window: other } = await backupOf(secondary, onCallToken(run));
+  const lacking = [
+    ...own.nodes,
+    ...(other?.nodes ?? [{ node: secondary.site.name, access: 'unknown' } as const]),
+  ]
+    .filter(({ access }) => access !== 'ok')
+    .map(({ node, access }) => `${node} ${NODE_ACCESS_TEXT[access]}`);
+  if (lacking.length > 0) throw new Pending(`all nodes must share ${url}, but ${lacking.join(', and ')}`);
 }
 
 /** The on-call token starts it, and an administrator logs in to the promoted copy. */
@@ -63,8 +70,8 @@ export async function runDrill(secondary: Cluster): Promise<void> {
   if (!signed.record.passed) throw new Failure(2, recordText(signed.record));
 }
 
-async function backupOf(primary: Cluster): Promise<BackupRow> {
-  const { backups } = await primary.read<BackupStatus>(`${DR}/backup/status`);
+async function backupOf(cluster: Cluster, token?: string): Promise<BackupRow> {
+  const { backups } = await cluster.read<BackupStatus>(`${DR}/backup/status`, token);
   const row = backups.find(({ name }) => name === BACKUP_NAME);
   if (row === undefined) throw new Pending(`the backup "${BACKUP_NAME}" is not scheduled`);
   return row;

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import * as openpgp from 'openpgp';
+import { LAYOUT } from '../../server/src/deploy/layout.ts';
+import { until } from '../../tools/cluster/node.ts';
+import { Deployment } from '../../tools/cluster/production.ts';
+
+test('deploy up continues after kill -9, waits for a shared backup directory, and its PGP-encrypted share unseals the secondary', async (t) => {
+  const deployment = await Deployment.create(t, { seal: 'shamir', description: 'key_shares = 1' });
+  const { folder, sites, program } = deployment;
+  const { node } = sites[1].servers[2] ?? assert.fail();
+  const { launch } = node;
+  const ownDisk = ['unshare', '--mount', 'sh', '-ec', 'mount -n -t tmpfs none "$0"; exec "$@"'];
+  node.launch = { ...launch, prefix: [...ownDisk, deployment.backupDirectory, ...(launch.prefix ?? [])] };
+  await Promise.all(sites.map((site) => deployment.start(site)));
+  const holder = await openpgp.generateKey({ userIDs: [{ name: 'holder' }], format: 'object' });
+  writeFileSync(join(folder, 'holder.asc'), holder.publicKey.armor());
+
+  for (const line of [
+    'done  Initialize dublin',
+    'done  Make dublin its DR secondary',
+    `${node.address} does not find the files`,
+  ]) {
+    const args = ['operator', 'deploy', 'up', '-pgp-keys=holder.asc', 'deployment.hcl'];
+    const run = spawn(program, args, { cwd: folder, env: { PATH: process.env['PATH'], HOME: folder } });
+    let output = '';
+    for (const stream of [run.stdout, run.stderr]) {
+      stream.on('data', (chunk) => {
+        output += chunk;
+        if (output.includes(line)) run.kill('SIGKILL');
+      });
+    }
+    assert.deepEqual(await once(run, 'close'), [null, 'SIGKILL'], output);
+  }
+
+  const binaryMessage = Buffer.from(readFileSync(join(folder, LAYOUT.keyShare(1)), 'utf8'), 'base64');
+  const message = await openpgp.readMessage({ binaryMessage });
+  const { data: key } = await openpgp.decrypt({ message, decryptionKeys: holder.privateKey });
+  await node.stop();
+  node.launch = launch;
+  await node.start();
+  await until(
+    'the share unseals the node',
+    async () => (await node.call('POST', 'sys/unseal', { key })).json.sealed === false,
+  );
+  assert.match(await deployment.deploy('up'), /Initialize frankfurt \(done earlier\).*Success!/s);
+});
