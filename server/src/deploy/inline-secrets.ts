@@ -7,6 +7,8 @@ import { itemsOf, nameOf, positionOf } from './hcl-items.ts';
 /** Of folded names, which include those of a hook's headers and variables. */
 const SECRET_NAME =
   /(?:token|secret|password|passphrase|authorization|cookie|(?:secret|secretaccess|current|previous|api)key|^pin)$/;
+/** Any header of a hook may be a credential, except these. */
+const PUBLIC_HEADER = /^(?:accept|content-type|host|user-agent)$/i;
 const NO_SECRET = /^(?:maxjsontoken|allowforwardingviatoken)$/;
 /** These take a path, or the secret itself. */
 const PATH_OR_SECRET = /^(?:credentials|tlsclientkey)$/;
@@ -14,10 +16,15 @@ const SECRET_TEXT = /PRIVATE KEY|:\/\/[^/:\s]*:.*@|(?:password|token|secret)\s*=
 const REFERENCE = /^(?:file:\/\/.+|env:\/\/\w+)$/;
 
 /** No message repeats the value. */
-export function refuseInlineSecrets(file: string, items: readonly HclItem[], findings: Findings): void {
+export function refuseInlineSecrets(
+  file: string,
+  items: readonly HclItem[],
+  findings: Findings,
+  parent = '',
+): void {
   for (const item of items) {
-    refuseInlineSecrets(file, itemsOf(item.value), findings);
-    const name = folded(nameOf(item));
+    const name = parent === 'headers' && !PUBLIC_HEADER.test(nameOf(item)) ? 'secret' : folded(nameOf(item));
+    refuseInlineSecrets(file, itemsOf(item.value), findings, name);
     if (!textsOf(item.value).some((text) => isSecret(name, text))) continue;
     const remedy =
       name === 'connectionurl'
@@ -33,6 +40,7 @@ export function refuseInlineSecrets(file: string, items: readonly HclItem[], fin
 function isSecret(name: string, text: string): boolean {
   if (SECRET_TEXT.test(text)) return true;
   if (text === '' || REFERENCE.test(text)) return false;
+  if (name === 'url') return text.includes('?');
   return PATH_OR_SECRET.test(name) ? !text.startsWith('/') : SECRET_NAME.test(name) && !NO_SECRET.test(name);
 }
 

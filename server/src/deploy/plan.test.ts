@@ -87,6 +87,21 @@ test('a later run shows its changes, keeps the keys, and follows the hosts', asy
   assert.ok(!changes.some((change) => [KEY, CERTIFICATE].includes(change.path)));
 });
 
+test('a supplied seal key changes only with -change-seal, which keeps the former one', async (t) => {
+  const { generate, plan, write } = workspace(t);
+  const supplied = {
+    seal: 'seal "static" { current_key_id = "k", current_key = "file:///etc/holdfast/my.key" }',
+    more: 'files = ["my.key"]',
+  };
+  write('my.key', 'a'.repeat(64));
+  await generate(supplied);
+  write('my.key', 'b'.repeat(64));
+  await assert.rejects(plan(supplied, { overwrites: true }), /my.key differs from secrets\/nodes\/a1.test/);
+  const [first] = (await plan(supplied, { changesSeal: true })).changes;
+  assert.ok(first?.action === 'create' && first.path.startsWith('secrets/replaced/'));
+  assert.equal(String(first.content), 'a'.repeat(64));
+});
+
 test('an existing deployment never gets a new seal key or CA', async (t) => {
   const { generate, plan, read, write, remove } = workspace(t);
   await generate();

@@ -19,7 +19,7 @@ import { FILE_NAME, isWithin } from './names.ts';
 import { nodeConfig } from './node-config.ts';
 import { prometheusFiles } from './prometheus.ts';
 import { regionNotes } from './safety.ts';
-import { sealKeyOf } from './seal-keys.ts';
+import { guardSuppliedKeys, sealKeyOf } from './seal-keys.ts';
 
 export type Options = {
   readonly now: number;
@@ -49,6 +49,8 @@ export async function planFiles(description: Description, folder: string, option
   const issuing = { ...options, description, draft };
   const authority = await authorityOf(issuing, lock?.ca ?? '');
   const sites = description.sites.map((site, at) => draftSite(description, site, lock?.sites[at], draft));
+  for (const [at, site] of description.sites.entries())
+    guardSuppliedKeys(site, lock?.sites[at]?.hosts ?? site.hosts, options.changesSeal, draft);
   draft.findings.stopOnProblems();
   for (const site of description.sites)
     for (const host of site.hosts) await certify(issuing, authority, site, host);

@@ -76,6 +76,8 @@ const REFUSED: readonly (readonly [Lines, line: number, cause: string])[] = [
   [postgresql(`postgres://u:${SECRET}@w.test/db`), 7, 'passfile'],
   [postgresql(`postgres://u@server:${SECRET}@w.test/db`), 7, 'passfile'],
   [postgresql(`host=w.test password = ${SECRET}`), 7, 'passfile'],
+  [config(`hook "http" { headers = { x-functions-key = "${SECRET}" } }`), 7, 'contains a secret'],
+  [config(`hook "http" { url = "https://hook.test/?code=${SECRET}" }`), 7, 'contains a secret'],
   [config(`hook "http" { headers = { Authorization = "${SECRET}" } }`), 7, 'contains a secret'],
 ];
 
