@@ -84,6 +84,15 @@ test('hardened clusters change roles with the on-call token, or with key shares'
   assert.match(await operator(a, 'rekey -status', { code: 2 }), /Set VAULT_TOKEN to the on-call token/);
   await operator(a, 'rekey -status', { token });
 
+  const settings = { type: 'batch', policies: ['autopilot'] };
+  await a.must('PUT', 'sys/policies/acl/autopilot', {
+    policy: 'path "sys/storage/*" { capabilities = ["update"] }',
+  });
+  const { auth } = await a.must('PUT', 'auth/token/create-orphan', settings);
+  await operator(a, `raft autopilot set-config -max-trailing-logs=500 -dr-token=${auth.client_token}`, {
+    token: 'hvs.stale',
+  });
+
   await a.stop('SIGKILL');
   await until(
     'the expiry',
@@ -105,7 +114,7 @@ test('hardened clusters change roles with the on-call token, or with key shares'
   await reaches(a, 'role', 'fenced');
   await inspect(a);
   await operator(a, 'generate-root -dr-token -status', { token });
-  await operator(a, `dr follow -dr-token=${token}`);
+  await operator(a, `dr follow -dr-token=${token}`, { token: expired });
   await reaches(a, 'state', 'stream-wals');
 
   await b.stop('SIGKILL');

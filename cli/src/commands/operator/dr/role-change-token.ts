@@ -5,7 +5,7 @@
 import type { Workflow } from '@holdfast/api/failover';
 import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
-import { ApiError } from '../../../client/errors.ts';
+import { ApiError, TransportError } from '../../../client/errors.ts';
 import { RequestError } from '../../../failure.ts';
 import { askDr } from './answers.ts';
 import { ATTEMPT, makeToken } from './make-token.ts';
@@ -81,7 +81,9 @@ export class RoleChangeToken {
       await askDr(this.#reader, this.#workflow, { dry_run: true });
       return token;
     } catch (error) {
-      if (!(error instanceof RequestError) || (error instanceof ApiError && error.status >= 500)) throw error;
+      // Only a refusal, or a release without workflows, leads to key shares. Any other failure says nothing about the token.
+      if (!(error instanceof RequestError) || error instanceof TransportError) throw error;
+      if (error instanceof ApiError && ![400, 403, 404].includes(error.status)) throw error;
       if (error instanceof ApiError && error.status === 403)
         this.#call.terminal.warn(
           'Your batch token has expired, was revoked, or does not allow this operation.',

@@ -228,12 +228,26 @@ async function execute(
 ): Promise<Report> {
   const given = await token.prepared();
   // A batch token is valid on the current primary too.
-  const fields = await fieldsOf(call, client.settings.token || (isBatchToken(given) ? given : ''), plan);
+  const batch = isBatchToken(given) ? given : '';
+  const fields = await fieldsOf(call, client.settings.token || batch, plan);
   if (given === '' && plan.verb === 'follow' && (await isFenced(client)))
     call.terminal.warn(
       'Instead of key shares, this fenced primary also accepts one of its regular tokens in -dr-token.',
     );
   const body = { ...fields, dr_operation_token: await token.get() };
+  try {
+    return await untilDone(call, client, plan, body);
+  } catch (error) {
+    // The caller's own token goes first, because a batch token may allow only the local steps. But it may be an expired login.
+    const hasOther =
+      batch !== '' && call.flags['primary-token'] === '' && (fields['primary_token'] ?? batch) !== batch;
+    if (!hasOther || !(error instanceof Failure) || !error.message.includes('primary_token')) throw error;
+    call.terminal.warn('The current primary has refused your token. Trying the one in -dr-token.');
+    return untilDone(call, client, plan, { ...body, primary_token: batch });
+  }
+}
+
+async function untilDone(call: WorkflowCall, client: Client, plan: Plan, body: Struct): Promise<Report> {
   for (;;) {
     const report = await orFail(`Error in the ${plan.verb}`, askDr<Report>(client, plan.verb, body)).catch(
       hinting(OWN_DENIAL, tokenHint(call.program)),

@@ -2,7 +2,7 @@
 
 import { Failure, orFail } from '../../../failure.ts';
 import type { DrTokenCall } from '../dr/secret-flag.ts';
-import { connectWithDrToken } from './dr-token.ts';
+import { writeWithDrToken } from './dr-token.ts';
 
 export type PeerChange = {
   /** The endpoint below sys/storage/raft/. */
@@ -14,7 +14,5 @@ export type PeerChange = {
 
 export async function changePeer(call: DrTokenCall, { path, id, failed }: PeerChange): Promise<void> {
   if (id === '') throw new Failure(1, 'Server id is required');
-  const { client, token } = await connectWithDrToken(call);
-  const body = { server_id: id, dr_operation_token: token || undefined };
-  await orFail(failed, client.write(`sys/storage/raft/${path}`, body));
+  await orFail(failed, writeWithDrToken(call, `sys/storage/raft/${path}`, { server_id: id }));
 }

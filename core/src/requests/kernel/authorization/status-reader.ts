@@ -1,16 +1,21 @@
-/** Who sees what a hardened listener hides from anonymous callers. Invariant: a token that cannot be checked counts as none. */
+/** Who sees what a hardened listener hides from anonymous callers. Invariant: a token that cannot be checked reveals nothing. */
+
+import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import { withDeadline } from '../../../base/scope.ts';
 import type { Request } from '../../../model/logical/request.ts';
+import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
 import type { Core } from '../core.ts';
 
 /** A node reports its health even while its storage hangs. */
 const CHECK_MS_MAX = 1000;
 
+/** Refusal 503 when this node cannot know. */
 export async function hasValidToken(core: Core, { token, remoteAddress }: Request): Promise<boolean> {
   const state = core.nodeState();
-  if (!token || state === 'sealed' || state === 'uninitialized') return false;
+  if (!token || state === 'uninitialized') return false;
+  if (state === 'sealed') throw sealedRefusal();
   // The token may have been revoked since.
-  if (state === 'standby' && core.barrier.ledger.member?.isStale()) return false;
+  if (state === 'standby' && core.barrier.ledger.member?.isStale()) throw new Refusal(503, STALE_STORE);
   return core.replication.mayReadStatus({ token, remoteAddress, memory: core.memory });
 }
 

@@ -1,7 +1,7 @@
 import { sysReplicationPerformanceStatus } from '@holdfast/api/endpoints/sys-replication-performance';
 import { sysReplicationDrStatus, sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { STATUS_CLOSED } from '@holdfast/api/who-serves';
-import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
+import { Refusal } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import type { ReplicationControl } from '../../../replication/control.ts';
 import { hasValidToken } from '../../kernel/authorization/status-reader.ts';
@@ -13,7 +13,6 @@ export async function checkListener({
   request,
 }: Pick<SystemContext, 'core' | 'request'>): Promise<void> {
   if (!request.listener.statusEndpointsDisabled || (await hasValidToken(core, request))) return;
-  if (request.token && core.nodeState() === 'sealed') throw sealedRefusal();
   throw new Refusal(404, STATUS_CLOSED);
 }
 

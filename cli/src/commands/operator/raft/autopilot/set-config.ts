@@ -5,7 +5,7 @@ import { orFail } from '../../../../failure.ts';
 import { durationText } from '../../../../flags/duration.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { printSecret } from '../../../../output/print.ts';
-import { connectWithDrToken, drTokenFlag } from '../dr-token.ts';
+import { drTokenFlag, writeWithDrToken } from '../dr-token.ts';
 
 const SETTINGS = flags({
   'cleanup-dead-servers': { kind: 'optional-bool', usage: 'Remove dead nodes from the cluster.' },
@@ -47,7 +47,6 @@ Usage: {program} operator raft autopilot set-config [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const { client, token } = await connectWithDrToken(call);
     const given = call.flags;
     const cleanup = given['cleanup-dead-servers'];
     const migration = given['disable-upgrade-migration'];
@@ -60,10 +59,9 @@ Usage: {program} operator raft autopilot set-config [options]
       dead_server_last_contact_threshold: duration(given['dead-server-last-contact-threshold']),
       server_stabilization_time: duration(given['server-stabilization-time']),
       disable_upgrade_migration: migration,
-      dr_operation_token: token || undefined,
     };
     const path = 'sys/storage/raft/autopilot/configuration';
-    const written = client.write(path, settings);
+    const written = writeWithDrToken(call, path, settings);
     const secret = await orFail('Error writing the autopilot configuration', written);
     return secret === undefined ? 0 : printSecret(call.terminal, secret);
   },
