@@ -51,6 +51,21 @@ export async function transitSeal(service: Site): Promise<string> {
 }`;
 }
 
+export async function startUninitialized(
+  t: Cleanup,
+  name: string,
+  options: Partial<NodeOptions>,
+): Promise<Site> {
+  const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
+  const node = await ClusterNode.create({ name, folder, ...options });
+  t.after(async () => {
+    await node.retire();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  await node.start();
+  return new Site(node);
+}
+
 /** A started, initialised, unsealed site. */
 export async function startSite(t: Cleanup, name: string, options: SiteOptions = {}): Promise<Site> {
   const shape = process.env['HOLDFAST_TEST_SHAPE'];
@@ -59,19 +74,8 @@ export async function startSite(t: Cleanup, name: string, options: SiteOptions =
     const site = await (await import('./production-site.ts')).startProductionSite(t, name, options);
     if (site !== undefined) return site;
   }
-  const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-  const node = await ClusterNode.create({
-    name,
-    folder,
-    ...options,
-    extraConfig: [options.extraConfig, options.seal].join('\n'),
-  });
-  t.after(async () => {
-    await node.retire();
-    rmSync(folder, { recursive: true, force: true });
-  });
-  await node.start();
-  const site = new Site(node);
+  const extraConfig = [options.extraConfig, options.seal].join('\n');
+  const site = await startUninitialized(t, name, { ...options, extraConfig });
   await new Cluster(name, [site]).initialize(options);
   return site;
 }

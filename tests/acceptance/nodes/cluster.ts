@@ -1,15 +1,12 @@
 /** A cluster of several real nodes over one PostgreSQL, and clients that write to all of them while things break. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
 import type { Answer } from '../../../tools/cluster/api.ts';
 import { Cluster } from '../../../tools/cluster/cluster.ts';
-import { activeOf, ClusterNode, healthOf, type NodeOptions, until } from '../../../tools/cluster/node.ts';
+import { activeOf, healthOf, type NodeOptions, until } from '../../../tools/cluster/node.ts';
 import { insist } from '../../../tools/cluster/site.ts';
-import { type Cleanup, Site } from '../site.ts';
+import { type Cleanup, type Site, startUninitialized } from '../site.ts';
 
 export { insist };
 
@@ -50,26 +47,13 @@ export async function unseal(site: Site): Promise<void> {
   for (const key of site.keys.slice(0, site.threshold)) await insist(site, 'sys/unseal', { key });
 }
 
-export async function startNode(
+export function startNode(
   t: Cleanup,
   name: string,
   url: string,
   options: Partial<NodeOptions> = {},
 ): Promise<Site> {
-  const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-  const node = await ClusterNode.create({
-    name,
-    cluster: 'nodes',
-    folder,
-    storage: { postgresql: url },
-    ...options,
-  });
-  t.after(async () => {
-    await node.retire();
-    rmSync(folder, { recursive: true, force: true });
-  });
-  await node.start();
-  return new Site(node);
+  return startUninitialized(t, name, { cluster: 'nodes', storage: { postgresql: url }, ...options });
 }
 
 /** Waits until `site` follows another one. */

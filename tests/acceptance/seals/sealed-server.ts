@@ -6,9 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { runCli } from '../../../tools/cluster/cli.ts';
-import { Cluster } from '../../../tools/cluster/cluster.ts';
-import { ClusterNode, until } from '../../../tools/cluster/node.ts';
-import { Site } from '../../../tools/cluster/site.ts';
+import { type ClusterNode, until } from '../../../tools/cluster/node.ts';
+import { startSite } from '../site.ts';
 
 export type SealedServer = {
   readonly node: ClusterNode;
@@ -49,35 +48,21 @@ export async function sealedServer(
   extraConfig: string,
   env: Readonly<Record<string, string>> = {},
 ): Promise<SealedServer> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-seal-'));
-  const node = await ClusterNode.create({
-    name: 'sealed',
-    folder,
-    storage: 'file',
-    ui: false,
-    extraConfig,
-    launch: { env },
-  });
-  t.after(async () => {
-    await node.retire();
-    rmSync(folder, { recursive: true, force: true });
-  });
+  const options = { storage: 'file', ui: false, extraConfig, launch: { env } } as const;
+  const site = await startSite(t, 'sealed', { ...options, shares: 1, threshold: 1 });
+  const { node, rootToken: token } = site;
   const log = () => readFileSync(node.logFile, 'utf8');
   const active = () => until(log, async () => (await node.call('GET', 'sys/health')).status === 200);
   const restart = async () => {
     await node.stop('SIGKILL');
     await node.start();
   };
-  await node.start();
-  const cluster = new Cluster(node.name, [new Site(node)]);
-  await cluster.initialize({ shares: 1, threshold: 1 });
-  const { token } = cluster;
   await active();
   assert.equal((await node.call('PUT', 'cubbyhole/kept', { a: 'b' }, { token })).status, 204);
   const rotation = await node.call('PUT', 'sys/rotate/root', {}, { token });
   assert.equal(rotation.status, 204, rotation.text);
   const diagnoses: SealedServer['diagnoses'] = async (result, reason, edit = (config) => config) => {
-    const file = join(folder, 'next.hcl');
+    const file = join(node.folder, 'next.hcl');
     writeFileSync(file, edit(readFileSync(node.configFile, 'utf8')));
     const { status, stdout, stderr } = await runCli(['operator', 'diagnose', `-config=${file}`], {
       env: { ...node.launch.env },
