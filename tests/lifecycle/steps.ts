@@ -5,6 +5,7 @@ import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
 import { damageMember } from './steps/damage-member.ts';
 import { diagnose } from './steps/diagnose.ts';
+import { doctor } from './steps/doctor.ts';
 import { failover } from './steps/failover.ts';
 import { follow } from './steps/follow.ts';
 import { hungTenant } from './steps/hung-tenant.ts';
@@ -38,6 +39,7 @@ export const STEPS: readonly Step[] = [
   damageMember,
   stepDown,
   diagnose,
+  doctor,
   restartOne,
   restartAll,
   kill,
