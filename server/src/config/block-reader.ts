@@ -4,6 +4,7 @@
  * case, `-` and `_` make no difference (`MaxLeaseTTL`), and the last of several equal names counts.
  */
 
+import { randomUUID } from 'node:crypto';
 import { pemText } from '@holdfast/api/pem';
 import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
@@ -17,6 +18,9 @@ import { type References, resolveReference } from './references.ts';
 
 /** `file` is the one that a reference has named. */
 export type Secret = Placed<string> & { readonly file?: string | undefined };
+
+/** Stands for a secret that cannot be read. The reference itself is public, and an empty text would select default credentials. */
+const UNRESOLVED = `unresolved-${randomUUID()}`;
 
 const SIZE_UNIT: Readonly<Record<string, number>> = {
   '': 1,
@@ -86,9 +90,14 @@ export class BlockReader {
       return { value, place, file: found.file };
     }
     const problem = `"${name}"${this.#where} ${found.kind === 'value' ? 'refers to a value that is empty' : found.problem}`;
-    if (kind === 'url') this.findings.problem(place, problem);
-    else this.findings.restriction(place, problem);
-    return written;
+    if (kind === 'url') {
+      this.findings.problem(place, problem);
+      return written;
+    }
+    this.findings.restriction(place, problem);
+    const file = /^file:\/\/(.+)$/.exec(written.value)?.[1]?.trim();
+    if (file) this.#references?.files.add(file);
+    return { value: UNRESOLVED, place, file };
   }
 
   string(name: string): Placed<string> | undefined {

@@ -57,6 +57,7 @@ test('a reference that leads nowhere stops a new node, and any node where the te
       const text = stanza.replace('?', reference);
       if (url === undefined) assert.match(String(read(text).unobeyed), problem);
       else assert.throws(() => read(text), problem);
+      if (url === undefined) assert.ok(!JSON.stringify(read(text)).includes(reference), stanza);
     }
   }
 });
@@ -71,5 +72,7 @@ test('a hook signs with the referenced secret, and follows a change of its file'
   };
   assert.equal(keyOf(`file://${home.write('key', 'first')}`), 'rotated');
   assert.equal(keyOf('env://KEY'), 'variable');
-  assert.equal(keyOf('env://NONE'), 'env://NONE');
+  assert.match(keyOf('env://NONE'), /^unresolved-[\da-f-]{36}$/);
+  assert.equal(keyOf(`file://${home.write('key', '')}`), 'rotated');
+  assert.throws(() => keyOf(`file://${home.path}/none`));
 });
