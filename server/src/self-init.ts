@@ -75,10 +75,15 @@ export class SelfInit {
     }
   }
 
+  /** Whether this Raft node may still become the founder of its cluster. */
+  isCandidate(vault: Vault): boolean {
+    return this.shown.sees !== undefined && vault.core.nodeState() === 'uninitialized';
+  }
+
   /** Waits until this Raft node is the founder of its cluster. False once it has data, or is joining. */
   async isFounder(vault: Vault, signal: Signal): Promise<boolean> {
     const waiting = new RepeatedProblem(this.#env, 'info', 'self-initialization is waiting');
-    while (this.shown.sees !== undefined && vault.core.nodeState() === 'uninitialized') {
+    while (this.isCandidate(vault)) {
       const replies = await Promise.all(joinTargetsOf(this.#config).map((target) => ask(target, signal)));
       const { sees, obstacle } = assessRound(this.shown.id, replies);
       this.shown.sees = sees;

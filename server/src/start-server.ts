@@ -143,6 +143,7 @@ export async function startServer(options: {
   const versions = new VersionClient(log.named('core'));
   const selfInit = new SelfInit(config, env);
   const founding = createScope();
+  let mayFound = false;
   let open: OpenVault | undefined;
   let witness: Witness | undefined;
   let forwarded: ClusterListener | undefined;
@@ -240,7 +241,9 @@ export async function startServer(options: {
     log
       .named('workers')
       .write('info', 'limit of request workers', { workers: plan.workersMax, cores: machine.cores });
-    await workers?.start();
+    // Workers serve without `handler`, so those of a possible founder start later.
+    mayFound = selfInit.isCandidate(open.vault);
+    if (!mayFound) await workers?.start();
   } catch (error) {
     gate.open();
     await closeAll();
@@ -251,11 +254,14 @@ export async function startServer(options: {
   start.resolve();
   founding.run(
     async (signal) => {
-      if (!(await selfInit.isFounder(vault, signal))) return;
-      // Neither clients nor joining nodes see a cluster that is half configured.
-      handler = undefined;
-      await selfInit.run(vault);
-      handler = vault;
+      if (!mayFound) return;
+      if (await selfInit.isFounder(vault, signal)) {
+        // Neither clients nor joining nodes see a cluster that is half configured.
+        handler = undefined;
+        await selfInit.run(vault);
+        handler = vault;
+      }
+      if (!signal.aborted) await workers?.start();
     },
     (error) => options.storageFailed(messageOf(error)),
   );

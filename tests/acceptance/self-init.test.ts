@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
+import { createServer as createHttpServer, request as httpRequest, type ServerResponse } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -122,6 +123,42 @@ test('an interrupted self-initialization serves no client, and does not start ag
   await using restarted = node.start('');
   await restarted.says(/Error starting the server: .*has not finished/);
   assert.equal(await restarted.exited, 1);
+});
+
+test('a Raft founder serves no client before it has finished, on a worker or with a late body', async () => {
+  using home = serverHome();
+  const [node, port] = [await newNode(home, 'a'), await freePort()];
+  let isUp = false;
+  const held = Promise.withResolvers<ServerResponse>();
+  // An uninitialized node without the stanzas, and a key set that keeps the founder waiting.
+  await using _peer = createHttpServer((request, response) => {
+    if (request.url === '/keys') held.resolve(response);
+    else if (isUp && request.url === '/v1/sys/init') response.end('{"initialized":false}');
+    else response.writeHead(503).end('{}');
+  }).listen(port, '127.0.0.1');
+  await using server = node.start(
+    `request_workers = 2\n${EXAMPLE}\ninitialize "slow" {
+    ${update('jwt', 'sys/auth/jwt', 'data = { type = "jwt" }')}
+    ${update('config', 'auth/jwt/config', `allow_failure = true\ndata = { jwks_url = "http://127.0.0.1:${port}/keys" }`)}
+  }`,
+    `retry_join { leader_api_addr = "http://127.0.0.1:${port}" }`,
+  );
+  await server.says(/self-initialization is waiting/);
+  const early = httpRequest(`http://${node.api}/v1/auth/userpass/login/admin`, {
+    method: 'POST',
+    agent: false,
+    headers: { expect: '100-continue' },
+  });
+  await once(early, 'continue');
+  isUp = true;
+  await Promise.race([held.promise, server.says(COMPLETE)]);
+  const [late] = await once(early.end(JSON.stringify(LOGIN)), 'response');
+  assert.equal(late.resume().statusCode, 503);
+  assert.equal((await node.call('auth/token/lookup-self', 'unknown')).status, 503);
+  (await held.promise).end();
+  await server.says(/request worker started/);
+  assert.match(server.output.split('request worker started')[0] ?? '', COMPLETE);
+  assert.equal((await node.call('auth/userpass/login/admin', '', LOGIN)).status, 200);
 });
 
 test('three Raft nodes become one cluster, and its founder waits for it with a new disk', async () => {

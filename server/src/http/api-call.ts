@@ -1,4 +1,5 @@
 /** A request of the API, from its body to its answer by this node or the active one. */
+
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, joined } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
@@ -22,6 +23,7 @@ import { API_PREFIX, type Incoming, readRequest, takesBody } from './read-reques
 import { checkLimits } from './request-limits.ts';
 import { runAtSuccessor } from './run-at-successor.ts';
 import { type Relayed, runRequest } from './run-request.ts';
+import { startingRefusal } from './starting.ts';
 
 /** Who sent the request, behind the proxies that are believed. */
 export type Client = Peer & ClientAddress;
@@ -52,6 +54,7 @@ const SMALL_BODY_BYTES_MAX = 64 * 1024;
 
 export function createApiCalls(deps: {
   readonly entropy: Entropy;
+  isStarting(): boolean;
   readonly pace: () => Pace;
   readonly budget: Budget;
   readonly forwarder: Forwarder;
@@ -84,6 +87,8 @@ export function createApiCalls(deps: {
       if (rules.requestLimits !== undefined) await inTurns(checkLimits(parsed, rules.requestLimits), pace);
       // The kernel begins a turn of its own, which would add to the last one of the parser.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
+      // A self-initialization may have begun while the body arrived.
+      if (deps.isStarting()) throw startingRefusal();
       if (ofAnySize) {
         using upload = new Upload(request);
         return await handler.handle({ ...parsed, upload: archiveFile(upload) });

@@ -79,6 +79,7 @@ export type Front = {
 export function createFront(deps: FrontDeps): Front {
   const { requestsInFlight } = deps;
   const api = createApiCalls({
+    isStarting: () => deps.handler() === undefined,
     entropy: deps.entropy,
     pace: deps.pace,
     requestMsMax: deps.requestMsMax,

@@ -33,9 +33,11 @@ export async function awaitStart(start: Start, { path, query }: RequestTarget): 
     pause(ms, undefined, { signal: waiting.signal }).catch(() => undefined),
   ]);
   waiting.abort();
-  return isProbe
-    ? sealedHealth(query['sealedcode']?.[0] ?? '')
-    : refusalAnswer(new Refusal(503, 'server is starting, try again'));
+  return isProbe ? sealedHealth(query['sealedcode']?.[0] ?? '') : refusalAnswer(startingRefusal());
+}
+
+export function startingRefusal(): Refusal {
+  return new Refusal(503, 'server is starting, try again');
 }
 
 /** A liveness probe accepts a sealed node, so it does not end the conversion. */
