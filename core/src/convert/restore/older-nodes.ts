@@ -1,10 +1,14 @@
 import { badRequest } from '../../base/refusal.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import { FEATURES, unsupported } from '../../storage/ledger/features.ts';
+import { UNFINISHED_FEATURE } from '../../storage/seal/self-init-marker.ts';
 import { TEXT } from './texts.ts';
 
-/** Converted data may use any storage feature. The secondaries do not count, because the cluster leaves them. */
+/** Converted data may use any other storage feature. */
+const NEEDED = FEATURES.filter((name) => name !== UNFINISHED_FEATURE);
+
+/** The secondaries do not count, because the cluster leaves them. */
 export function mustHaveNoOlderNode(others: readonly Member[]): void {
-  const older = others.find(({ features = [] }) => unsupported(FEATURES, features).length > 0);
+  const older = others.find(({ features = [] }) => unsupported(NEEDED, features).length > 0);
   if (older !== undefined) throw badRequest(TEXT.olderNode(`"${older.hostname}" (${older.apiAddress})`));
 }

@@ -2,6 +2,7 @@
 import { isObject } from '@holdfast/api/values';
 import { text, wipe } from '../../base/bytes.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
+import { firstUseOf } from '../../replication/link/first-use.ts';
 import type { HttpAnswer } from '../../requests/kernel/answer.ts';
 import { markFinished, UNFINISHED } from '../../storage/seal/self-init-marker.ts';
 import type { Vault } from '../vault.ts';
@@ -49,7 +50,8 @@ export async function selfInitialize(
 }
 
 async function initialize(vault: Vault, processId: string): Promise<string | undefined> {
-  const options = { shares: 1, threshold: 1, pgpKeys: [], rootTokenPgpKey: undefined, selfInitBy: processId };
+  const selfInitBy = { processId, ...firstUseOf(vault.core) };
+  const options = { shares: 1, threshold: 1, pgpKeys: [], rootTokenPgpKey: undefined, selfInitBy };
   try {
     const { shares, rootToken } = await (vault.withoutJoin?.(() => vault.core.seal.initialize(options)) ??
       vault.core.seal.initialize(options));

@@ -15,6 +15,7 @@ export type Feature =
   | 'local-imported-tokens'
   | 'local-paused-links'
   | 'local-quotas'
+  | 'local-unfinished-initialization'
   | 'login-mfa'
   | 'long-namespace-ids'
   | 'namespaces'
@@ -32,6 +33,7 @@ export const FEATURES: readonly Feature[] = [
   'local-imported-tokens',
   'local-paused-links',
   'local-quotas',
+  'local-unfinished-initialization',
   'login-mfa',
   'long-namespace-ids',
   'namespaces',

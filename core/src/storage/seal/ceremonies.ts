@@ -143,7 +143,7 @@ export interface RekeyCeremony {
   start(options: RekeyOptions, remoteAddress: string): Promise<RekeyStatus>;
   /** Whether nobody has shares yet, as after a self-initialization. */
   isFirst(): Promise<boolean>;
-  /** As `start`, for a caller with a token. While nobody has shares, it gives the new ones at once. */
+  /** As `start`, for a caller with `sudo`. While nobody has shares, it gives the new ones at once. */
   startAuthorized(options: RekeyOptions, remoteAddress: string): Promise<RekeyStatus | RekeyResult>;
   /** Hands in one of the present shares; the last one gives the new shares. */
   update(share: Bytes, nonce: string, remoteAddress: string): Promise<RekeyStatus | RekeyResult>;

@@ -9,6 +9,7 @@ import type { Ledger } from '../ledger/ledger.ts';
 import type { SealConfig } from './seal-config.ts';
 import type { SealHealth } from './seal-health.ts';
 import type { SealedShares } from './sealed-shares.ts';
+import type { SelfInitRun } from './self-init-marker.ts';
 import type { ShareOptions } from './share-set.ts';
 
 export type SealStatus = {
@@ -60,8 +61,8 @@ export type InitOptions = ShareOptions & {
   readonly rootTokenPgpKey: string | undefined;
   /** Under an auto seal: the recovery keys cannot decrypt the root key. */
   readonly strict?: boolean;
-  /** The ID of the process, in a self-initialization. Nobody gets the shares then. */
-  readonly selfInitBy?: string;
+  /** Present in a self-initialization. Nobody gets the shares then. */
+  readonly selfInitBy?: SelfInitRun;
 };
 
 export type InitResult = {

@@ -5,19 +5,27 @@
 import { Fault } from '../../base/refusal.ts';
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
+import { type Feature, featureKey } from '../ledger/features.ts';
 import type { EntryReader } from './seal-config.ts';
 
 const KEY = 'own/core/self-initialization';
 
+/** In use as long as the marker is stored, so that versions that do not know the marker refuse the storage. */
+export const UNFINISHED_FEATURE: Feature = 'local-unfinished-initialization';
+
 export const UNFINISHED =
   'the self-initialization of this storage has not finished, so it is not served. Unless another node is still running it, correct the cause, empty the storage, and start again';
 
-export function markUnfinished(tx: Tx, processId: string): void {
+export type SelfInitRun = { readonly processId: string; readonly time: number; readonly software: string };
+
+export function markUnfinished(tx: Tx, { processId, ...firstUse }: SelfInitRun): void {
+  putJson(tx, featureKey(UNFINISHED_FEATURE), firstUse);
   putJson(tx, KEY, { processId });
 }
 
 export function markFinished(tx: Tx): void {
   tx.delete(KEY);
+  tx.delete(featureKey(UNFINISHED_FEATURE));
 }
 
 /** It needs no key. */

@@ -235,6 +235,8 @@ async function sharesAfter(
 ): Promise<'present' | 'restored'> {
   if (
     options.keepsKeys ||
+    // Nobody holds those shares, and with them a token could replace the recovery keys without a quorum.
+    (await readSealConfig(staged))?.unissued ||
     !(await wasRekeyed(barrier.ledger, staged)) ||
     (await barrier.read(isSetReadOnly)) ||
     (await hasLeftStrictMode(barrier.ledger, staged))

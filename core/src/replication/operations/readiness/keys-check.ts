@@ -10,7 +10,7 @@ const REMEDY = 'Have the key holders run "holdfast operator dr token" on this cl
 export const UNTESTED_BY_AUTO_UNSEAL = 'and auto-unseal does not test them';
 
 export type KeyFacts = {
-  readonly seal: Pick<SealConfig, 'shares' | 'threshold'>;
+  readonly seal: Pick<SealConfig, 'shares' | 'threshold' | 'unissued'>;
   /** When a quorum last used the shares, on this node or on its primary, ms since 1970. */
   readonly quorumTime: number | undefined;
   readonly hasToken: boolean;
@@ -19,6 +19,13 @@ export type KeyFacts = {
 };
 
 export function keysCheck({ seal, quorumTime, hasToken, hasAutoSeal }: KeyFacts, now: number): Check {
+  if (seal.unissued)
+    return warn(
+      'keys',
+      '',
+      'This cluster has no recovery keys yet, so nobody can generate a root token or a DR operation token.',
+      'Generate them on the primary at sys/rotate/recovery/init.',
+    );
   const shares = `${seal.threshold} of ${counted(seal.shares, hasAutoSeal ? 'recovery key' : 'key share')}`;
   const later = hasAutoSeal ? 'A new token' : 'After a restart it';
   const needs = hasToken

@@ -4,6 +4,8 @@ import {
   sysRotateRecoveryInit,
   sysRotateRootInit,
 } from '@holdfast/api/endpoints/sys-rekey';
+import { hasSudo } from '../../../backends/auth/token/deps.ts';
+import { permissionDenied } from '../../../base/refusal.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { atRekey, atRotate, type RekeyHandler } from './doors.ts';
@@ -26,6 +28,13 @@ const startWith =
   };
 
 const update = startWith('start');
+
+/** Whoever gets the first recovery keys can generate a root token, and no key holder consents. */
+const updateOrIssueFirst: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
+  if (!(await rekey.isFirst())) return update(context, rekey);
+  if (!hasSudo(context)) throw permissionDenied();
+  return startWith('startAuthorized')(context, rekey);
+};
 
 const cancel: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
   const { fields, request } = context;
@@ -53,7 +62,7 @@ export const rekeyInitRoutes = [
   }),
   systemRoute(sysRotateRecoveryInit, {
     read: atRotate('recoveryRekey', read),
-    update: atRotate('recoveryRekey', startWith('startAuthorized')),
+    update: atRotate('recoveryRekey', updateOrIssueFirst),
     delete: atRotate('recoveryRekey', cancel),
   }),
 ];

@@ -66,7 +66,7 @@ const INVALID = {
   recovery: 'invalid recovery configuration: ',
 };
 const NO_KEYS_YET =
-  'this cluster has no recovery keys yet: generate them with a token at sys/rotate/recovery/init';
+  'this cluster has no recovery keys yet: generate them at sys/rotate/recovery/init, with a token that has sudo there';
 const KEEPS_SHARES =
   'This cluster has an auto seal, so this rekey concerns only the root key. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key).';
 
