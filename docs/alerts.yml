@@ -254,6 +254,25 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} cannot revoke or rotate credentials in an external system"
+      - alert: HoldfastOnCallTokenRenewalDue
+        expr: holdfast_on_call_token_expiry_time - time() < 7 * 86400 >= 86400
+        for: 10m
+        labels: { severity: warn }
+        annotations:
+          summary: "The last on-call token of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}: replace it"
+      - alert: HoldfastOnCallTokenExpiring
+        expr: holdfast_on_call_token_expiry_time - time() < 86400
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "The last on-call token of {{ $labels.instance }} expires within a day, has expired or was revoked: a failover needs a valid one"
+      # Leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
+      - alert: HoldfastCertificateRenewalDue
+        expr: holdfast_listener_certificate_expiry_time - time() < 21 * 86400 > 2 * 86400 unless changes(holdfast_listener_certificate_expiry_time[14d]) > 0
+        for: 10m
+        labels: { severity: warn }
+        annotations:
+          summary: "The TLS certificate of the listener {{ $labels.address }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: HoldfastCertificateExpiring
         expr: holdfast_listener_certificate_expiry_time - time() < 86400
         for: 10m

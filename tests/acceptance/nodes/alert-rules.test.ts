@@ -1,4 +1,4 @@
-/** The rules of automatic failover and of the recovery window with their real durations, which promtool evaluates over given series. */
+/** The rules of automatic failover, the recovery window and expiry with their real durations, which promtool evaluates over given series. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,6 +7,11 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../../tools/layers.ts';
 import { needPrometheus } from '../../../tools/need.ts';
+
+const TOKEN = 'holdfast_on_call_token_expiry_time';
+const CERTIFICATE = 'holdfast_listener_certificate_expiry_time';
+/** Samples of an expiry time that is `days` away at minute 15. */
+const expiresIn = (days: number) => `${days * 86_400 + 15 * 60}x30`;
 
 /** An alert, its metric, one sample a minute (`_` is none), the minutes at which it fires, and some at which it does not. */
 const CASES = [
@@ -18,6 +23,13 @@ const CASES = [
   ['BackupWindowShrunk', 'holdfast_backup_window_shrunk', '0 1x6 0', [6], [5, 8]],
   ['BackupNotShared', 'holdfast_backup_window_nodes_without_access', '0 2x16 0', [16], [15, 18]],
   ['BackupNeedsOldKeys', 'holdfast_backup_window_needs_old_keys', '0 1x6 0', [6], [5, 8]],
+  ['OnCallTokenRenewalDue', TOKEN, expiresIn(7), [26], [15, 25]],
+  ['OnCallTokenRenewalDue', TOKEN, expiresIn(1), [15], [16]],
+  ['OnCallTokenExpiring', TOKEN, expiresIn(1), [26], [15, 25]],
+  ['OnCallTokenExpiring', TOKEN, `_x15 0x14 ${expiresIn(30)}`, [25], [14, 24, 30]],
+  ['CertificateRenewalDue', CERTIFICATE, `${expiresIn(21)} ${expiresIn(365)}`, [26], [25, 31]],
+  ['CertificateRenewalDue', CERTIFICATE, expiresIn(2), [14], [15]],
+  ['CertificateRenewalDue', CERTIFICATE, `${expiresIn(1)} ${expiresIn(7)}`, [], [30, 60]],
 ] as const;
 
 test('an automatic failover alerts with its first sample, and the other rules once their cause has lasted', (t) => {

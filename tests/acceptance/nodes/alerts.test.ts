@@ -28,6 +28,7 @@ const BACKUP = 'sys/replication/dr/backup/config/daily';
 const listenerConfig = 'telemetry { unauthenticated_metrics_access = true }';
 /** They exist only with their feature, whose tests read them. */
 const OPTIONAL = [
+  'holdfast_on_call_token_expiry_time',
   'holdfast_service_registration_healthy',
   'vault_core_worker_failures',
   'vault_replication_hook_failing',

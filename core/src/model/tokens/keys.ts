@@ -9,6 +9,7 @@
  *   local/token/revoked-prefixes            lease prefixes under revocation: what is below is dead already
  *   local/token/suspended/<path>/mounts     absent auth mounts, whose tokens are invalid meanwhile
  *   local/token/imported/...                keys for the tokens that Vault or OpenBao issued (imported/)
+ *   local/token/on-call-expiry              {sealed}: when the last on-call token expires
  *   local/token/roles/<name>                TokenRole; below `shared/` in a performance replication set
  *   local/lease/id/<lease id>               the lease; of a token only {kind: "auth", tokenId}
  *   local/lease/token/<token id>/<lease id> leases that die with a token
@@ -29,6 +30,7 @@ export const REVOKED_PREFIX = 'local/token/revoked/';
 export const REVOKED_PREFIXES_KEY = 'local/token/revoked-prefixes';
 export const IMPORTED_HMAC_KEY = 'local/token/imported/hmac-key';
 export const IMPORTED_BATCH_KEY = 'local/token/imported/batch-keys';
+export const ON_CALL_EXPIRY_KEY = 'local/token/on-call-expiry';
 export const LEASE_PREFIX = 'local/lease/id/';
 export const LEASE_EXPIRES_PREFIX = 'local/lease/expires/';
 export const LEASE_TOKEN_PREFIX = 'local/lease/token/';

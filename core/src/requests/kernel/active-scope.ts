@@ -5,6 +5,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { endLocks } from '../../backends/auth/lockout/locks.ts';
+import { gaugeOnCallExpiry, ON_CALL_GAUGES } from '../../backends/auth/token/on-call-expiry.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { createScope } from '../../base/scope.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../../model/leases/expiry.ts';
@@ -154,6 +155,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   // A round of many mounts takes minutes, and the other gauges do not wait for it.
   counting('counting secrets', gaugeSecrets);
   counting('counting mounts', gaugeMounts);
+  counting('reading the expiry of the on-call token', () => gaugeOnCallExpiry(store, tokens));
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
     if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
@@ -178,6 +180,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
     async end() {
       await scope.end();
       gauges.reset();
+      env.metrics.withdraw(ON_CALL_GAUGES);
       env.metrics.withdraw(GAUGES_OF_JOBS);
     },
   };

@@ -31,6 +31,7 @@ export const systemKeys: KeyTable = keyTable([
 
   { keys: 'local/token/id/', class: 'ephemeral', putBack: 'kernel' },
   { keys: 'local/token/imported/batch-keys', class: 'cluster', putBack: 'kernel' },
+  { keys: 'local/token/on-call-expiry', class: 'cluster', path: '/auth/token/lookup' },
   { keys: 'local/token/', class: 'cluster', path: '/auth/token/lookup' },
   ...CUBBYHOLE_ROWS,
   {

@@ -17,6 +17,7 @@ import { countCreation } from '../../../model/tokens/creation-metric.ts';
 import { calculateTtl } from '../../../model/tokens/ttl.ts';
 import { callerOf, depsOf, hasSudo, inheritedPolicies, limitsOf } from './deps.ts';
 import { newTokenPolicies } from './new-policies.ts';
+import { recordOnCallExpiry } from './on-call-expiry.ts';
 import type { TokenRole } from './role.ts';
 
 /** Vault warns here of a weaker hash; ours is the same for all, but an id is as hard to guess as it was made. */
@@ -89,6 +90,7 @@ export async function issueToken(
     mountPath: mountRequestPath(call.mount),
     ...(text !== undefined && { text }),
   });
+  await recordOnCallExpiry(tx, deps, entry);
   countCreation(tx, env.metrics, entry, call.mount.type);
   const unknown: string[] = [];
   for (const name of policies) {
