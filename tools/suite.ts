@@ -31,7 +31,7 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
   const due = work.files.filter((file) => !deferred.includes(file));
   const timings = new Timings();
   if (isWhole && kind === 'test') await timings.stage('types, format and lint', () => import('./check.ts'));
-  if (due.some((file) => partOf(file) === 'browser')) {
+  if (due.some((file) => partOf(file) === 'browser' || file === 'tests/production/browser.test.ts')) {
     // The servers of these tests serve what is built.
     await timings.stage('build', () => import('./build.ts'));
     await timings.stage('the browser', () => run('the browser', 'node', ['web/e2e/install-main.ts']));

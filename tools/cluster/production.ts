@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
@@ -17,7 +17,7 @@ import { Cluster, eventually } from './cluster.ts';
 import { ClusterNode } from './node.ts';
 import { freePort } from './ports.ts';
 import { startBalancer } from './production/balancer.ts';
-import { createHost, giveToUser, ship } from './production/host.ts';
+import { createHost, environmentOf, giveToUser, ship } from './production/host.ts';
 import { install } from './production/install.ts';
 import { Site } from './site.ts';
 
@@ -45,6 +45,7 @@ export type CommandOptions = {
 };
 
 const DESCRIPTION = 'deployment.hcl';
+const LOG_LINES_MAX = 15;
 const BALANCER_HOST = '127.10.0.1';
 const WITNESS_HOST = '127.10.3.1';
 
@@ -136,7 +137,7 @@ export class Deployment {
   async deploy(...args: readonly string[]): Promise<string> {
     const command = ['operator', 'deploy', ...args, DESCRIPTION];
     const { status, stdout, stderr } = await this.#run(command, {});
-    assert.equal(status, 0, `${command.join(' ')}:\n${stdout}${stderr}`);
+    assert.equal(status, 0, `${command.join(' ')}:\n${stdout}${stderr}\n${this.logs()}`);
     return stdout;
   }
 
@@ -159,10 +160,24 @@ export class Deployment {
     const { token = this.onCallToken, stdin } = options;
     const env = {
       VAULT_ADDR: typeof at === 'string' ? at : at.node.address,
-      VAULT_CACERT: this.caFile,
+      VAULT_CACERT: typeof at === 'string' ? this.caFile : at.node.tls.caFile,
       ...(token !== '' && { VAULT_TOKEN: token }),
     };
     return this.#run(args, env, stdin);
+  }
+
+  /** The end of each server's log, without audit entries. */
+  logs(): string {
+    const nodes = this.sites.flatMap(({ servers }) => servers.map(({ node }) => node));
+    const ends = nodes
+      .filter(({ logFile }) => existsSync(logFile))
+      .map(({ name, logFile }) => {
+        const lines = readFileSync(logFile, 'utf8')
+          .split('\n')
+          .filter((line) => !line.startsWith('{'));
+        return `== ${name}\n${lines.slice(-LOG_LINES_MAX).join('\n')}`;
+      });
+    return ends.join('');
   }
 
   /** Copies the generated files to a host. */
@@ -184,7 +199,6 @@ export class Deployment {
   async #prepare(): Promise<void> {
     chmodSync(this.#root, 0o755);
     mkdirSync(this.folder, { mode: 0o700 });
-    giveToUser(this.backupDirectory);
     const witness = this.#options.witness ? await this.#startWitness() : '';
     writeFileSync(join(this.folder, DESCRIPTION), this.#describe(witness));
     await this.deploy('generate');
@@ -244,7 +258,7 @@ ${description}
         prefix: createHost(folder),
         program: program === undefined ? this.program : install(resolve(program, '../..')),
         // The server has to find the etcd of its installation.
-        env: { HOLDFAST_ETCD: '' },
+        env: { ...environmentOf(this.#read(join(LAYOUT.node(host), NODE_FILES.unit))), HOLDFAST_ETCD: '' },
       },
     });
     this.#ends.push(() => node.retire());

@@ -48,11 +48,20 @@ export class Prometheus {
       'prometheus.yml': JSON.stringify({ global, rule_files: ['alerts.yml'], scrape_configs: [job] }),
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+    return Prometheus.#run(t, folder, 'prometheus.yml');
+  }
+
+  /** Uses an existing configuration and its rules unchanged. */
+  static startWith(t: Cleanup, configFile: string): Promise<Prometheus> {
+    return Prometheus.#run(t, mkdtempSync(join(tmpdir(), 'holdfast-prometheus-')), configFile);
+  }
+
+  static async #run(t: Cleanup, folder: string, configFile: string): Promise<Prometheus> {
     const address = `127.0.0.1:${await freePort()}`;
     const child = spawn(
       needPrometheus(),
       [
-        '--config.file=prometheus.yml',
+        `--config.file=${configFile}`,
         '--storage.tsdb.path=data',
         `--web.listen-address=${address}`,
         '--log.level=error',
@@ -77,6 +86,18 @@ export class Prometheus {
     await until(expression, async () => {
       const { result } = await this.#get(`query?query=${encodeURIComponent(expression)}`);
       return result.length > 0 || pause(POLL_MS, false);
+    });
+  }
+
+  /** Waits until every rule has been evaluated after this call. */
+  async evaluates(): Promise<void> {
+    const since = Date.now();
+    await until('the rules are evaluated', async () => {
+      const { groups } = await this.#get('rules');
+      assert.ok(groups.length > 0, 'no rules are loaded');
+      return (
+        groups.every((group: AnyJson) => Date.parse(group.lastEvaluation) > since) || pause(POLL_MS, false)
+      );
     });
   }
 

@@ -1,6 +1,7 @@
-/** An empty host: a mount namespace with its own /etc, /var/lib and /var/log, in which programs run as the user `holdfast`. */
+/** An empty host: a mount namespace with its own /etc, /run, /var/lib and /var/log, in which programs run as the user `holdfast`. */
 import { chmodSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { NODE_FILES } from '../../../server/src/deploy/layout.ts';
 import { must } from '../../need.ts';
 
 /** Debian reserves this ID, so it is no user of the machine. */
@@ -8,29 +9,42 @@ const UID = 65_123;
 
 const AS_USER = ['setpriv', `--reuid=${UID}`, `--regid=${UID}`, '--clear-groups', '--no-new-privs'];
 
-const OWN = ['etc', 'var/lib', 'var/log'];
+const OWN = ['etc', 'run', 'var/lib', 'var/log'];
 const MOUNT = `for own in ${OWN.join(' ')}; do mount -n --bind "$0/$own" "/$own"; done; cd /; umask 077; exec "$@"`;
 
-/** Creates the directories of the Debian package below `root`. Returns the command prefix that runs a program on this host. */
+/** Creates its directories and its user below `root`. Returns the command prefix that runs a program on this host. */
 export function createHost(root: string): readonly string[] {
-  for (const own of OWN) giveToUser(join(root, own, 'holdfast'));
+  for (const own of OWN) mkdirSync(join(root, own), { recursive: true });
   for (const folder of ['', 'var', ...OWN]) chmodSync(join(root, folder), 0o755);
-  writeFileSync(join(root, 'etc/passwd'), `holdfast:x:${UID}:${UID}::/var/lib/holdfast:/bin/false\n`);
+  writeFileSync(
+    join(root, 'etc/passwd'),
+    `root:x:0:0::/:/bin/sh\nholdfast:x:${UID}:${UID}::/var/lib/holdfast:/bin/false\n`,
+  );
+  writeFileSync(join(root, 'etc/group'), `holdfast:x:${UID}:\n`);
   writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n');
   symlinkSync('etc/holdfast/holdfast.hcl', join(root, 'holdfast.hcl'));
   // Each program replaces the one before it, so signals reach the server.
-  return ['unshare', '--mount', 'sh', '-ec', MOUNT, root, ...AS_USER];
+  return ['unshare', ...entering(root), ...AS_USER];
 }
 
-/** Copies the content of `folders` to /etc/holdfast of the host below `root`. */
+/** Copies the content of `folders` to /etc/holdfast of the host below `root`, and runs the generated installation script there. */
 export function ship(root: string, folders: readonly string[]): void {
   const target = join(root, 'etc/holdfast');
   for (const folder of folders) cpSync(folder, target, { recursive: true });
-  giveToUser(target);
+  must('unshare', [...entering(root), 'sh', `/etc/holdfast/${NODE_FILES.install}`]);
+}
+
+/** The variables that a systemd unit sets. */
+export function environmentOf(unit: string): Record<string, string> {
+  return Object.fromEntries([...unit.matchAll(/^Environment=(\w+)=(.*)$/gm)].map((match) => match.slice(1)));
 }
 
 /** Creates `folder` if it is missing. */
 export function giveToUser(folder: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   must('chown', ['-R', `${UID}:${UID}`, folder]);
+}
+
+function entering(root: string): readonly string[] {
+  return ['--mount', 'sh', '-ec', MOUNT, root];
 }

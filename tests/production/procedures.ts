@@ -1,0 +1,44 @@
+/** The procedures, in the order in which they run. Each starts with a protected pair, and leaves one. */
+import type { Cleanup } from '../acceptance/site.ts';
+import type { OnCall } from './on-call.ts';
+import { everyClusterIsLost, goBackInTime, itemWasDeleted } from './procedures/backups.ts';
+import { diagnostics } from './procedures/diagnostics.ts';
+import {
+  automaticFailover,
+  oldPrimaryIsBack,
+  plannedSwitchover,
+  primaryIsDown,
+  whichIsPrimary,
+} from './procedures/failover.ts';
+import { guide } from './procedures/guide.ts';
+import { keyHasLeaked, keyServiceIsLost, siteIsUntrusted } from './procedures/keys.ts';
+import { performancePrimaryIsLost } from './procedures/performance.ts';
+import { quorumIsLost } from './procedures/quorum.ts';
+
+export type Procedure = {
+  /** For a row of the runbook's first table, its situation. */
+  readonly name: string;
+  readonly run: (call: OnCall, t: Cleanup) => Promise<void>;
+};
+
+/** CI runs this many, from the start of the list. */
+export const IN_CI = 4;
+
+export const PROCEDURES: readonly Procedure[] = [
+  { name: 'A secret, mount or namespace was deleted', run: itemWasDeleted },
+  { name: 'The old primary is back', run: oldPrimaryIsBack },
+  { name: 'Which cluster is the primary?', run: whichIsPrimary },
+  { name: 'Diagnostic commands', run: diagnostics },
+  { name: 'The primary is down', run: primaryIsDown },
+  { name: 'Planned switchover', run: plannedSwitchover },
+  { name: 'A cluster took over automatically', run: automaticFailover },
+  { name: 'The key service is lost', run: keyServiceIsLost },
+  { name: 'A Raft cluster has lost its quorum', run: quorumIsLost },
+  { name: 'A key has leaked', run: keyHasLeaked },
+  { name: 'A site is no longer trusted', run: siteIsUntrusted },
+  { name: 'The whole cluster must go back in time, or a wrong snapshot was restored', run: goBackInTime },
+  { name: 'Every cluster is lost', run: everyClusterIsLost },
+  { name: 'The five-step guide', run: guide },
+  // This one is last, because the pair then depends on a cluster that ends with the procedure.
+  { name: 'The performance primary is lost', run: performancePrimaryIsLost },
+];

@@ -1,0 +1,92 @@
+/** Recoveries from the backups that `deploy up` has configured. */
+import assert from 'node:assert/strict';
+import { until } from '../../../tools/cluster/node.ts';
+import type { OnCall } from '../on-call.ts';
+import { Writers } from '../writers.ts';
+import { arm } from './failover.ts';
+import { replaceSecondary, startEmpty } from './guide.ts';
+
+export async function itemWasDeleted(call: OnCall): Promise<void> {
+  const { primary, deployment, writers } = call;
+  await call.askAdministrator('secrets enable -path=payments kv-v2');
+  await call.askAdministrator('namespace create team');
+  await call.askAdministrator('secrets enable -namespace=team kv');
+  await call.askAdministrator('write team/kv/app owner=team');
+  const [one, another] = [await writers.nextWrite(), await writers.nextWrite()];
+  const time = await markTime();
+
+  const payments = new Writers(deployment, writers.token, 'payments');
+  await payments.nextWrite();
+  payments.start();
+  await call.askAdministrator('secrets disable payments').finally(() => payments.stop());
+  await call.askAdministrator('namespace delete team');
+  for (const path of [one, another]) await call.askAdministrator(`kv metadata delete ${kvPath(path)}`);
+
+  await call.watch(primary, 'operator dr deleted', /^(?=.*payments\/)(?=.*team\/)/s);
+  await call.run(primary, 'recover -yes payments/');
+  await payments.assertNothingLost();
+  await call.run(primary, 'recover -yes team/');
+  assert.equal(await call.askAdministrator('read -field=owner team/kv/app'), 'team');
+
+  const changes = await call.run(primary, `operator dr backup changes -time=${time} -created=false`);
+  assert.ok(changes.includes(one.slice(one.lastIndexOf('/'))), changes);
+  await call.run(primary, `recover -time=${time} ${kvPath(one)}`);
+  assert.deepEqual([(await writers.read(one)).status, (await writers.read(another)).status], [200, 404]);
+  await call.run(primary, `recover -time=${time} -missing-only -yes apps/`);
+}
+
+export async function goBackInTime(call: OnCall): Promise<void> {
+  const { primary, writers } = call;
+  const token = await call.logIn();
+  const earlier = await writers.nextWrite();
+  const time = await markTime();
+  const later = await writers.nextWrite();
+  await call.run(primary, 'token revoke -self', { token });
+  await call.run(primary, 'operator dr backup run');
+
+  await call.run(primary, `operator dr backup restore -dry-run -time=${time}`);
+  assert.equal((await writers.read(later)).status, 200);
+  await call.run(primary, `operator dr backup restore -time=${time}`);
+  assert.equal((await writers.read(later)).status, 404);
+  assert.equal((await writers.read(earlier, token)).status, 200);
+
+  await call.run(primary, 'operator dr revived -revoke');
+  assert.equal((await writers.read(earlier, token)).status, 403);
+  await call.run(primary, 'operator dr put-back -all');
+  for (const { id } of (await call.json(primary, 'operator dr stranded')).sets)
+    await call.run(primary, `operator dr stranded -drop ${id}`);
+}
+
+export async function everyClusterIsLost(call: OnCall): Promise<void> {
+  const { primary, secondary, deployment, writers } = call;
+  await arm(call);
+  // Writes after the last backup are lost with the clusters.
+  await writers.stop();
+  await call.run(primary, 'operator dr backup run');
+  await Promise.all(deployment.sites.map((site) => site.stop('SIGKILL')));
+  writers.start();
+
+  const token = await startEmpty(call, primary);
+  const from = `-from=${deployment.backupDirectory}`;
+  await call.run(primary, `operator dr backup list ${from}`, { token });
+  await call.run(primary, `operator dr backup restore -force ${from}`, { token });
+  primary.use(secondary.keys, secondary.token, secondary.threshold);
+  await call.run(primary, 'operator dr safety -suspend');
+  await call.run(primary, 'operator dr auto-failover configure -mode=off');
+  await writers.nextWrite();
+  assert.equal((await writers.read('auth/token/lookup-self', token)).status, 403);
+
+  await call.run(primary, `write sys/replication/dr/primary/revoke-secondary id=${secondary.name}`);
+  await replaceSecondary(call);
+}
+
+/** Returns a whole second that lies after all earlier writes, and before all later ones. */
+async function markTime(): Promise<string> {
+  const time = Math.ceil((Date.now() + 1) / 1000) * 1000;
+  await until('that second has passed', async () => Date.now() > time + 1000);
+  return new Date(time).toISOString().replace('.000', '');
+}
+
+function kvPath(path: string): string {
+  return path.replace('/data/', '/');
+}

@@ -1,0 +1,98 @@
+/** Changes of the primary. */
+import assert from 'node:assert/strict';
+import { eventually } from '../../../tools/cluster/cluster.ts';
+import type { OnCall } from '../on-call.ts';
+
+export async function primaryIsDown(call: OnCall): Promise<void> {
+  await call.primary.stop('SIGKILL');
+  await failOver(call);
+  await rejoin(call);
+  await recoverLostWrites(call);
+}
+
+export async function oldPrimaryIsBack(call: OnCall): Promise<void> {
+  const { writers } = call;
+  const token = await call.logIn();
+  const kept = await writers.nextWrite();
+  await call.replicated();
+  await call.secondary.stop('SIGKILL');
+  const lost = await writers.nextWrite();
+  await call.run(call.primary, 'token revoke -self', { token });
+  await call.primary.stop('SIGKILL');
+  await call.secondary.resume();
+  await failOver(call);
+  assert.equal((await writers.read(lost)).status, 404);
+  assert.equal((await writers.read(kept, token)).status, 200);
+
+  await rejoin(call);
+  await recoverLostWrites(call);
+  assert.equal((await writers.read(kept, token)).status, 403);
+  assert.equal((await writers.read(lost)).status, 200);
+  await changeRoles(call, 'failback');
+}
+
+export function plannedSwitchover(call: OnCall): Promise<void> {
+  return changeRoles(call, 'switchover');
+}
+
+export async function automaticFailover(call: OnCall): Promise<void> {
+  await arm(call);
+  await call.primary.stop('SIGKILL');
+  call.swapRoles();
+  await call.writers.nextWrite();
+  await call.watch(call.primary, 'operator dr report', /automatic/i);
+  await call.secondary.resume();
+  await call.replicated();
+  await recoverLostWrites(call);
+  await call.run(call.primary, 'operator dr auto-failover resume');
+  await call.watch(call.primary, 'operator dr auto-failover status -field=armed', /^true$/);
+  await call.run(call.primary, 'operator dr auto-failover configure -mode=observe');
+}
+
+export async function whichIsPrimary(call: OnCall): Promise<void> {
+  for (const server of [...call.primary.servers, ...call.secondary.servers]) {
+    await eventually(async () => {
+      const { serving } = await call.json(server, 'operator dr serving');
+      assert.equal(serving.cluster_name, call.primary.name);
+    });
+  }
+}
+
+export async function arm(call: OnCall): Promise<void> {
+  await call.run(call.primary, 'operator dr auto-failover configure -mode=on -delay=15s');
+  await call.watch(call.primary, 'operator dr auto-failover status -field=armed', /^true$/);
+  await call.watch(call.secondary, 'operator dr auto-failover status -field=armed', /^true$/);
+}
+
+async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'failback'): Promise<void> {
+  await call.watch(call.secondary, `operator dr ${command} -dry-run`, /would\s+start/);
+  await call.run(call.secondary, `operator dr ${command}`);
+  call.swapRoles();
+  await call.writers.nextWrite();
+}
+
+async function failOver(call: OnCall): Promise<void> {
+  await eventually(async () => {
+    const { stdout, stderr } = await call.attempt(call.secondary, 'operator dr serving -format=json');
+    assert.match(stdout, /"serving": null/, stdout + stderr);
+  });
+  await changeRoles(call, 'failover');
+}
+
+async function rejoin(call: OnCall): Promise<void> {
+  await call.secondary.resume();
+  await eventually(async () => assert.equal((await call.status(call.secondary)).role, 'fenced'));
+  await call.run(call.secondary, 'operator dr follow');
+  await call.replicated();
+}
+
+/** `oldPrimaryIsBack` forces a stranded set. Otherwise there is one only if a write was in flight. */
+async function recoverLostWrites(call: OnCall): Promise<void> {
+  await call.run(call.primary, 'operator dr report');
+  await call.run(call.primary, 'operator dr revived -revoke');
+  for (const { id } of (await call.json(call.secondary, 'operator dr stranded')).sets) {
+    await call.run(call.primary, 'operator dr put-back');
+    await call.run(call.primary, 'operator dr put-back -all');
+    await call.run(call.secondary, `operator dr stranded -drop ${id}`);
+  }
+}
