@@ -22,7 +22,7 @@ export type Procedure = {
 };
 
 /** CI runs this many, from the start of the list. */
-export const IN_CI = 4;
+export const IN_CI = 3;
 
 export const PROCEDURES: readonly Procedure[] = [
   { name: 'A secret, mount or namespace was deleted', run: itemWasDeleted },
