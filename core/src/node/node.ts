@@ -99,6 +99,12 @@ export class Node {
     });
   }
 
+  roleChange(): Promise<void> | undefined {
+    const { kind } = this.#state;
+    if (kind !== 'changing-role' && kind !== 'resuming') return undefined;
+    return this.#deps.gate.enter().then((leave) => leave());
+  }
+
   /** A role change aborts requests that call external systems. A switchover lets them finish first. */
   drainRequests<T>(work: () => Promise<T>): Promise<T> {
     const wait = createScope();

@@ -243,6 +243,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       standInState(deps.standIn?.()) ?? (conversions?.isPending() ? 'sealed' : node.reportedState()),
     servesReads: () => node.servesReads(),
     activeSince: () => node.activeSince(),
+    roleChange: () => node.roleChange(),
     sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),
     stepDown: () => node.stepDown(),
   };

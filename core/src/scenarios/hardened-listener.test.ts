@@ -108,6 +108,25 @@ test('a hardened listener shows the status to valid tokens only, in every role',
   assert.deepEqual((await read(a, `${DR}/serving`, onCall)).json.errors, ['Vault is sealed']);
 });
 
+test('a status request with a token waits while an activation replaces the keys', async (t) => {
+  const { sites, a, onCall } = await deployment();
+  const c = await sites.add('c');
+  const tokens = [onCall, c.keys.root];
+  const { barrier } = c.vault.core;
+  const unseal = barrier.unseal.bind(barrier);
+  const answers: ReturnType<typeof read>[] = [];
+  t.mock.method(barrier, 'unseal', async (...args: Parameters<typeof unseal>) => {
+    answers.push(...tokens.map((token) => read(c, `${DR}/status`, token)));
+    await sites.env.timers.sleep(100);
+    return unseal(...args);
+  });
+  await sites.enable(a, c);
+  assert.deepEqual(
+    (await Promise.all(answers)).map(({ status }) => status),
+    [200, 404],
+  );
+});
+
 test('the on-call token has each right of its table, and neither reads secrets nor grants access', async () => {
   const { a, onCall } = await deployment();
   for (const { path, capabilities } of ON_CALL_NEEDS) {

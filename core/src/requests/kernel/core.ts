@@ -137,6 +137,8 @@ export interface Core {
   /** Facts of the host for sys/host-info (gopsutil-like JSON). */
   hostInfo(): Promise<Readonly<Record<string, unknown>>>;
   nodeState(): NodeState;
+  /** During a role change, resolves when it has ended. */
+  roleChange?(): Promise<void> | undefined;
   /** Whether this node is a standby that serves reads now. */
   servesReads?(): boolean;
   readonly ha: HaState;

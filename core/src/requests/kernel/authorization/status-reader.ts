@@ -10,7 +10,19 @@ import type { Core } from '../core.ts';
 const CHECK_MS_MAX = 1000;
 
 /** Refusal 503 when this node cannot know. */
-export async function hasValidToken(core: Core, { token, remoteAddress }: Request): Promise<boolean> {
+export async function hasValidToken(core: Core, request: Request): Promise<boolean> {
+  try {
+    return await checkToken(core, request);
+  } catch (failure) {
+    // Status requests do not wait for a role change. One that replaces the data makes tokens unreadable until it has loaded the new keys.
+    const change = core.roleChange?.();
+    if (change === undefined) throw failure;
+    await change;
+    return checkToken(core, request);
+  }
+}
+
+async function checkToken(core: Core, { token, remoteAddress }: Request): Promise<boolean> {
   const state = core.nodeState();
   if (!token || state === 'uninitialized') return false;
   if (state === 'sealed') throw sealedRefusal();
