@@ -17,10 +17,17 @@ const NEEDS: Readonly<Record<string, readonly RegExp[]>> = {
   'a root token': [/: key holders bring a replaced primary back/],
   'anonymous access to key ceremonies': [/\/(?:operation-token|vectors|guide|guide-by-curl).test/],
   'one process, or its files': [
-    /\/(?:file-copy|operating).test/,
+    /\/(?:file-copy|hardened|operating).test/,
     /\/(?:nodes|workers)\//,
     /: a DR operation token shows the nodes/,
     /: an issuer that takes calls/,
+    /: authorities that the machine trusts/,
+  ],
+  'a server at 127.0.0.1': [
+    /: the authorities of the machine vouch/,
+    /: update-primary: forget/,
+    /: the payload can/,
+    /: strangers cannot/,
   ],
 };
 

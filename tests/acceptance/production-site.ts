@@ -17,6 +17,7 @@ const STATUS = /^sys\/(?:replication\/|health|leader|seal-status|ha-status)/;
 
 /** The on-call token that belongs to each administrator's token. */
 const onCallTokens = new Map<string, string>();
+const folders = new Set<string>();
 const fallenBack = new WeakSet<Cleanup>();
 
 /** Undefined if the test needs another shape. */
@@ -50,6 +51,7 @@ export async function startProductionSite(
   await cluster.healthy();
 
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
+  folders.add(folder);
   t.after(async () => rmSync(folder, { recursive: true, force: true }));
   const site = new ProductionSite(new AllNodes(cluster, (await cluster.active()).node, folder));
   return Object.assign(site, { keys: cluster.keys, threshold: cluster.threshold, rootToken: token });
@@ -69,7 +71,18 @@ async function replaceRootToken(site: Site): Promise<string> {
   return auth.client_token;
 }
 
+/** The test runs as root, so the servers could not use what it has created in a site's folder. */
+function shareFolders(request: unknown): void {
+  const text = JSON.stringify(request) ?? '';
+  for (const folder of folders) if (text.includes(folder)) giveToUser(folder);
+}
+
 class ProductionSite extends Site {
+  override cli(...command: Parameters<Site['cli']>): ReturnType<Site['cli']> {
+    shareFolders(command);
+    return super.cli(...command);
+  }
+
   /** Sends the on-call token where only hardening asks for a token. */
   override async call(
     method: string,
@@ -77,6 +90,7 @@ class ProductionSite extends Site {
     body?: unknown,
     options: Partial<ApiOptions> = {},
   ): Promise<Answer> {
+    shareFolders(body);
     const isClosed = CEREMONY.test(path)
       ? !options.token
       : method === 'GET' && STATUS.test(path) && options.token === '';

@@ -171,7 +171,7 @@ function plain(text: string): string {
     .replace(/\b(auth_[a-z]+)_[0-9a-f]{8}\b/g, '$1')
     .replace(/ AAAA\S+|(?<=&secret=)[A-Z2-7]+|(?<=^ssh\/creds\/.+\/)\w+$/, (random) => `(${random.length})`)
     .replace(/^(entity|group)_[0-9a-f]{8}(?:\.root)?$/, '$1')
-    .replace(/^https?:\/\/127\.0\.0\.1:\d+/, 'address');
+    .replace(/^https?:\/\/127\.[\d.]+:\d+/, 'address');
 }
 
 async function holdfast(t: Cleanup): Promise<Server> {
