@@ -1,6 +1,5 @@
 /** The operator on call for a production deployment, who has the CLI and the on-call token, and can call the key holders. */
 import assert from 'node:assert/strict';
-import { setTimeout as pause } from 'node:timers/promises';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
 import { Cluster, eventually } from '../../tools/cluster/cluster.ts';
@@ -8,6 +7,7 @@ import { type CommandOptions, type Deployment, startProduction } from '../../too
 import { insist, type Site } from '../../tools/cluster/site.ts';
 import { TimeoutError } from '../../tools/retryable.ts';
 import type { Cleanup } from '../acceptance/site.ts';
+import { isOutage, poll } from './waiting.ts';
 import { Writers } from './writers.ts';
 
 /** A cluster stands for one of its standby nodes: an operator does not know which node is active. */
@@ -18,7 +18,6 @@ export const PATIENT = 'config { raft { performance_multiplier = 3 } }';
 
 const APP_POLICY = 'path "+/data/*" { capabilities = ["create", "update", "read"] }';
 const APP_PASSWORD = 'correct horse';
-const REPEAT_MS = 500;
 
 export class OnCall {
   readonly deployment: Deployment;
@@ -60,9 +59,9 @@ export class OnCall {
   async attempt(at: Target, command: string, options: CommandOptions = {}): Promise<CliResult> {
     const server = at instanceof Cluster ? await standbyOf(at) : at;
     const result = await this.deployment.cli(server, command.split(' '), options);
+    const output = result.stdout + result.stderr;
     // A busy machine may cause an election. The runner then repeats the file once, and reports it as flaky.
-    if (result.status !== 0 && /Code: 503\b|deadline exceeded/.test(result.stderr))
-      throw new TimeoutError(`holdfast ${command}:\n${result.stderr}`);
+    if (result.status !== 0 && isOutage(output)) throw new TimeoutError(`holdfast ${command}:\n${output}`);
     return result;
   }
 
@@ -80,16 +79,9 @@ export class OnCall {
     return output.data ?? output;
   }
 
-  /** Repeats a command that changes nothing until it succeeds with this output. */
+  /** Repeats an idempotent command until it succeeds with this output. */
   async watch(at: Target, command: string, expected: RegExp): Promise<void> {
-    await eventually(async () => {
-      try {
-        assert.match(await this.run(at, command), expected);
-      } catch (error) {
-        await pause(REPEAT_MS);
-        throw error;
-      }
-    });
+    await poll(async () => assert.match(await this.run(at, command), expected));
   }
 
   /** Has an administrator run a command on the primary. */
@@ -100,7 +92,14 @@ export class OnCall {
   }
 
   async status(cluster: Cluster): Promise<AnyJson> {
-    return (await eventually(() => cluster.operate('GET', 'sys/replication/dr/status'))).data;
+    return (await poll(() => cluster.operate('GET', 'sys/replication/dr/status'))).data;
+  }
+
+  /** A new cluster refuses the on-call token until it has the data of the deployment. */
+  async acceptedBy(cluster: Cluster): Promise<void> {
+    const options = { token: this.deployment.onCallToken };
+    for (const server of cluster.servers)
+      await eventually(() => server.must('GET', 'sys/storage/raft/autopilot/state', undefined, options));
   }
 
   swapRoles(): void {
@@ -110,7 +109,7 @@ export class OnCall {
   /** Waits until the secondary has every write that the primary has acknowledged so far. */
   async replicated(): Promise<void> {
     const { last_wal } = await this.status(this.primary);
-    await eventually(async () => {
+    await poll(async () => {
       const status = await this.status(this.secondary);
       const isStreaming = status.state === 'stream-wals' && status.connection_state === 'ready';
       assert.ok(isStreaming && status.last_remote_wal >= last_wal, JSON.stringify(status));
@@ -121,8 +120,10 @@ export class OnCall {
   async assertProtected(): Promise<number> {
     await Promise.all([this.primary.healthy(), this.secondary.healthy()]);
     await this.writers.nextWrite();
+    // This comes first, so that a timeout below cannot hide a loss.
+    const count = await this.writers.assertNothingLost();
     await this.replicated();
-    await eventually(async () => {
+    await poll(async () => {
       const { nodes, findings } = (await this.json(this.primary, 'operator dr doctor')).deployment;
       assert.equal(nodes.length, 6);
       assert.equal((await this.status(this.secondary)).verdict.can_take_over, true);
@@ -132,7 +133,7 @@ export class OnCall {
         [],
       );
     });
-    return this.writers.assertNothingLost();
+    return count;
   }
 }
 

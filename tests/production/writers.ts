@@ -9,8 +9,10 @@ import { until } from '../../tools/cluster/node.ts';
 import type { Deployment } from '../../tools/cluster/production.ts';
 
 const WRITERS = 2;
-const READERS = 8;
-const REST_MS = 750;
+const READERS = 4;
+const REST_MS = 1000;
+const REST_MS_MAX = 5000;
+const REST_FACTOR = 10;
 const TIMEOUT_MS = 20_000;
 
 export class Writers {
@@ -44,7 +46,11 @@ export class Writers {
     const path = this.#newPath();
     await until(
       () => `a write is acknowledged; the last failure was ${this.#lastFailure}`,
-      async () => (await this.#tryWrite(path)) || pause(REST_MS, false),
+      async () => {
+        const status = await this.#tryWrite(path);
+        assert.notEqual(status, 403, "the application's token was refused");
+        return status === 200 || pause(REST_MS, false);
+      },
     );
     return path;
   }
@@ -65,7 +71,7 @@ export class Writers {
     const paths = [...this.#acknowledged];
     const left = paths.values();
     const reader = async () => {
-      const agent = new Agent({ ca: readFileSync(this.#deployment.caFile), keepAlive: true });
+      const agent = this.#newAgent();
       for (const path of left) {
         const { status, text, json } = await this.read(path, this.token, agent);
         assert.equal(json.data?.data?.value, path, `${path} was acknowledged: ${status} ${text}`);
@@ -77,19 +83,29 @@ export class Writers {
   }
 
   async #write(): Promise<void> {
+    const agent = this.#newAgent();
     while (!this.#isStopped) {
-      await this.#tryWrite(this.#newPath());
-      await pause(REST_MS);
+      const start = performance.now();
+      if ((await this.#tryWrite(this.#newPath(), agent)) !== 200) agent.destroy();
+      // A slow host gets fewer writes.
+      await pause(Math.min(REST_MS_MAX, REST_MS + REST_FACTOR * (performance.now() - start)));
     }
+    agent.destroy();
   }
 
-  async #tryWrite(path: string): Promise<boolean> {
+  /** Returns the status, or 0 without a response. */
+  async #tryWrite(path: string, agent?: Agent): Promise<number> {
+    const options = { token: this.token, timeoutMs: TIMEOUT_MS, ...(agent && { agent }) };
     const { status, text } = await this.#deployment
-      .call('POST', path, { data: { value: path } }, { token: this.token, timeoutMs: TIMEOUT_MS })
+      .call('POST', path, { data: { value: path } }, options)
       .catch((error: unknown) => ({ status: 0, text: String(error) }));
     if (status === 200) this.#acknowledged.push(path);
     else this.#lastFailure = `${status} ${text}`;
-    return status === 200;
+    return status;
+  }
+
+  #newAgent(): Agent {
+    return new Agent({ ca: readFileSync(this.#deployment.caFile), keepAlive: true });
   }
 
   #newPath(): string {
@@ -99,5 +115,5 @@ export class Writers {
 
 /** The load balancer needs a few health checks to notice a change of roles. */
 function isOutage({ status, text }: Answer): boolean {
-  return [307, 502, 503].includes(status) || text.includes('DR secondary mode');
+  return [307, 502, 503, 504].includes(status) || text.includes('DR secondary mode');
 }

@@ -11,6 +11,7 @@ import { dirname, join, resolve } from 'node:path';
 import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
 import { needBundledEtcd, needRoot } from '../need.ts';
+import { TimeoutError } from '../retryable.ts';
 import { type Answer, type ApiOptions, callApi } from './api.ts';
 import { type CliResult, runCli } from './cli.ts';
 import { Cluster, eventually } from './cluster.ts';
@@ -45,6 +46,8 @@ export type CommandOptions = {
 };
 
 const DESCRIPTION = 'deployment.hcl';
+/** Six servers share one machine, where a command can take longer than the CLI's default of a minute. */
+const CLIENT_TIMEOUT = '180s';
 const LOG_LINES_MAX = 15;
 const BALANCER_HOST = '127.10.0.1';
 const WITNESS_HOST = '127.10.3.1';
@@ -137,6 +140,8 @@ export class Deployment {
   async deploy(...args: readonly string[]): Promise<string> {
     const command = ['operator', 'deploy', ...args, DESCRIPTION];
     const { status, stdout, stderr } = await this.#run(command, {});
+    if (status !== 0 && stderr.includes('Timed out after'))
+      throw new TimeoutError(`${command.join(' ')}:\n${stdout}${stderr}\n${this.logs()}`);
     assert.equal(status, 0, `${command.join(' ')}:\n${stdout}${stderr}\n${this.logs()}`);
     return stdout;
   }
@@ -161,6 +166,7 @@ export class Deployment {
     const env = {
       VAULT_ADDR: typeof at === 'string' ? at : at.node.address,
       VAULT_CACERT: typeof at === 'string' ? this.caFile : at.node.tls.caFile,
+      VAULT_CLIENT_TIMEOUT: CLIENT_TIMEOUT,
       ...(token !== '' && { VAULT_TOKEN: token }),
     };
     return this.#run(args, env, stdin);

@@ -1,7 +1,7 @@
 /** Changes of the primary. */
 import assert from 'node:assert/strict';
-import { eventually } from '../../../tools/cluster/cluster.ts';
 import type { OnCall } from '../on-call.ts';
+import { poll } from '../waiting.ts';
 
 export async function primaryIsDown(call: OnCall): Promise<void> {
   await call.primary.stop('SIGKILL');
@@ -51,7 +51,7 @@ export async function automaticFailover(call: OnCall): Promise<void> {
 
 export async function whichIsPrimary(call: OnCall): Promise<void> {
   for (const server of [...call.primary.servers, ...call.secondary.servers]) {
-    await eventually(async () => {
+    await poll(async () => {
       const { serving } = await call.json(server, 'operator dr serving');
       assert.equal(serving.cluster_name, call.primary.name);
     });
@@ -72,7 +72,7 @@ async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'f
 }
 
 async function failOver(call: OnCall): Promise<void> {
-  await eventually(async () => {
+  await poll(async () => {
     const { stdout, stderr } = await call.attempt(call.secondary, 'operator dr serving -format=json');
     assert.match(stdout, /"serving": null/, stdout + stderr);
   });
@@ -81,7 +81,7 @@ async function failOver(call: OnCall): Promise<void> {
 
 async function rejoin(call: OnCall): Promise<void> {
   await call.secondary.resume();
-  await eventually(async () => assert.equal((await call.status(call.secondary)).role, 'fenced'));
+  await poll(async () => assert.equal((await call.status(call.secondary)).role, 'fenced'));
   await call.run(call.secondary, 'operator dr follow');
   await call.replicated();
 }
@@ -89,7 +89,8 @@ async function rejoin(call: OnCall): Promise<void> {
 /** `oldPrimaryIsBack` forces a stranded set. Otherwise there is one only if a write was in flight. */
 async function recoverLostWrites(call: OnCall): Promise<void> {
   await call.run(call.primary, 'operator dr report');
-  await call.run(call.primary, 'operator dr revived -revoke');
+  // The list is incomplete while the link to the former primary is down.
+  await call.watch(call.primary, 'operator dr revived -revoke', /^(?!.*may be incomplete)/s);
   for (const { id } of (await call.json(call.secondary, 'operator dr stranded')).sets) {
     await call.run(call.primary, 'operator dr put-back');
     await call.run(call.primary, 'operator dr put-back -all');

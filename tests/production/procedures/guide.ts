@@ -1,7 +1,8 @@
 /** Vault's five-step guide. `deploy up` has taken steps 1 and 2, so they come last here, and restore the protection. */
 import assert from 'node:assert/strict';
-import { type Cluster, eventually } from '../../../tools/cluster/cluster.ts';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import type { OnCall } from '../on-call.ts';
+import { poll } from '../waiting.ts';
 
 const DR = 'sys/replication/dr';
 const GENERATE = 'operator generate-root -dr-token';
@@ -45,8 +46,9 @@ export async function replaceSecondary(call: OnCall): Promise<void> {
     token: throwaway,
   });
   secondary.use(primary.keys, primary.token, primary.threshold);
+  await call.acceptedBy(secondary);
   await call.replicated();
-  await call.run(primary, 'operator dr auto-failover configure -mode=observe');
+  await call.run(primary, `operator dr auto-failover configure -mode=observe -secondary=${secondary.name}`);
 }
 
 /** Replaces a site with a new cluster on the same hosts. Returns its root token, which ends with its data. */
@@ -71,5 +73,5 @@ async function generateOperationToken(call: OnCall): Promise<string> {
 }
 
 function hasMode(call: OnCall, cluster: Cluster, mode: string): Promise<void> {
-  return eventually(async () => assert.equal((await call.status(cluster)).mode, mode));
+  return poll(async () => assert.equal((await call.status(cluster)).mode, mode));
 }

@@ -55,6 +55,7 @@ async function addRegion(call: OnCall, t: Cleanup): Promise<Cluster> {
     token: region.token,
   });
   region.use(primary.keys, deployment.onCallToken, primary.threshold);
+  await call.acceptedBy(region);
   await streams(call, region);
   await region.healthy();
   return region;
