@@ -32,8 +32,9 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} keeps losing the active role, or failing to take it"
+      # The errors must continue: a sealed or fenced node has answered the health checks of its load balancer with 503.
       - alert: HoldfastRequestsFailing
-        expr: sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) vault_core_unsealed == 1
+        expr: sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) vault_core_unsealed == 1 and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0
         for: 5m
         labels: { severity: page }
         annotations:

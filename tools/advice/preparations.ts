@@ -25,7 +25,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/dr hooks/, hook],
   [/ doctor/, prober],
   [/dr doctor/, clusters.drPrimary],
-  [/dr doctor$/, clusters.secondary],
+  [/dr doctor(?: -strict)?$/, clusters.secondary],
   [/^operator diagnose/, machine.configuration],
   [/^operator migrate/, machine.migration],
   [/^kv |^events |^(?!secrets enable).*[ =]secret\b(?![-_])|^operator import/, clusters.withSecrets],

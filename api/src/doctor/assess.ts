@@ -21,7 +21,7 @@ const SKEW_MS_MAX = 5000;
 
 /** The other checks are summarized by the first node that passes them. */
 const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
-  nodes: 'Every node is unsealed and responds.',
+  nodes: 'Every listed node is unsealed and responds.',
   settings: 'The settings and versions agree.',
   network: 'Every node reaches the others.',
   clocks: 'The clocks agree.',

@@ -1,5 +1,5 @@
 /** Who listens on a port, for the message of a server that finds it taken. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 
 export type Holder = { readonly id: string; readonly name: string; readonly files: readonly string[] };
 
@@ -25,10 +25,21 @@ export function holderOf(wanted: ReadonlySet<string>): Holder | undefined {
   for (const process of list('/proc').filter((name) => /^\d+$/.test(name))) {
     const folder = `/proc/${process}/fd`;
     const files = list(folder).map((file) => target(`${folder}/${file}`));
-    if (files.some((file) => wanted.has(file)))
+    if (files.some((file) => wanted.has(file) && isSameFile(process, file)))
       return { id: process, name: read(`/proc/${process}/comm`).trim(), files };
   }
   return undefined;
+}
+
+/** In another mount namespace, the same path may be another file. */
+function isSameFile(process: string, file: string): boolean {
+  if (!file.startsWith('/')) return true;
+  try {
+    const [own, other] = [statSync(file), statSync(`/proc/${process}/root${file}`)];
+    return own.dev === other.dev && own.ino === other.ino;
+  } catch {
+    return false;
+  }
 }
 
 /** The sockets in a table of the kernel that listen on `port` where one of `host` would collide, as /proc names them. */

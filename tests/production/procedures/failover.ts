@@ -66,7 +66,7 @@ export async function arm(call: OnCall): Promise<void> {
 
 async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'failback'): Promise<void> {
   await call.watch(call.secondary, `operator dr ${command} -dry-run`, /would\s+start/);
-  await call.run(call.secondary, `operator dr ${command}`);
+  await call.run(call.secondary, `operator dr ${command} -cluster=${call.secondary.name}`);
   call.swapRoles();
   await call.writers.nextWrite();
 }

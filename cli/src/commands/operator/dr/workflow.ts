@@ -11,7 +11,7 @@ import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail } from '../../../failure.ts';
 import { type FlagValues, flags } from '../../../flags/flag.ts';
-import { askShown } from '../../../input/hidden.ts';
+import { askKeyShare, askShown } from '../../../input/hidden.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
@@ -70,6 +70,9 @@ export const JOIN_FLAGS = flags({
 /** An error from the current primary names "primary_token", and concerns that token. */
 const OWN_DENIAL = /^(?!.*primary_token).*permission denied/s;
 
+/** 32 bytes in base64. */
+const KEY_SHARE_LENGTH_MIN = 43;
+
 type WorkflowCall = BaseCall & {
   readonly flags: FlagValues<typeof WORKFLOW_FLAGS> &
     Partial<FlagValues<typeof TAKE_OVER_FLAGS & typeof JOIN_FLAGS & typeof WITHOUT_WITNESS_FLAG>>;
@@ -115,6 +118,7 @@ async function planAndRun(
       await orFail('Error reading the report', askDr<Report>(quiet, 'reports/latest')),
     );
   if (isInteractive(call)) checkName(plan, await askName(call, plan.cluster.cluster_name));
+  else if (workflow === 'failover') await confirmByPipe(call, plan, token);
   return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
 }
 
@@ -148,6 +152,19 @@ function lacksOverride({ flags }: WorkflowCall, { needs, possible }: Plan): bool
 
 function isInteractive({ flags, nonInteractive, host }: WorkflowCall): boolean {
   return !flags.yes && flags.cluster === '' && !nonInteractive && host.stdin.isTerminal;
+}
+
+/** A failover can lose writes, and a token in the environment alone does not show that a script means it. */
+async function confirmByPipe(call: WorkflowCall, plan: Plan, token: RoleChangeToken): Promise<void> {
+  const { flags, host, nonInteractive } = call;
+  if (flags.yes || flags.cluster || flags['dr-token'] || nonInteractive || (await token.prepared()) === '')
+    return;
+  const name = plan.cluster.cluster_name;
+  const answer = pastedText(await askKeyShare(host, `Type "${name}" to continue: `));
+  if (answer === '')
+    throw new Failure(1, `Nothing has changed. Without a terminal, confirm with -cluster=${name} or -yes.`);
+  // Scripts for earlier releases send key shares here.
+  if (answer.length < KEY_SHARE_LENGTH_MIN) checkName(plan, answer);
 }
 
 function checkName({ cluster }: Plan, meant: string): void {

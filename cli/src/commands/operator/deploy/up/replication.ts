@@ -90,7 +90,8 @@ export async function checkReadiness(primary: Cluster, secondary: Cluster): Prom
   const checks = (await statusOf(secondary))?.verdict?.checks;
   const texts = (state: string) =>
     (checks ?? [])
-      .filter((check) => check.state === state)
+      // New key shares are always untested, and on-call does not need them.
+      .filter((check) => check.state === state && !(check.name === 'keys' && state === 'warn'))
       .map(({ reason, remedy }) => `${reason} ${remedy ?? ''}`.trim());
   if (texts('stop').length > 0)
     throw new Pending(`${site.name} cannot take over: ${texts('stop').join(' ')}`);
