@@ -45,12 +45,9 @@ export function memberView({ env, local, follower, peers, requests, salvage, sta
       const id = requests.ask();
       void peers.refresh();
       return async (waitMsMax, signal) => {
+        const end = env.clock.monotonic() + waitMsMax;
         // A node that awaits a copy has to answer before it steps down.
-        for (
-          let waited = 0;
-          waited < waitMsMax && !requests.isAnswered(id) && !awaitsCopy();
-          waited += POLL_MS
-        ) {
+        while (env.clock.monotonic() < end && !requests.isAnswered(id) && !awaitsCopy()) {
           void peers.refresh();
           await env.timers.sleep(POLL_MS, signal);
         }
