@@ -14,7 +14,12 @@ const NEEDS: Readonly<Record<string, readonly RegExp[]>> = {
     /: CRL numbers go on rising/,
     /\/convert\//,
   ],
-  'a root token': [/: key holders bring a replaced primary back/],
+  'a root token': [
+    /: key holders bring a replaced primary back/,
+    /\/(?:namespaces-cli|ssh|openbao\/database).test/,
+  ],
+  'an operator without an entity': [/: entities, aliases and merges/, /: identity tokens are answered/],
+  'an import source without the auth mount of the target': [/acceptance\/import.test/],
   'anonymous access to key ceremonies': [/\/(?:operation-token|vectors|guide|guide-by-curl).test/],
   'one process, or its files': [
     /\/(?:file-copy|hardened|operating).test/,

@@ -1,5 +1,5 @@
 /** What `startSite` returns under `HOLDFAST_TEST_SHAPE=production`: three generated, hardened nodes that a test operates as one. */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
@@ -78,6 +78,11 @@ function shareFolders(request: unknown): void {
 }
 
 class ProductionSite extends Site {
+  /** The static seal has already unsealed a node that was restarted. */
+  override async unseal(keys?: readonly string[]): Promise<void> {
+    if ((await this.must('GET', 'sys/seal-status')).sealed) await super.unseal(keys);
+  }
+
   override cli(...command: Parameters<Site['cli']>): ReturnType<Site['cli']> {
     shareFolders(command);
     return super.cli(...command);
@@ -120,6 +125,7 @@ class AllNodes extends ClusterNode {
     giveToUser(folder);
     this.#cluster = cluster;
     this.#active = active;
+    this.#linkData();
   }
 
   override get logFile(): string {
@@ -134,6 +140,7 @@ class AllNodes extends ClusterNode {
     await this.#cluster.resume();
     this.#active = (await this.#cluster.active()).node;
     Object.assign(this, { host: this.#active.host, dataFolder: this.#active.dataFolder });
+    this.#linkData();
   }
 
   override async stop(signal?: NodeJS.Signals): Promise<number | null> {
@@ -143,5 +150,12 @@ class AllNodes extends ClusterNode {
 
   override signal(signal: NodeJS.Signals): void {
     for (const { node } of this.#cluster.servers) node.signal(signal);
+  }
+
+  /** Tests look for the data where a single node keeps it. */
+  #linkData(): void {
+    const link = join(this.folder, 'data');
+    rmSync(link, { force: true });
+    symlinkSync(this.dataFolder, link);
   }
 }
