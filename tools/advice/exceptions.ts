@@ -35,6 +35,11 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     why: 'needs the hosts of a deployment',
     runBy: ['tools/cluster/production.ts', "deploy('up')"],
   },
+  {
+    pattern: /^curl .*sys\/rotate\/recovery\/init/s,
+    why: 'needs a self-initialized server',
+    runBy: ['tests/acceptance/self-init.test.ts', 'sys/rotate/recovery/init'],
+  },
   { pattern: /^lego /, why: 'an ACME client', runBy: ['tests/acceptance/hosts/acme.test.ts', '--eab --kid'] },
   {
     pattern: /^vault debug/,
@@ -92,6 +97,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
 export const FINDINGS: readonly (readonly [command: RegExp, output: RegExp])[] = [
   [/lost-rekey$/, /never reached/],
   [/^pki health-check pki$/, /Auto-tidy is disabled/],
+  [/^operator dr doctor -strict$/, /The address is plain HTTP/],
   [/^operator diagnose/, /\[ warning \] Holdfast Diagnose/],
 ];
 
