@@ -12,6 +12,8 @@ const NEEDS: Readonly<Record<string, readonly RegExp[]>> = {
     /: a secondary takes the keys/,
     /: failover, follow and failback/,
     /: CRL numbers go on rising/,
+    /\/databases\/engine.test/,
+    /: a pair rehearses, fails over/,
     /\/convert\//,
   ],
   'a root token': [
@@ -19,7 +21,6 @@ const NEEDS: Readonly<Record<string, readonly RegExp[]>> = {
     /\/(?:namespaces-cli|ssh|openbao\/database).test/,
   ],
   'an operator without an entity': [/: entities, aliases and merges/, /: identity tokens are answered/],
-  'an import source without the auth mount of the target': [/acceptance\/import.test/],
   'anonymous access to key ceremonies': [/\/(?:operation-token|vectors|guide|guide-by-curl).test/],
   'one process, or its files': [
     /\/(?:file-copy|hardened|operating).test/,

@@ -14,6 +14,8 @@ import type { Cleanup, SiteOptions } from './site.ts';
 
 const CEREMONY = /^sys\/(?:rekey|generate-root|replication\/dr\/secondary\/generate-operation-token)/;
 const STATUS = /^sys\/(?:replication\/|health|leader|seal-status|ha-status)/;
+/** The auth mount of their administrator would conflict with that of the target. */
+const IMPORT_SOURCES: readonly string[] = ['old', 'source'];
 
 /** The on-call token that belongs to each administrator's token. */
 const onCallTokens = new Map<string, string>();
@@ -36,6 +38,10 @@ export async function startProductionSite(
     );
     return undefined;
   }
+  if (IMPORT_SOURCES.includes(name)) {
+    console.log(`FALLBACK: "${name}" is a single node, because it is the source of an import`);
+    return undefined;
+  }
   const description = `config {\n${options.extraConfig ?? ''}\n}`;
   const deployment = await Deployment.create(t, { names: [name, 'unused'], description });
   const [cluster] = deployment.sites;
@@ -52,7 +58,10 @@ export async function startProductionSite(
 
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
   folders.add(folder);
-  t.after(async () => rmSync(folder, { recursive: true, force: true }));
+  t.after(async () => {
+    folders.delete(folder);
+    rmSync(folder, { recursive: true, force: true });
+  });
   const site = new ProductionSite(new AllNodes(cluster, (await cluster.active()).node, folder));
   return Object.assign(site, { keys: cluster.keys, threshold: cluster.threshold, rootToken: token });
 }
@@ -95,7 +104,8 @@ class ProductionSite extends Site {
     body?: unknown,
     options: Partial<ApiOptions> = {},
   ): Promise<Answer> {
-    shareFolders(body);
+    // A promotion opens the files and sockets that earlier requests have named.
+    shareFolders(path.endsWith('/promote') ? [...folders] : body);
     const isClosed = CEREMONY.test(path)
       ? !options.token
       : method === 'GET' && STATUS.test(path) && options.token === '';
