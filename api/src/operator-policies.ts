@@ -2,7 +2,7 @@
  * What the operators of a deployment may do. `ON_CALL_NEEDS` is the only list of the rights that the runbook takes: the policy, its copy
  * in the manual and the doctor's check derive from it.
  *
- * No row reads a secret, writes a policy or a login, or creates a token, so the on-call token cannot extend its own life.
+ * No row reads a secret, writes a policy or a login, creates a token or enrolls a new cluster.
  */
 
 export type OperatorCapability = 'read' | 'update' | 'delete' | 'list' | 'recover' | 'sudo';
@@ -26,12 +26,12 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCa
     [`${DR}/secondary/promote`]: ['update'],
     [`${DR}/primary/demote`]: ['update'],
   },
-  'rejoin a cluster, and add or revoke a secondary': {
+  'rejoin a cluster, and revoke a secondary': {
     [`${DR}/follow`]: ['update'],
     [`${DR}/failback`]: ['update'],
     [`${DR}/secondary/update-primary`]: ['update'],
     [`${DR}/secondary/generate-public-key`]: ['update'],
-    [`${DR}/primary/secondary-token`]: ['update', 'sudo'],
+    [`${DR}/primary/rejoin-token`]: ['update', 'sudo'],
     [`${DR}/primary/revoke-secondary`]: ['update'],
     [`${DR}/lost-rekey/+`]: ['update'],
     [`${DR}/primary/carried-rekey`]: ['update', 'sudo'],
@@ -116,7 +116,7 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCa
     [`${PERFORMANCE}/secondary/promote`]: ['update'],
     [`${PERFORMANCE}/secondary/update-primary`]: ['update'],
     [`${PERFORMANCE}/primary/demote`]: ['update'],
-    [`${PERFORMANCE}/primary/secondary-token`]: ['update', 'sudo'],
+    [`${PERFORMANCE}/primary/rejoin-token`]: ['update', 'sudo'],
     [`${PERFORMANCE}/primary/revoke-secondary`]: ['update'],
     [`${PERFORMANCE}/primary/paths-filter*`]: ['read', 'update', 'delete', 'list'],
     [`${PERFORMANCE}/primary/dynamic-filter/+`]: ['read'],
@@ -126,6 +126,13 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCa
     [`${PERFORMANCE}/stranded/+`]: ['read', 'delete', 'sudo'],
     [`${PERFORMANCE}/retained`]: ['read', 'sudo'],
   },
+};
+
+/** Otherwise these could install foreign keys and tokens, whose owner would be root on a node that has the seal key and the backups. */
+const CONSTRAINTS: Readonly<Record<string, string>> = {
+  [`${DR}/backup/restore`]: 'denied_parameters = { force = [true] }',
+  [`${DR}/secondary/update-primary`]: 'denied_parameters = { force = [true] }',
+  [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',
 };
 
 export const ON_CALL_NEEDS: readonly OnCallNeed[] = Object.entries(TASKS).flatMap(([task, rules]) =>
@@ -138,9 +145,12 @@ export const ADMIN = 'admin';
 
 export const ON_CALL_POLICY: string = Object.entries(TASKS)
   .map(([task, rules]) => {
-    const lines = Object.entries(rules).map(
-      ([path, capabilities]) => `path "${path}" { capabilities = ["${capabilities.join('", "')}"] }\n`,
-    );
+    const lines = Object.entries(rules).map(([path, capabilities]) => {
+      const granted = `capabilities = ["${capabilities.join('", "')}"]`;
+      return path in CONSTRAINTS
+        ? `path "${path}" {\n  ${granted}\n  ${CONSTRAINTS[path]}\n}\n`
+        : `path "${path}" { ${granted} }\n`;
+    });
     return `# May ${task}.\n${lines.join('')}`;
   })
   .join('\n');

@@ -66,7 +66,8 @@ class Host extends Server {
     body?: unknown,
     options: Partial<ApiOptions> = {},
   ): Promise<Answer> {
-    if (ON_CALL_PATHS.test(path))
+    const isForcedRestore = path.endsWith('/restore') && Object(body).force === true;
+    if (ON_CALL_PATHS.test(path) && !isForcedRestore)
       return super.call(method, path, body, { ...options, token: this.#production.onCallToken });
     if (path.startsWith('sys/')) return super.call(method, path, body, options);
     // HAProxy passes TLS through, so it closes the connection where an HTTP proxy would answer 502.

@@ -28,7 +28,8 @@ const JOIN = {
     pasted: true,
     sensitive: true,
     default: '',
-    description: 'Token of the current primary, with access to primary/secondary-token.',
+    description:
+      'Token of the current primary, with access to primary/secondary-token or primary/rejoin-token.',
   },
   token: {
     type: 'string',

@@ -1,6 +1,11 @@
 /** sys/replication/performance/*: roles and enrolment. Most commands also have an older path without `performance/`. */
 import { declare, type Endpoint } from '../endpoint.ts';
-import { CLUSTER_ADDR, CONNECT, sysReplicationDrPrimarySecondaryToken } from './sys-replication.ts';
+import {
+  CLUSTER_ADDR,
+  CONNECT,
+  sysReplicationDrPrimaryRejoinToken,
+  sysReplicationDrPrimarySecondaryToken,
+} from './sys-replication.ts';
 import { STATUS } from './sys-replication-status.ts';
 import { CONTROL } from './sys-states.ts';
 
@@ -54,6 +59,11 @@ export const sysReplicationPerformancePrimarySecondaryToken = withOldName('prima
 secondary_public_key in data.token. A paths filter with the same id applies from the first sync on.`,
   fields: sysReplicationDrPrimarySecondaryToken.fields,
   operations: { update: { summary: 'Generate an activation token.', access: 'sudo' } },
+});
+
+export const sysReplicationPerformancePrimaryRejoinToken = declare({
+  ...sysReplicationDrPrimaryRejoinToken,
+  path: 'replication/performance/primary/rejoin-token',
 });
 
 export const sysReplicationPerformancePrimaryRevokeSecondary = withOldName('primary/revoke-secondary', {

@@ -189,6 +189,17 @@ encrypted to that key instead, and the secondary needs no access to this API.`,
   operations: { update: { summary: 'Generate an activation token.', access: 'sudo' } },
 });
 
+export const sysReplicationDrPrimaryRejoinToken = declare({
+  backend: 'sys',
+  path: 'replication/dr/primary/rejoin-token',
+  synopsis:
+    'Generates an activation token that only a present or former member of the replication set can use.',
+  description: `Give data.token to secondary/update-primary. It is encrypted under a key of the replication set, so it
+cannot enroll a new cluster, and needs no access to this API. A policy that denies secondary-token denies this path too.`,
+  fields: sysReplicationDrPrimarySecondaryToken.fields,
+  operations: { update: { summary: 'Generate a rejoin token.', access: 'sudo' } },
+});
+
 export const sysReplicationDrPrimaryRevokeSecondary = declare({
   backend: 'sys',
   path: 'replication/dr/primary/revoke-secondary',

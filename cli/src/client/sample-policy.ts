@@ -17,7 +17,7 @@ const SUDO_PATHS: readonly RegExp[] = [
   /^sys\/import\/.+$/,
   /^sys\/raw(\/.+)?$/,
   /^sys\/remount$/,
-  /^sys\/replication\/(dr|performance)\/primary\/(enable|demote|disable|secondary-token|revoke-secondary)$/,
+  /^sys\/replication\/(dr|performance)\/primary\/(enable|demote|disable|secondary-token|rejoin-token|revoke-secondary)$/,
   /^sys\/replication\/(dr|performance)\/secondary\/enable$/,
   /^sys\/replication\/((dr|performance)\/)?reindex$/,
   /^sys\/replication\/(dr|performance)\/(doctor|put-back|revived|stranded)(\/.+)?$/,

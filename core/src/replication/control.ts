@@ -22,6 +22,7 @@ import type { Mode } from './dr/role.ts';
 import type { WriteGuard } from './dr/safety/write-guard.ts';
 import type { SourceOptions } from './dr/source/settings.ts';
 import type { AutoFailover } from './dr/witness/auto-failover.ts';
+import type { SecondaryTokenOptions } from './link/enroll/issue.ts';
 import type { ConnectOptions } from './link/enroll/unwrap.ts';
 import type { FailoverDriver } from './operations/auto-failover/driver.ts';
 import type { DoctorOptions } from './operations/doctor/doctor.ts';
@@ -98,10 +99,7 @@ export interface ReplicationControl {
   demote(): Promise<Response>;
   /** `force`: also where another cluster serves in place of this one. */
   disable(options?: { readonly force: boolean }): Promise<Response>;
-  secondaryToken(
-    tx: Tx,
-    options: { readonly id: string; readonly ttlMs: number; readonly secondaryPublicKey: string },
-  ): Promise<Response>;
+  secondaryToken(tx: Tx, options: SecondaryTokenOptions): Promise<Response>;
   revokeSecondary(options: { readonly id: string }): Promise<Response>;
   generatePublicKey(): Promise<Response>;
   enableSecondary(options: ConnectOptions): Promise<Response>;

@@ -38,8 +38,7 @@ export async function guide(call: OnCall): Promise<void> {
 export async function replaceSecondary(call: OnCall): Promise<void> {
   const { primary, secondary } = call;
   const throwaway = await startEmpty(call, secondary);
-  const token = await call.run(
-    primary,
+  const token = await call.askAdministrator(
     `write -field=wrapping_token ${DR}/primary/secondary-token id=${secondary.name}`,
   );
   await call.run(secondary, `write ${DR}/secondary/enable token=${token} ca_file=/etc/holdfast/ca.pem`, {

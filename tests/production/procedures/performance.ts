@@ -26,8 +26,11 @@ export async function performancePrimaryIsLost(call: OnCall, t: Cleanup): Promis
   await Promise.all(deployment.sites.map((site) => site.resume()));
   writers.start();
   await call.watch(primary, `read ${PERFORMANCE}/status`, /fenced/);
-  const token = await activationToken(call, region, primary);
-  await call.run(primary, `write ${PERFORMANCE}/secondary/update-primary token=${token} ca_file=${OTHER_CA}`);
+  const token = await call.run(
+    region,
+    `write -field=token ${PERFORMANCE}/primary/rejoin-token id=${primary.name}`,
+  );
+  await call.run(primary, `write ${PERFORMANCE}/secondary/update-primary token=${token}`);
   await streams(call, primary);
   assert.equal((await writers.read(lost)).status, 404);
 
@@ -44,13 +47,14 @@ async function addRegion(call: OnCall, t: Cleanup): Promise<Cluster> {
   const other = await Deployment.create(t, { names: ['virginia', 'oregon'], description: PATIENT });
   const [region] = other.sites;
   shipCa(deployment, region);
-  shipCa(other, primary);
   await other.start(region);
   await region.initialize();
   await region.healthy();
 
   await call.askAdministrator(`write -f ${PERFORMANCE}/primary/enable`);
-  const token = await activationToken(call, primary, region);
+  const token = await call.askAdministrator(
+    `write -field=wrapping_token ${PERFORMANCE}/primary/secondary-token id=${region.name}`,
+  );
   await call.run(region, `write ${PERFORMANCE}/secondary/enable token=${token} ca_file=${OTHER_CA}`, {
     token: region.token,
   });
@@ -66,13 +70,6 @@ function shipCa({ caFile }: Deployment, to: Cluster): void {
     copyFileSync(caFile, join(node.folder, OTHER_CA));
     chmodSync(join(node.folder, OTHER_CA), 0o644);
   }
-}
-
-function activationToken(call: OnCall, primary: Cluster, secondary: Cluster): Promise<string> {
-  return call.run(
-    primary,
-    `write -field=wrapping_token ${PERFORMANCE}/primary/secondary-token id=${secondary.name}`,
-  );
 }
 
 function streams(call: OnCall, secondary: Cluster): Promise<void> {

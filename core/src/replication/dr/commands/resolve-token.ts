@@ -1,5 +1,6 @@
 /** From a DR activation token to a link. */
 import { isJwt } from '../../link/enroll/activation.ts';
+import { isRejoinToken } from '../../link/enroll/rejoin-token.ts';
 import { resolveActivation } from '../../link/enroll/resolve.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { DrContext } from '../context.ts';
@@ -11,6 +12,7 @@ export async function resolveToken(
   dr: DrContext,
   options: ConnectOptions & { readonly token: string },
 ): Promise<{ readonly setId: string; readonly link: Link }> {
-  const spent = isJwt(options.token) ? await spentActivation(dr, options.token) : undefined;
+  const hasNewKeyPair = isJwt(options.token) || isRejoinToken(options.token);
+  const spent = hasNewKeyPair ? await spentActivation(dr, options.token) : undefined;
   return spent ?? resolveActivation(dr.deps, { mode: 'dr', keyPairKey: PUBLIC_KEY_KEY }, options);
 }

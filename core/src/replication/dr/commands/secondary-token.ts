@@ -20,7 +20,7 @@ export async function secondaryToken(
   if (row.mode !== 'primary') throw badRequest(TEXT.notPrimary);
   const { setId, authority, server } = row;
   return issueActivation(
-    dr.deps.env,
+    dr.deps,
     {
       mode: 'dr',
       setId,

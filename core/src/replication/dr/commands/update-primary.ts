@@ -18,7 +18,7 @@ import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
 import type { Plan } from '../plan.ts';
 import { dialPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
-import { proven } from '../protocol/lineage-proof.ts';
+import { isProven, proven } from '../protocol/lineage-proof.ts';
 import { mustAllow } from '../role.ts';
 import {
   CONTACT_KEY,
@@ -116,7 +116,8 @@ export async function linkThatAnswers(
     repairing: ledger.repairing(),
     mustCompare: false,
   });
-  if (way === 'stranger') throw badRequest(TEXT.stranger);
+  // The set's ID and its epochs are no secrets, so anybody could claim them.
+  if (way === 'stranger' || !isProven(dr.deps.barrier, welcome)) throw badRequest(TEXT.stranger);
   if (way === 'outdated') throw badRequest(TEXT.outdated);
   const answered = {
     ...withAddressesOf(link, welcome),

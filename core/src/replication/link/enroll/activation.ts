@@ -21,6 +21,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { dialAddress } from './address.ts';
 import { type KeyPair, storeCertificate, storeKeyPair } from './credentials.ts';
+import { isRejoinToken } from './rejoin-token.ts';
 import { ENROLL_TEXT } from './texts.ts';
 
 /** Vault's fields; `primary_public_key` is the pin: SHA-256 of the primary's key info in hex. */
@@ -145,7 +146,7 @@ export function openActivation(
 
 /** Whether a token has the outer shape of a JWT. */
 export function isJwt(token: string): boolean {
-  return token.trim().split('.').length === 3;
+  return token.trim().split('.').length === 3 && !isRejoinToken(token);
 }
 
 /**

@@ -1,6 +1,5 @@
-/** Activation tokens: one per secondary, wrapped as a JWT or sealed to the secondary's public key. */
+/** Activation tokens: one per secondary, wrapped as a JWT, sealed to the secondary's public key, or as a rejoin token. */
 import { toBase64, toHex } from '../../../base/bytes.ts';
-import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { activationPayload, sealActivation } from './activation.ts';
@@ -9,6 +8,7 @@ import { createSecondaryLeaf } from './ca.ts';
 import { loadCertificate, type StoredCertificate } from './credentials.ts';
 import { parsePublicKey } from './public-key.ts';
 import { checkSecondaryId, type EnrolledSecondary } from './registry.ts';
+import { type SetKeys, sealRejoinToken } from './rejoin-token.ts';
 import { ENROLL_TEXT } from './texts.ts';
 
 const TTL_MS_MAX: number = 30 * 86_400_000;
@@ -17,6 +17,7 @@ export type SecondaryTokenOptions = {
   readonly id: string;
   readonly ttlMs: number;
   readonly secondaryPublicKey: string;
+  readonly isRejoin?: true;
 };
 
 export type Issuer = {
@@ -35,10 +36,11 @@ export type Issuer = {
 };
 
 export async function issueActivation(
-  env: Env,
+  keys: SetKeys,
   issuer: Issuer,
   options: SecondaryTokenOptions,
 ): Promise<Response> {
+  const { env } = keys;
   checkSecondaryId(options.id);
   if (options.ttlMs < 1000 || options.ttlMs > TTL_MS_MAX) throw badRequest(ENROLL_TEXT.badTtl);
   const publicKey =
@@ -69,7 +71,7 @@ export async function issueActivation(
     server: loadCertificate(issuer.server).certificate,
     client,
   });
-  if (publicKey !== undefined) return { data: { token: sealActivation(env.crypto, publicKey, payload) } };
-  const data: Json = payload;
-  return { data, wrap: { ttlMs: options.ttlMs, format: 'jwt' } };
+  const data: Json = publicKey ? { token: sealActivation(env.crypto, publicKey, payload) } : payload;
+  if (options.isRejoin) return { data: { token: sealRejoinToken(keys, issuer.mode, data) } };
+  return publicKey ? { data } : { data, wrap: { ttlMs: options.ttlMs, format: 'jwt' } };
 }

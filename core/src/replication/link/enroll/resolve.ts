@@ -1,7 +1,6 @@
 /** From an activation token to a link: unwrapped at the primary's API, or opened with this cluster's own key. */
 
 import { isPassingStatus } from '@holdfast/api/retry';
-import type { Env } from '../../../base/env.ts';
 import { OUTAGE_STATUS, statusAfterCheck } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -10,10 +9,11 @@ import { RefusedByPrimary } from '../dial.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { addressOfJwt, isJwt, linkOfPayload, openActivation } from './activation.ts';
 import { loadKeyPair } from './public-key.ts';
+import { isRejoinToken, openRejoinToken, type SetKeys } from './rejoin-token.ts';
 import { ENROLL_TEXT } from './texts.ts';
 import { type ConnectOptions, type UnwrapAtPrimary, UnwrapRefused } from './unwrap.ts';
 
-type Deps = { readonly env: Env; readonly barrier: Store; readonly unwrapAtPrimary: UnwrapAtPrimary };
+type Deps = SetKeys & { readonly barrier: Store; readonly unwrapAtPrimary: UnwrapAtPrimary };
 type Options = ConnectOptions & { readonly token: string };
 
 /** A kind of replication: its name in the token, and where it stores the key pair of `generate-public-key`. */
@@ -22,13 +22,14 @@ export type Enrolment = { readonly mode: string; readonly keyPairKey: string };
 /** Refusal 400 with Vault's texts, which clients compare. This spends a JWT, whatever happens later. */
 export async function resolveActivation(
   deps: Deps,
-  { mode, keyPairKey }: Enrolment,
+  enrolment: Enrolment,
   options: Options,
 ): Promise<{ readonly setId: string; readonly link: PrimaryLink }> {
   const { crypto } = deps.env;
+  const { mode } = enrolment;
   const { payload, pair } = isJwt(options.token)
     ? { payload: await unwrap(deps, options), pair: crypto.x25519Generate() }
-    : await open(deps, keyPairKey, options.token);
+    : await (isRejoinToken(options.token) ? openAsMember : open)(deps, enrolment, options.token);
   const resolved = linkOfPayload(crypto, payload, pair);
   if (payload['mode'] !== mode) throw badRequest(ENROLL_TEXT.otherMode(mode));
   return resolved;
@@ -62,7 +63,15 @@ async function unwrap(deps: Deps, options: Options): Promise<Json> {
   }
 }
 
-async function open({ barrier, env }: Deps, keyPairKey: string, token: string) {
+async function openAsMember(deps: Deps, enrolment: Enrolment, token: string) {
+  const payload = openRejoinToken(deps, enrolment.mode, token);
+  const inner = payload['token'];
+  return typeof inner === 'string'
+    ? open(deps, enrolment, inner)
+    : { payload, pair: deps.env.crypto.x25519Generate() };
+}
+
+async function open({ barrier, env }: Deps, { keyPairKey }: Enrolment, token: string) {
   const pair = await barrier.read((tx) => loadKeyPair(tx, keyPairKey));
   const payload = openActivation(env.crypto, pair, token);
   if (pair === undefined || payload === undefined) throw badRequest(ENROLL_TEXT.noPublicKey);

@@ -29,6 +29,8 @@ export const ENROLL_TEXT = {
     `${address} lacks the replication certificates of the last root key rotation; if it is the right primary, run update-primary with a new activation token`,
   outdatedNews:
     'a cluster without the present root key reports another primary, and is ignored; if that one serves clients, stop it',
+  foreignRejoinToken: (mode: string) =>
+    `the rejoin token is incomplete or belongs to another replication set; a new secondary needs a token from sys/replication/${mode}/primary/secondary-token`,
   otherMode: (mode: string) =>
     `the secondary activation token is for another type of replication; ask for one at sys/replication/${mode}/primary/secondary-token`,
 } as const;

@@ -26,6 +26,7 @@ import { saveAgreedLink } from '../../dr/switchover-agreement.ts';
 import { peerPin } from '../../link/dial.ts';
 import { linkOfPayload } from '../../link/enroll/activation.ts';
 import { parsePublicKey } from '../../link/enroll/public-key.ts';
+import { openRejoinToken } from '../../link/enroll/rejoin-token.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { Connection } from '../../link/network.ts';
 import { reasonOf } from '../../skeleton/words.ts';
@@ -93,7 +94,12 @@ async function enroll(dr: Dr, request: PeerRequestOf<'enroll'>, from: Connection
   const caller = { token: String(request.token), from: from.remoteAddress };
   const activate = async () => {
     const body = { id, secondary_public_key: publicKey };
-    const data = await relay.request({ ...caller, path: `${PRIMARY}/secondary-token`, body });
+    const issue = (name: string) => relay.request({ ...caller, path: `${PRIMARY}/${name}`, body });
+    const data = await issue('secondary-token').catch(async (error: unknown) => {
+      if (!(error instanceof Refusal) || error.status !== 403) throw error;
+      // The caller has proven its membership by this call, and may run a release that cannot open a rejoin token.
+      return openRejoinToken(dr.deps, 'dr', String((await issue('rejoin-token'))['token']));
+    });
     return { activation: String(data['token']) };
   };
   try {

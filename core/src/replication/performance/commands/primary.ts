@@ -79,13 +79,13 @@ export async function secondaryToken(
   tx: Tx,
   options: SecondaryTokenOptions,
 ): Promise<Response> {
-  const { env, config } = roles.deps;
+  const { config } = roles.deps;
   const primary = primaryOf(roles);
   await refuseWhileMigrating(tx);
   const { setId } = primary.row;
   const { authority, server } = primary.server.issuer.certificates;
   const response = await issueActivation(
-    env,
+    roles.deps,
     {
       mode: ENROLMENT.mode,
       setId,

@@ -56,6 +56,11 @@ export const PERFORMED: ReadonlyMap<string, readonly string[]> = new Map([
       `${DR}/follow`,
     ],
   ],
+  [`${DR}/primary/rejoin-token`, [`${DR}/primary/secondary-token`]],
+  [
+    'sys/replication/performance/primary/rejoin-token',
+    ['sys/replication/performance/primary/secondary-token'],
+  ],
   [`${DR}/secondary/reindex`, [`${DR}/reindex`, 'sys/replication/reindex']],
   ['sys/replication/reindex', [`${DR}/reindex`]],
   [`${DR}/secondary/recover`, ['sys/replication/recover']],

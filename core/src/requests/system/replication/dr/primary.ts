@@ -4,6 +4,7 @@ import {
   sysReplicationDrPrimaryDemote,
   sysReplicationDrPrimaryDisable,
   sysReplicationDrPrimaryEnable,
+  sysReplicationDrPrimaryRejoinToken,
   sysReplicationDrPrimaryRevokeSecondary,
   sysReplicationDrPrimarySecondaryToken,
 } from '@holdfast/api/endpoints/sys-replication';
@@ -26,6 +27,10 @@ export const drPrimaryRoutes = [
   systemRoute(sysReplicationDrPrimaryEnable, {
     update: ({ core, fields }) =>
       core.replication.enablePrimary({ primaryClusterAddr: fields.primary_cluster_addr }),
+  }),
+  systemRoute(sysReplicationDrPrimaryRejoinToken, {
+    update: (context) =>
+      context.core.replication.secondaryToken(context.tx, { ...tokenOptions(context), isRejoin: true }),
   }),
   systemRoute(sysReplicationDrPrimaryRevokeSecondary, {
     update: ({ core, fields }) => core.replication.revokeSecondary({ id: fields.id }),

@@ -8,12 +8,13 @@ import {
   sysReplicationPerformancePrimaryMountFilters,
   sysReplicationPerformancePrimaryPathsFilter,
   sysReplicationPerformancePrimaryPathsFilters,
+  sysReplicationPerformancePrimaryRejoinToken,
   sysReplicationPerformancePrimaryRevokeSecondary,
   sysReplicationPerformancePrimarySecondaryToken,
 } from '@holdfast/api/endpoints/sys-replication-performance';
 import { heldMounts, intersection } from '../../../../model/mounts/mount-set.ts';
 import { dynamicFilter, mountsFor } from '../../../../replication/performance/filters/filters.ts';
-import { systemRoutes } from '../../../kernel/core.ts';
+import { systemRoute, systemRoutes } from '../../../kernel/core.ts';
 import { tokenOptions } from '../token-options.ts';
 import { checkFilterRequest, filterHandlers, listFilters } from './filter-handlers.ts';
 
@@ -33,6 +34,13 @@ export const performancePrimaryRoutes = [
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryEnable, {
     update: ({ core, fields }) => core.replication.performance.enablePrimary(fields.primary_cluster_addr),
+  }),
+  systemRoute(sysReplicationPerformancePrimaryRejoinToken, {
+    update: (context) =>
+      context.core.replication.performance.secondaryToken(context.tx, {
+        ...tokenOptions(context),
+        isRejoin: true,
+      }),
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryRevokeSecondary, {
     update: ({ core, tx, fields }) => core.replication.performance.revokeSecondary(tx, fields.id),

@@ -20,7 +20,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
       ...below(
         'replication/dr',
         `backup/files backup/load backup/restore backup/run/{name} drill/finish drill/request drill/start drill/verify doctor doctor/node hooks/test reindex
-      primary/demote primary/disable primary/enable primary/revoke-secondary primary/secondary-token safety/resume safety/suspend
+      primary/demote primary/disable primary/enable primary/revoke-secondary primary/secondary-token primary/rejoin-token safety/resume safety/suspend
       failback failover follow switchover source source/enable source/key auto-failover auto-failover/pause auto-failover/resume`,
       ),
       ...below(
@@ -39,7 +39,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ...of('sys', 'decode-token generate-root/attempt rekey/init rekey-recovery-key/init sealwrap/rewrap'),
     ...below(
       'replication/performance',
-      `primary/enable primary/demote primary/disable primary/secondary-token primary/revoke-secondary
+      `primary/enable primary/demote primary/disable primary/secondary-token primary/rejoin-token primary/revoke-secondary
       secondary/enable secondary/promote secondary/disable secondary/update-primary secondary/generate-public-key
       doctor reindex stranded/{id}`,
     ),
