@@ -6,7 +6,8 @@ import { SHORT } from './campaign.ts';
 import { UNEXPECTED_EXIT } from './cluster/exit-watch.ts';
 import { isRetryable } from './retryable.ts';
 
-const WHY_LENGTH_MAX = 500;
+const HEAD_LENGTH = 350;
+const TAIL_LENGTH = 550;
 
 /** A `consequence` repeats another failure: the test has a failed subtest, or its parent has failed. */
 export type Severity = 'retryable' | 'consequence' | 'final';
@@ -23,9 +24,15 @@ export default async function* findings(events: AsyncIterable<TestEvent>): Async
   }
 }
 
+/** The output of a failed command has its cause at the end. */
+function abridged(why: string): string {
+  if (why.length <= HEAD_LENGTH + TAIL_LENGTH) return why;
+  return `${why.slice(0, HEAD_LENGTH)} … ${why.slice(-TAIL_LENGTH)}`;
+}
+
 function findingsOf({ type, data }: TestEvent): readonly Finding[] {
   if (type === 'test:fail') {
-    const why = `${data.name}: ${data.details.error.message}`.replace(/\s+/g, ' ').slice(0, WHY_LENGTH_MAX);
+    const why = abridged(`${data.name}: ${data.details.error.message}`.replace(/\s+/g, ' '));
     return [{ kind: 'failed', file: data.file ?? data.name, why, severity: severityOf(data.details.error) }];
   }
   if (type === 'test:stderr' && data.message.includes(UNEXPECTED_EXIT)) {
