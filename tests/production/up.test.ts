@@ -8,6 +8,7 @@ import * as openpgp from 'openpgp';
 import { LAYOUT } from '../../server/src/deploy/layout.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { Deployment } from '../../tools/cluster/production.ts';
+import { TimeoutError } from '../../tools/retryable.ts';
 
 test('deploy up continues after kill -9, waits for a shared backup directory, and its PGP-encrypted share unseals the secondary', async (t) => {
   const deployment = await Deployment.create(t, { seal: 'shamir', description: 'key_shares = 1' });
@@ -20,32 +21,49 @@ test('deploy up continues after kill -9, waits for a shared backup directory, an
   const holder = await openpgp.generateKey({ userIDs: [{ name: 'holder' }], format: 'object' });
   writeFileSync(join(folder, 'holder.asc'), holder.publicKey.armor());
 
-  for (const line of [
-    'done  Initialize dublin',
-    'done  Make dublin its DR secondary',
-    `${node.address} does not find the files`,
-  ]) {
-    const args = ['operator', 'deploy', 'up', '-pgp-keys=holder.asc', 'deployment.hcl'];
+  /** Resolves when the run has printed `line`. */
+  async function upTo(line: string, ...flags: readonly string[]) {
+    const args = ['operator', 'deploy', 'up', ...flags, 'deployment.hcl'];
     const run = spawn(program, args, { cwd: folder, env: { PATH: process.env['PATH'], HOME: folder } });
+    t.after(() => run.kill('SIGKILL'));
+    const printed = Promise.withResolvers<void>();
     let output = '';
     for (const stream of [run.stdout, run.stderr]) {
       stream.on('data', (chunk) => {
         output += chunk;
-        if (output.includes(line)) run.kill('SIGKILL');
+        if (output.includes(line)) printed.resolve();
       });
     }
-    assert.deepEqual(await once(run, 'close'), [null, 'SIGKILL'], output);
+    const ended = once(run, 'close').then(() => {
+      if (output.includes('Timed out after')) throw new TimeoutError(output);
+      return output;
+    });
+    await Promise.race([printed.promise, ended]);
+    assert.ok(output.includes(line), output);
+    return { run, ended };
   }
+  async function restartWithSharedDisk(): Promise<void> {
+    await node.stop();
+    node.launch = launch;
+    await node.start();
+  }
+
+  for (const line of ['done  Initialize dublin', 'done  Make dublin its DR secondary']) {
+    const { run, ended } = await upTo(line, '-pgp-keys=holder.asc');
+    run.kill('SIGKILL');
+    await ended;
+  }
+  const { ended } = await upTo(`${node.address} does not find the files`);
+  // The node returns sealed, after the step that unseals its site.
+  await restartWithSharedDisk();
+  assert.match(await ended, /Initialize frankfurt \(done earlier\).*Success!/s);
 
   const binaryMessage = Buffer.from(readFileSync(join(folder, LAYOUT.keyShare(1)), 'utf8'), 'base64');
   const message = await openpgp.readMessage({ binaryMessage });
   const { data: key } = await openpgp.decrypt({ message, decryptionKeys: holder.privateKey });
-  await node.stop();
-  node.launch = launch;
-  await node.start();
+  await restartWithSharedDisk();
   await until(
     'the share unseals the node',
     async () => (await node.call('POST', 'sys/unseal', { key })).json.sealed === false,
   );
-  assert.match(await deployment.deploy('up'), /Initialize frankfurt \(done earlier\).*Success!/s);
 });

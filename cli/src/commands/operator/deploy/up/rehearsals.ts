@@ -31,6 +31,8 @@ export async function verifyBackup(primary: Cluster): Promise<void> {
 /** Otherwise the first election or failover would empty the recovery window. A node reports a change within seconds. */
 export async function checkSharedBackup(primary: Cluster, secondary: Cluster): Promise<void> {
   const { run } = primary;
+  // A sealed node reports nothing, and mounting the directory may take a restart.
+  for (const cluster of [primary, secondary]) await cluster.unseal(await cluster.nodes());
   const { url, recovery_window: own } = await backupOf(primary);
   if (own === undefined) {
     run.options.call.terminal.warn(`WARNING: Servers before 0.4.0 do not report whether they share ${url}.`);

@@ -66,7 +66,12 @@ export async function awaitReplication(primary: Cluster, secondary: Cluster): Pr
 
 export async function awaitSecondary(primary: Cluster, secondary: Cluster): Promise<void> {
   await awaitReplication(primary, secondary);
-  await primary.run.until(() => awaitVoters(secondary, onCallToken(primary.run)));
+  await primary.run.until(async () => {
+    await awaitVoters(secondary, onCallToken(primary.run));
+    // With a Shamir seal, a standby node looks healthy until it finds the primary's data, and then seals itself.
+    const late = (await secondary.nodes()).find((node) => node.replication_dr_mode !== 'secondary');
+    if (late) throw new Pending(`${late.address} has not opened the data of ${primary.site.name}`);
+  });
 }
 
 /** A mode that somebody has set meanwhile stays. */
