@@ -1,8 +1,8 @@
 /** A cluster with Raft storage, Holdfast's or a peer's. Its nodes and the load share two cores. */
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { joinRequest } from '../../tools/cluster/raft.ts';
 import { must, needBundledEtcd } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
 import { type Load, load, type Served } from './load.ts';
@@ -35,16 +35,13 @@ export class RaftCluster {
   static async around(run: Run, first: Server, options: ServerOptions): Promise<RaftCluster> {
     await first.client.call('POST', `${AUTOPILOT}/configuration`, { server_stabilization_time: '1s' });
     const servers = [first];
-    const join = {
-      leader_api_addr: first.node.address,
-      leader_ca_cert: readFileSync(first.node.tls.caFile, 'utf8'),
-    };
+    // The joins of a large store overlap. `Cluster.add` would wait for each, and so change the measured time.
     while (servers.length < NODES) {
       run.say(`joining node ${servers.length + 1} of ${NODES}`);
       const server = await Server.create(run, `node-${servers.length + 1}`, options);
       server.keys = first.keys;
       await server.node.start();
-      await server.client.call('POST', 'sys/storage/raft/join', join);
+      await server.client.call('POST', 'sys/storage/raft/join', joinRequest(first.node));
       await server.unseal();
       servers.push(server);
     }

@@ -1,10 +1,10 @@
 /** What an operator does to the nodes of one cluster, whatever their number, storage, seal and replication role. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import type { Answer, AnyJson } from './api.ts';
 import { until } from './node.ts';
+import { joinRequest } from './raft.ts';
 import { insist, type Site } from './site.ts';
 
 export const WAIT_MS_MAX = 90_000;
@@ -84,11 +84,7 @@ export class Cluster<S extends Site = Site> {
     const { node } = await this.active();
     await eventually(async () => {
       if (this.isRaft && !(await server.must('GET', 'sys/seal-status')).initialized) {
-        const leader = {
-          leader_api_addr: node.address,
-          leader_ca_cert: readFileSync(node.tls.caFile, 'utf8'),
-        };
-        await server.must('POST', 'sys/storage/raft/join', leader);
+        await server.must('POST', 'sys/storage/raft/join', joinRequest(node));
       }
       await this.#tryUnseal(server);
     });

@@ -1,5 +1,5 @@
 /** The nodes of a cluster with Raft storage, as real processes. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyJson } from './api.ts';
 import { writeTlsFiles } from './certificates.ts';
@@ -46,6 +46,11 @@ export async function createRaftNodes(options: RaftOptions): Promise<readonly Cl
     nodes.push(await ClusterNode.create({ ...node, storageConfig }));
   }
   return nodes;
+}
+
+/** The body of sys/storage/raft/join. */
+export function joinRequest(leader: ClusterNode): Readonly<Record<string, string>> {
+  return { leader_api_addr: leader.address, leader_ca_cert: readFileSync(leader.tls.caFile, 'utf8') };
 }
 
 /** The number of voters in an answer of sys/storage/raft/configuration. Undefined for an error. */
