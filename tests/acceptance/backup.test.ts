@@ -3,18 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Cluster } from '../../tools/cluster/cluster.ts';
 import { until } from '../../tools/cluster/node.ts';
-import {
-  get,
-  inSync,
-  operationToken,
-  promote,
-  put,
-  rejoin,
-  type Site,
-  startPair,
-  startSite,
-} from './site.ts';
+import { get, inSync, operationToken, promote, put, rejoin, Site, startPair, startSite } from './site.ts';
 
 const SNAPSHOT = ['operator', 'raft', 'snapshot'];
 
@@ -102,20 +93,14 @@ test('a file that is cut off changes nothing, and its name is in no half state',
 test('a primary that is built anew from a snapshot stops when its secondary was promoted', async (t) => {
   const { a, b } = await startPair(t);
   const file = await save(a);
-  const { keys, rootToken } = a;
   await a.node.stop('SIGKILL');
   await promote(b);
   rmSync(a.node.dataFolder, { recursive: true });
   await a.node.start();
-  const { root_token, keys_base64 } = await a.must('PUT', 'sys/init', {
-    secret_shares: 1,
-    secret_threshold: 1,
-  });
-  await a.must('PUT', 'sys/unseal', { key: keys_base64[0] });
-  a.rootToken = root_token;
-  await restore(a, file, '-force');
-  await a.unseal(keys);
-  a.rootToken = rootToken;
+  const rebuilt = new Site(a.node);
+  await new Cluster('a', [rebuilt]).initialize({ shares: 1, threshold: 1 });
+  await restore(rebuilt, file, '-force');
+  await a.unseal();
   assert.notEqual((await put(a, 'beside', 'x')).status, 200);
   await until('it is fenced', async () => (await a.drStatus()).fenced != null);
   assert.equal((await put(b, 'on', 'y')).status, 200);

@@ -154,9 +154,7 @@ test('a secondary takes the keys, tokens and data of its primary and drops its o
   });
   for (const state of seen)
     assert.ok(['bootstrapping', 'idle', 'merkle-diff', 'merkle-sync', 'stream-wals'].includes(state), state);
-  b.keys = a.keys;
-  b.threshold = a.threshold;
-  b.rootToken = a.rootToken;
+  b.useKeysOf(a);
   await inSync(a, b);
   await put(a, 'after', 'x');
   await until('the first streamed write', async () => (await b.drStatus()).last_remote_wal > 0);

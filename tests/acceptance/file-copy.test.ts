@@ -15,7 +15,7 @@ import { STORE_FORMAT } from '../../core/src/storage/ledger/folder/checked-file.
 import { clusterPort } from '../../server/src/cluster/port.ts';
 import { tlsNetwork } from '../../server/src/cluster/tls-network.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { activationToken, get, inSync, promote, put, type Site, startSite } from './site.ts';
+import { activate, activationToken, get, inSync, promote, put, type Site, startSite } from './site.ts';
 
 const SECRETS = 40;
 const ANSWER_MS = 60_000;
@@ -77,9 +77,8 @@ test('a secondary copies files under writes, verifies them, and takes over; no o
   for (const part of ['own/core', 'own/replication', 'revoked'])
     assert.equal(traffic.includes(part), false, part);
 
-  const token = await activationToken(a, 'b');
-  await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
-  Object.assign(b, { keys: a.keys, rootToken: a.rootToken });
+  await activate(a, b, await activationToken(a, 'b'));
+  b.useKeysOf(a);
   await until('files are being copied', async () => (await b.drStatus()).sync_total_bytes > 0);
   await put(a, 'k0', 'changed');
   await inSync(a, b);

@@ -56,9 +56,7 @@ export async function enableSecondary(a: Site, b: Site, jwt: string): Promise<vo
   assert.equal(secondary.status, 0, secondary.stderr);
   assert.match(secondary.stderr, warningBlock(W2));
   const own = b.rootToken;
-  b.keys = a.keys;
-  b.threshold = a.threshold;
-  b.rootToken = a.rootToken;
+  b.useKeysOf(a);
   await inSync(a, b);
   const closed = await b.cli(['read', 'secret/x'], { token: own });
   assert.equal(closed.status, 2);

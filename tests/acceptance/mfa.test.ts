@@ -4,8 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { passcodeOf } from '../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
-import { until } from '../../tools/cluster/node.ts';
-import { inSync, promote, type Site, startPair, startSite } from './site.ts';
+import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 const TOTP = 'identity/mfa/method/totp';
 const NO_TOKEN = { token: '' };
@@ -68,14 +67,7 @@ test('a login begun on the primary ends on the promoted secondary, and no passco
 test('a performance secondary requires the passcode, and a user enrolls there for the whole set', async (t) => {
   const [primary, secondary] = await Promise.all([startSite(t, 'eu'), startSite(t, 'us')]);
   const { method, url } = await enforce(primary);
-  const set = 'sys/replication/performance';
-  await primary.must('POST', `${set}/primary/enable`, {});
-  const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' })).wrap_info;
-  await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
-  await until('it streams', async () => {
-    const { json } = await secondary.call('GET', `${set}/status`, undefined, NO_TOKEN);
-    return json?.data?.state === 'stream-wals';
-  });
+  await joinPerformanceSet(primary, secondary);
   const passcode = passcodeOf(url, Date.now());
   const statuses = await Promise.all(
     [1, 2].map(async () => (await logIn(secondary, 'ann', passcode)).status),

@@ -1,12 +1,11 @@
 /** An unmodified client library: node-vault from npm, from the first init to the failover and back. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import nodeVault from 'node-vault';
-import { ClusterNode, until } from '../../tools/cluster/node.ts';
-import { decodeModern, PATH_DISABLED, W1, W2, W3, W4, W5 } from './site.ts';
+import { type ClusterNode, until } from '../../tools/cluster/node.ts';
+import { decodeModern, PATH_DISABLED, startUninitialized, W1, W2, W3, W4, W5 } from './site.ts';
 
 type Client = ReturnType<typeof nodeVault>;
 
@@ -14,18 +13,6 @@ const DR = 'sys/replication/dr';
 const DENIED_BY_POLICY = '1 error occurred:\n\t* permission denied\n\n';
 const INVALID_TOKEN = '2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n';
 const OPERATION = `${DR}/secondary/generate-operation-token`;
-
-/** A started node that nobody has initialised. */
-async function startNode(t: TestContext, name: string): Promise<ClusterNode> {
-  const folder = mkdtempSync(join(tmpdir(), `holdfast-client-${name}-`));
-  const node = await ClusterNode.create({ name, folder });
-  t.after(async () => {
-    await node.stop('SIGKILL');
-    rmSync(folder, { recursive: true, force: true });
-  });
-  await node.start();
-  return node;
-}
 
 /** The library as anybody would set it up; `noCustomHTTPVerbs` makes it list by `GET ?list=1`. */
 function clientOf(node: ClusterNode, token?: string, noCustomHTTPVerbs = false): Client {
@@ -79,7 +66,7 @@ async function servesAs(client: Client, mode: 'primary' | 'secondary'): Promise<
 }
 
 test('node-vault works with secrets, policies, tokens, users, leases and audit devices', async (t) => {
-  const node = await startNode(t, 'a');
+  const { node } = await startUninitialized(t, 'a');
   const root = clientOf(node);
   await initialise(root, 1, 1);
   const byGet = clientOf(node, root.token, true);
@@ -154,7 +141,10 @@ test('node-vault works with secrets, policies, tokens, users, leases and audit d
 });
 
 test('node-vault drives the guide: protect, fail over, take the old primary back, disable', async (t) => {
-  const [nodeA, nodeB] = await Promise.all([startNode(t, 'a'), startNode(t, 'b')]);
+  const [{ node: nodeA }, { node: nodeB }] = await Promise.all([
+    startUninitialized(t, 'a'),
+    startUninitialized(t, 'b'),
+  ]);
   const [a, b] = [clientOf(nodeA), clientOf(nodeB)];
   const keys = (await initialise(a, 3, 2)).slice(0, 2);
   await initialise(b, 1, 1);

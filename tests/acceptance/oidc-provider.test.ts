@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as openid from 'openid-client';
 import { runCli } from '../../tools/cluster/cli.ts';
-import { until } from '../../tools/cluster/node.ts';
-import { inSync, promote, type Site, startPair, startSite } from './site.ts';
+import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 const OIDC = 'identity/oidc';
 const CALLBACK = 'http://127.0.0.1:8250/oidc/callback';
@@ -149,13 +148,7 @@ test('an imported client keeps its credentials, and logs in on a performance sec
   await primary.must('POST', 'auth/userpass/users/ann/password', { password: 'x' });
   await (await relyingParty(() => primary, id, openid.ClientSecretPost(secret))).expectLogin();
 
-  const set = 'sys/replication/performance';
-  await primary.must('POST', `${set}/primary/enable`, {});
-  const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' })).wrap_info;
-  await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
-  const streams = async () =>
-    (await secondary.call('GET', `${set}/status`, undefined, OPEN)).json?.data?.state;
-  await until('it streams', async () => (await streams()) === 'stream-wals');
+  await joinPerformanceSet(primary, secondary);
   await primary.node.stop('SIGKILL');
   await (await relyingParty(() => secondary, id, openid.ClientSecretBasic(secret))).expectLogin();
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import {
+  activate,
   activationToken,
   get,
   inSync,
@@ -82,7 +83,7 @@ test('promotion is refused while the first sync has not finished', async (t) => 
   const value = 'x'.repeat(200_000);
   for (let i = 0; i < 20; i++) await put(a, `big/${i}`, value);
   const token = await activationToken(a, 'secondary');
-  await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
+  await activate(a, b, token);
   // Until the data has come, the keys and tokens of its own still count.
   const good = await operationToken(b);
   const answer = await b.call(
@@ -94,8 +95,7 @@ test('promotion is refused while the first sync has not finished', async (t) => 
   assert.equal(answer.status, 503);
   assert.match(answer.json.errors[0], /^replication is still catching up: the initial sync has not finished/);
   assert.equal((await b.drStatus()).mode, 'bootstrapping');
-  b.keys = a.keys;
-  b.rootToken = a.rootToken;
+  b.useKeysOf(a);
   await inSync(a, b);
 });
 

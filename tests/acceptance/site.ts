@@ -54,7 +54,7 @@ export async function transitSeal(service: Site): Promise<string> {
 export async function startUninitialized(
   t: Cleanup,
   name: string,
-  options: Partial<NodeOptions>,
+  options: Partial<NodeOptions> = {},
 ): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
   const node = await ClusterNode.create({ name, folder, ...options });
@@ -90,6 +90,12 @@ export async function activationToken(a: Site, id: string, ttl?: string): Promis
   return answer.wrap_info.token;
 }
 
+/** Enables `b` as a DR secondary with an activation token of `a`. Does not wait for the initial sync. */
+export async function activate(a: Site, b: Site, token: string, fields = {}): Promise<void> {
+  const request = { token, ca_file: a.node.tls.caFile, ...fields };
+  await b.must('POST', 'sys/replication/dr/secondary/enable', request);
+}
+
 /** Waits until `b` streams and has the root of `a`. */
 export async function inSync(a: Site, b: Site): Promise<void> {
   let isStreaming = false;
@@ -107,15 +113,8 @@ export async function inSync(a: Site, b: Site): Promise<void> {
 
 /** Makes `b` a DR secondary of `a` and waits until it follows. From then on `b` has the keys and token of `a`. */
 export async function follow(a: Site, b: Site, id = 'secondary', fields = {}): Promise<void> {
-  const token = await activationToken(a, id);
-  await b.must('POST', 'sys/replication/dr/secondary/enable', {
-    token,
-    ca_file: a.node.tls.caFile,
-    ...fields,
-  });
-  b.keys = a.keys;
-  b.threshold = a.threshold;
-  b.rootToken = a.rootToken;
+  await activate(a, b, await activationToken(a, id), fields);
+  b.useKeysOf(a);
   await inSync(a, b);
 }
 

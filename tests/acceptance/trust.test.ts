@@ -11,7 +11,7 @@ import { test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { activationToken, follow, inSync, put, type Site, startPair, startSite } from './site.ts';
+import { activate, activationToken, follow, inSync, put, type Site, startPair, startSite } from './site.ts';
 
 /** Resolves with what ended the attempt: an error, the end, or bytes. */
 function knock(site: Site, options: ConnectionOptions): Promise<'closed' | 'spoken'> {
@@ -92,7 +92,7 @@ test('strangers cannot speak on the cluster port, and a certificate is good for 
 test('an activation token that was used cannot bring in a second cluster', async (t) => {
   const [a, b, c] = await Promise.all([startSite(t, 'a'), startSite(t, 'b'), startSite(t, 'c')]);
   const token = await activationToken(a, 'one');
-  await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
+  await activate(a, b, token);
   const again = await c.call('POST', 'sys/replication/dr/secondary/enable', {
     token,
     ca_file: a.node.tls.caFile,
@@ -112,8 +112,7 @@ test('public-key mode needs no call to the API of the primary', async (t) => {
   });
   assert.equal(answer.wrap_info, null);
   await b.must('POST', 'sys/replication/dr/secondary/enable', { token: answer.data.token });
-  b.keys = a.keys;
-  b.rootToken = a.rootToken;
+  b.useKeysOf(a);
   await inSync(a, b);
   // Useless for somebody else.
   const c = await startSite(t, 'c');

@@ -138,9 +138,6 @@ export class World implements Cleanup {
     this.after(() => node.retire());
     clients.lead(node.apiPort);
     links.lead(node.clusterPort);
-    const site = new Site(node);
-    const { keys, rootToken, threshold } = like.site;
-    Object.assign(site, { keys, rootToken, threshold });
-    return { name: node.name, site, clients, links };
+    return { name: node.name, site: new Site(node).useKeysOf(like.site), clients, links };
   }
 }

@@ -5,6 +5,7 @@
 
 import { until } from '../../tools/cluster/node.ts';
 import {
+  activate,
   activationToken,
   type Cleanup,
   inSync,
@@ -65,9 +66,8 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   const roots = new Map<number, string>();
   const roles: RoleChange[] = [];
   const asked = Date.now();
-  await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
-  b.keys = a.keys;
-  b.rootToken = a.rootToken;
+  await activate(a, b, token);
+  b.useKeysOf(a);
   await inSync(a, b);
   roles.push({ passing: ['disabled', 'bootstrapping', 'secondary'], asked, settled: Date.now() });
 

@@ -16,6 +16,11 @@ export class Site {
     this.node = node;
   }
 
+  /** Takes the key shares and the token of a site that this one has joined, follows or was copied from. */
+  useKeysOf({ keys, rootToken, threshold }: Site): this {
+    return Object.assign(this, { keys, rootToken, threshold });
+  }
+
   /** A call with the root token, unless `options.token` says otherwise (`''` sends none). */
   call(method: string, path: string, body?: unknown, options: Partial<ApiOptions> = {}): Promise<Answer> {
     const token = options.token ?? this.rootToken;

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needPrograms } from '../../../tools/need.ts';
-import { type Cleanup, get, inSync, promote, put, rejoin, type Site, startSite } from '../site.ts';
+import { type Cleanup, follow, get, inSync, promote, put, rejoin, type Site, startSite } from '../site.ts';
 
 /** Writes that are tried after the old primary has learnt of its successor. */
 const LATE_WRITES = 20;
@@ -106,13 +106,7 @@ async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Pro
   await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   await a.must('POST', 'sys/replication/dr/primary/enable', { primary_cluster_addr: address });
   await leadsTo(a);
-  const token = await a.must('POST', 'sys/replication/dr/primary/secondary-token', { id: 'b' });
-  await b.must('POST', 'sys/replication/dr/secondary/enable', {
-    token: token.wrap_info.token,
-    ca_file: a.node.tls.caFile,
-  });
-  Object.assign(b, { keys: a.keys, threshold: a.threshold, rootToken: a.rootToken });
-  await inSync(a, b);
+  await follow(a, b, 'b');
   const status = await b.drStatus();
   assert.equal(status.primary_cluster_addr, address);
   const own = clusterAddr === 'own' ? [`https://${a.node.host}:${a.node.clusterPort}`] : [];

@@ -14,8 +14,8 @@ import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needPrograms, needVault } from '../../../tools/need.ts';
-import { initialize, startNode, unseal } from '../nodes/cluster.ts';
-import { activationToken, inSync, type Site, startPair } from '../site.ts';
+import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
+import { activate, activationToken, inSync, type Site, startPair } from '../site.ts';
 import { authoritiesOf, clientOf, Load, operatorOf } from '../switchover-load.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
@@ -253,18 +253,9 @@ test('nor between clusters of two nodes with a write lease, whose standby nodes 
       : { database, active: sites[1], standby: sites[0] };
   };
   const [a, b] = await Promise.all([startCluster('a'), startCluster('b')]);
-  const token = await activationToken(a.active, 'b');
-  await b.active.must('POST', 'sys/replication/dr/secondary/enable', {
-    token,
-    ca_file: a.active.node.tls.caFile,
-  });
-  for (const site of [b.active, b.standby])
-    Object.assign(site, { keys: a.active.keys, rootToken: a.active.rootToken });
-  await until(
-    'the standby node seals itself',
-    async () => (await b.standby.must('GET', 'sys/seal-status')).sealed,
-  );
-  await unseal(b.standby);
+  await activate(a.active, b.active, await activationToken(a.active, 'b'));
+  b.active.useKeysOf(a.active);
+  await unsealWithKeysOf(a.active, b.standby);
   await inSync(a.active, b.active);
   await switchUnderLoad(t, a.database, [a.standby, a.active], [b.standby, b.active]);
 

@@ -47,6 +47,13 @@ export async function unseal(site: Site): Promise<void> {
   for (const key of site.keys.slice(0, site.threshold)) await insist(site, 'sys/unseal', { key });
 }
 
+/** A standby node of a new secondary seals itself, because its keys were replaced by those of `primary`. */
+export async function unsealWithKeysOf(primary: Site, standby: Site): Promise<void> {
+  const isSealed = async () => (await standby.must('GET', 'sys/seal-status')).sealed;
+  await until(`${standby.node.name} seals itself`, isSealed);
+  await unseal(standby.useKeysOf(primary));
+}
+
 export function startNode(
   t: Cleanup,
   name: string,

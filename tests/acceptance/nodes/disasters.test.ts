@@ -4,12 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { needBundledEtcd, needVault } from '../../../tools/need.ts';
-import { inSync, type Site, startSite } from '../site.ts';
+import { inSync, type Site, startSite, staticSeal, transitSeal } from '../site.ts';
 import { assertIntact, leaderOf } from './handover.ts';
 import { becomesUnsealed, hasVoters, type RaftSites, sealStatus, startRaftNodes } from './raft-cluster.ts';
 
@@ -42,20 +41,11 @@ async function operationToken(site: Site): Promise<string> {
 
 test('the data survives the loss of a node, a site and a key service; only the last needs key holders', async (t) => {
   const service = await startSite(t, 'key-service');
-  await service.must('POST', 'sys/mounts/transit', { type: 'transit' });
-  await service.must('POST', 'transit/keys/unseal', {});
-  const staticSeal = `seal "static" {\ncurrent_key_id = "one"\ncurrent_key = "${randomBytes(32).toString('hex')}"\n}`;
-  const transitSeal = `seal "transit" {
-    address     = "${service.node.address}"
-    tls_ca_cert = "${service.node.tls.caFile}"
-    token       = "${service.rootToken}"
-    mount_path  = "transit/"
-    key_name    = "unseal"
-  }`;
-  const a = await startRaftNodes(t, 'a', 3, { node: () => ({ extraConfig: staticSeal }) });
+  const [sealOfA, sealOfB] = [staticSeal(), await transitSeal(service)];
+  const a = await startRaftNodes(t, 'a', 3, { node: () => ({ extraConfig: sealOfA }) });
   const b = await startRaftNodes(t, 'b', 3, {
     etcd: needBundledEtcd(),
-    node: () => ({ extraConfig: transitSeal }),
+    node: () => ({ extraConfig: sealOfB }),
   });
   await Promise.all([a, b].map(form));
 
@@ -65,7 +55,7 @@ test('the data survives the loss of a node, a site and a key service; only the l
   const { wrap_info } = await vault(primary, 'write', 'sys/replication/dr/primary/secondary-token', 'id=b');
   const enable = [`token=${wrap_info.token}`, `ca_file=${primary.node.tls.caFile}`];
   await vault(await b.active(), 'write', 'sys/replication/dr/secondary/enable', ...enable);
-  for (const site of b.sites) Object.assign(site, { keys: primary.keys, rootToken: primary.rootToken });
+  for (const site of b.sites) site.useKeysOf(primary);
 
   const written: string[] = [];
   /** Reads all earlier secrets, and writes another. */

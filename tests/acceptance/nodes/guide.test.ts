@@ -59,7 +59,7 @@ test('the guide loses nothing, with recoveries under writes, and a key rotation 
   // The token must also work when its node is no longer the active one.
   if ((await a.active()) === issuer) await handOver(a);
   await enableSecondary(await a.active(), await b.active(), activationToken);
-  for (const site of b.sites) Object.assign(site, { keys: founder.keys, rootToken: founder.rootToken });
+  for (const site of b.sites) site.useKeysOf(founder);
   await insist(founder, 'auth/token/revoke', { token: revoked });
   await recover(a, 'payments', await disableUnderWrites(a, token, 'payments'));
   await rotateAndRestart(a);

@@ -22,8 +22,7 @@ async function copyOf(t: TestContext, original: Site): Promise<Site> {
   execFileSync('cp', ['-a', '--sparse=always', original.node.dataFolder, copy.node.dataFolder]);
   await original.node.start();
   await becomesUnsealed(original);
-  const { keys, rootToken, threshold } = original;
-  return Object.assign(copy, { keys, rootToken, threshold });
+  return copy.useKeysOf(original);
 }
 
 test('copies of the disks of a DR pair leave the pair alone', async (t) => {

@@ -42,7 +42,7 @@ test('the vault command operates a Raft cluster', async (t) => {
       /^Joined +true$/m,
     );
     for (const site of [second, third]) {
-      Object.assign(site, { keys: first.keys, rootToken: first.rootToken, threshold: first.threshold });
+      site.useKeysOf(first);
       await unseal(site);
       await becomesUnsealed(site);
     }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import {
+  activate,
   activationToken,
   follow,
   get,
@@ -13,7 +14,7 @@ import {
   type Site,
   startSite,
 } from '../site.ts';
-import { becomesStandby, type Nodes, startNodes, unseal } from './cluster.ts';
+import { becomesStandby, type Nodes, startNodes, unsealWithKeysOf } from './cluster.ts';
 import { assertIntact, handOver } from './handover.ts';
 
 async function write(site: Site, value: string): Promise<void> {
@@ -78,16 +79,8 @@ test('three nodes follow three: standbys take every order, and open with the key
   const [successor] = followers;
   const token = await activationToken(door, 'b');
   // The token names the active node, and each node here has an authority of its own.
-  const { caFile } = (await a.active()).node.tls;
-  await successor.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: caFile });
-  for (const site of followers) {
-    await until(
-      `${site.node.name} seals itself`,
-      async () => (await site.must('GET', 'sys/seal-status')).sealed,
-    );
-    Object.assign(site, { keys: door.keys, rootToken: door.rootToken });
-    await unseal(site);
-  }
+  await activate(await a.active(), successor, token);
+  for (const site of followers) await unsealWithKeysOf(door, site);
   await inSync(door, successor);
 
   // HashiCorp's library waits for this after it enables a primary.

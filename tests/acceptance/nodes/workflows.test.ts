@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
-import { activationToken, get, inSync, operationToken, type Site } from '../site.ts';
-import { type Nodes, startNodes, unseal } from './cluster.ts';
+import { activate, activationToken, get, inSync, operationToken, type Site } from '../site.ts';
+import { type Nodes, startNodes, unseal, unsealWithKeysOf } from './cluster.ts';
 
 const DR = 'sys/replication/dr';
 const extraConfig = `replication { durability = "remote:1" }
@@ -46,14 +46,9 @@ test('switchover, failover, follow and failback lose no synchronous write', asyn
   const start = (cluster: string) => startNodes(t, 2, { cluster, extraConfig });
   const [a, b] = await Promise.all([start('a'), start('b')]);
   const [first, successor, waiting] = [await a.active(), await b.active(), await nodeOf(b, false)];
-  const token = await activationToken(first, 'b');
-  await successor.must('POST', `${DR}/secondary/enable`, { token, ca_file: first.node.tls.caFile });
-  for (const site of b.sites) Object.assign(site, { keys: first.keys, rootToken: first.rootToken });
-  await until(
-    'the other node seals itself',
-    async () => (await waiting.must('GET', 'sys/seal-status')).sealed,
-  );
-  await unseal(waiting);
+  await activate(first, successor, await activationToken(first, 'b'));
+  successor.useKeysOf(first);
+  await unsealWithKeysOf(first, waiting);
   await inSync(first, successor);
   await write(a, 'first');
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
-import { activationToken, inSync, operationToken, put, rejoin } from '../../acceptance/site.ts';
+import { activate, activationToken, inSync, operationToken, put, rejoin } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost, demand } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -134,13 +134,9 @@ export const diskFullScenario: Scenario = {
       a.site.must('POST', 'sys/replication/dr/primary/enable', {}),
     );
     let tries = 0;
-    const enable = async () => {
-      const token = await activationToken(a.site, `b${tries++}`);
-      const body = { token, ca_file: a.site.node.tls.caFile };
-      await b.site.must('POST', 'sys/replication/dr/secondary/enable', body);
-    };
+    const enable = async () => activate(a.site, b.site, await activationToken(a.site, `b${tries++}`));
     await bring('enable secondary', b, 'secondary', enable);
-    Object.assign(b.site, { keys: a.site.keys, rootToken: a.site.rootToken });
+    b.site.useKeysOf(a.site);
     await keeper.inSync(a, b);
 
     // Steady state: the primary runs out of space under a writer.

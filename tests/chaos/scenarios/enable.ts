@@ -1,7 +1,7 @@
 /** Enabling a standby while somebody watches: every question is answered, and the answers make sense (R9). */
 
 import { until } from '../../../tools/cluster/node.ts';
-import { activationToken } from '../../acceptance/site.ts';
+import { activate, activationToken } from '../../acceptance/site.ts';
 import { checkEqual, demand } from '../check.ts';
 import type { Scenario } from '../scenario.ts';
 import { Wire } from '../wire.ts';
@@ -35,10 +35,7 @@ export const watchedEnableScenario: Scenario = {
         if (leader.status !== 200) complaints.push(`leader: ${leader.status}`);
         answers += 4;
       });
-      await b.site.must('POST', 'sys/replication/dr/secondary/enable', {
-        token,
-        ca_file: a.site.node.tls.caFile,
-      });
+      await activate(a.site, b.site, token);
       await until('b follows', async () => (await b.site.drStatus()).state === 'stream-wals');
       await stop();
       wire.close();

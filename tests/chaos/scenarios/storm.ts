@@ -1,7 +1,7 @@
 /** C14: three operators who order role changes at once, without asking each other (R7, R9, R14). */
 
 import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
-import { activationToken, inSync, operationToken, promote, put } from '../../acceptance/site.ts';
+import { activationToken, follow, operationToken, promote, put } from '../../acceptance/site.ts';
 import { checkEqual, demand, holdingsOf, strandedPaths, strandedSetsOf } from '../check.ts';
 import { Random } from '../random.ts';
 import type { Scenario } from '../scenario.ts';
@@ -150,13 +150,7 @@ export const stormScenario: Scenario = {
   async run(world) {
     const { a, b } = await world.pair();
     const c = await world.place('c');
-    const token = await activationToken(a.site, 'third');
-    await c.site.must('POST', 'sys/replication/dr/secondary/enable', {
-      token,
-      ca_file: a.site.node.tls.caFile,
-    });
-    Object.assign(c.site, { keys: a.site.keys, rootToken: a.site.rootToken, threshold: a.site.threshold });
-    await inSync(a.site, c.site);
+    await follow(a.site, c.site, 'third');
     const places = [a, b, c];
     const history = world.history();
     const epochs = new Epochs();
