@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { follow, Site, staticSeal } from '../../tests/acceptance/site.ts';
-import { ClusterNode } from '../../tools/cluster/node.ts';
+import { follow, type Site, startUninitialized, staticSeal } from '../../tests/acceptance/site.ts';
 import { violations } from './accessibility.ts';
 import { logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
@@ -37,11 +34,8 @@ async function copiedKeys(visitor: Visitor): Promise<{ keys: readonly string[]; 
 
 test('an auto seal in the browser: init, rekey, a lost key service, a migration and the DR operation token', async (t) => {
   await using pair = await SitePair.start();
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-lisbon-'));
   const first = staticSeal();
-  const site = new Site(await ClusterNode.create({ name: 'lisbon', folder, extraConfig: first }));
-  t.after(() => site.node.retire().then(() => rmSync(folder, { recursive: true, force: true })));
-  await site.node.start();
+  const site = await startUninitialized(t, 'lisbon', { extraConfig: first });
   const operator = await pair.visit(site);
   const isAccessible = async () => assert.deepEqual(await violations(operator), []);
 

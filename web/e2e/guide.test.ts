@@ -2,18 +2,19 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { violations } from './accessibility.ts';
-import { initialise, type Keys, logIn, operationToken, Pair, unseal } from './pair.ts';
+import { initialise, type Keys, logIn, operationToken, unseal } from './pair.ts';
+import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
 
 describe('the guide in a browser', () => {
-  let pair: Pair;
+  let pair: SitePair;
   let a: Visitor;
   let b: Visitor;
   let keys: Keys;
   let keysOfB: Keys;
 
   before(async () => {
-    pair = await Pair.start();
+    pair = await SitePair.uninitialized();
     a = await pair.visit(pair.a);
     b = await pair.visit(pair.b);
   });
@@ -71,7 +72,7 @@ describe('the guide in a browser', () => {
     await b.page.getByLabel('Cluster mode').selectOption('secondary');
     await b.see('This will clear all data in this cluster!');
     await b.fill(/^Secondary activation token/, token);
-    await b.fill(/^CA file/, pair.a.tls.caFile);
+    await b.fill(/^CA file/, pair.a.node.tls.caFile);
     await b.press('Enable replication');
     await b.see('Replace all data of dublin?');
     await accessible(b);
@@ -127,7 +128,7 @@ describe('the guide in a browser', () => {
     await operationToken(a, [a, a, a], keys);
     await a.press('Use it to update the primary');
     await a.fill(/^Secondary activation token/, activation);
-    await a.fill(/^CA file/, pair.b.tls.caFile);
+    await a.fill(/^CA file/, pair.b.node.tls.caFile);
     await accessible(a);
     await a.press('Update');
     await a.see('Connect frankfurt to another primary?');

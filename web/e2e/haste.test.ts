@@ -41,8 +41,7 @@ describe('people in a hurry', () => {
     await b.confirm('Enable replication', 'dublin');
     await b.heading('Disaster Recovery Secondary is enabled');
     await b.see('Streaming');
-    pair.b.keys = pair.a.keys;
-    pair.b.rootToken = pair.a.rootToken;
+    pair.b.useKeysOf(pair.a);
   });
 
   test('keys count with the quotes, names and blanks that came along', async () => {

@@ -5,18 +5,19 @@ import { shareOf } from '../../tools/campaign.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { HOSTILE } from './hostile-texts.ts';
 import { intact } from './intact.ts';
-import { initialise, type Keys, logIn, Pair, unseal } from './pair.ts';
+import { initialise, type Keys, logIn, unseal } from './pair.ts';
+import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
 
 const TEXTS = shareOf('hostile texts in statuses and errors', HOSTILE, 5, () => ['web/e2e/hostile-texts.ts']);
 
 describe('hostile texts', () => {
-  let pair: Pair;
+  let pair: SitePair;
   let visitor: Visitor;
   let keys: Keys;
 
   before(async () => {
-    pair = await Pair.start();
+    pair = await SitePair.uninitialized();
     visitor = await pair.visit(pair.a);
     keys = await initialise(visitor);
     await unseal(visitor, keys);

@@ -1,55 +1,7 @@
-/** Two real clusters, a real browser, and the steps that every test of the interface begins with. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Browser } from 'playwright-core';
-import { ClusterNode } from '../../tools/cluster/node.ts';
-import { openChromium } from './chromium.ts';
-import { Visitor } from './visitor.ts';
+/** The steps that tests of the interface begin with. */
+import type { Visitor } from './visitor.ts';
 
 export type Keys = { readonly unseal: readonly string[]; readonly rootToken: string };
-
-export class Pair implements AsyncDisposable {
-  readonly a: ClusterNode;
-  readonly b: ClusterNode;
-  readonly browser: Browser;
-  readonly #folder: string;
-  readonly #visitors: Visitor[] = [];
-
-  private constructor(a: ClusterNode, b: ClusterNode, browser: Browser, folder: string) {
-    this.a = a;
-    this.b = b;
-    this.browser = browser;
-    this.#folder = folder;
-  }
-
-  static async start(names: readonly [string, string] = ['frankfurt', 'dublin']): Promise<Pair> {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-web-'));
-    const [a, b] = await Promise.all([
-      ClusterNode.create({ name: names[0], folder: join(folder, 'a') }),
-      ClusterNode.create({ name: names[1], folder: join(folder, 'b') }),
-    ]);
-    await Promise.all([a.start(), b.start()]);
-    return new Pair(a, b, await openChromium(), folder);
-  }
-
-  async visit(node: ClusterNode, path = '/'): Promise<Visitor> {
-    const visitor = await Visitor.open(this.browser, node.address, path);
-    this.#visitors.push(visitor);
-    return visitor;
-  }
-
-  /** What all browsers of this pair complained about. */
-  get complaints(): readonly string[] {
-    return this.#visitors.flatMap((visitor) => visitor.complaints);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.browser.close();
-    await Promise.all([this.a.stop('SIGKILL'), this.b.stop('SIGKILL')]);
-    rmSync(this.#folder, { recursive: true, force: true });
-  }
-}
 
 /** Initialises by clicking, and gives what was on the screen once. */
 export async function initialise(visitor: Visitor): Promise<Keys> {

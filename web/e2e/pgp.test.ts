@@ -5,8 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
+import { activate, activationToken } from '../../tests/acceptance/site.ts';
+import { Cluster } from '../../tools/cluster/cluster.ts';
 import { violations } from './accessibility.ts';
-import { logIn, Pair } from './pair.ts';
+import { logIn } from './pair.ts';
+import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
 
 type Holder = { readonly publicKey: string; readonly privateKey: string };
@@ -25,7 +28,7 @@ async function opened(text: string, { privateKey }: Holder): Promise<string> {
 }
 
 describe('OpenPGP', () => {
-  let pair: Pair;
+  let pair: SitePair;
   let folder: string;
   let a: Visitor;
   let holders: readonly [Holder, Holder];
@@ -36,7 +39,7 @@ describe('OpenPGP', () => {
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'holdfast-pgp-'));
-    pair = await Pair.start();
+    pair = await SitePair.uninitialized();
     holders = [await holder('Ann'), await holder('Bob')];
     root = await holder('Root');
     a = await pair.visit(pair.a);
@@ -127,21 +130,12 @@ describe('OpenPGP', () => {
   });
 
   test('an operation token for a PGP key: nobody but its owner reads it, and it promotes', async () => {
-    const call = (method: string, path: string, body: unknown) =>
-      pair.a.call(method, path, body, { token: rootToken });
-    await call('POST', 'sys/replication/dr/primary/enable', {});
-    const made = await call('POST', 'sys/replication/dr/primary/secondary-token', { id: 'dublin' });
-    const init = await pair.b.call('PUT', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
-    await pair.b.call('PUT', 'sys/unseal', { key: init.json.keys_base64[0] });
+    pair.a.rootToken = rootToken;
+    const activation = await activationToken(pair.a, 'dublin');
+    await new Cluster('dublin', [pair.b]).initialize({ shares: 1, threshold: 1 });
     const b = await pair.visit(pair.b);
     await b.heading('Log in');
-    const enabled = await pair.b.call(
-      'POST',
-      'sys/replication/dr/secondary/enable',
-      { token: made.json.wrap_info.token, ca_file: pair.a.tls.caFile },
-      { token: init.json.root_token },
-    );
-    assert.ok(enabled.status < 300, enabled.text);
+    await activate(pair.a, pair.b, activation);
     await b.heading('Disaster Recovery Secondary is enabled');
     await b.see('Streaming');
     await b.follow('Operation Token');

@@ -81,8 +81,7 @@ describe('replication', () => {
     await a.press('Back');
     const row = a.page.getByRole('row').filter({ hasText: 'dublin' });
     await row.getByText('Connected').waitFor();
-    pair.b.keys = pair.a.keys;
-    pair.b.rootToken = pair.a.rootToken;
+    pair.b.useKeysOf(pair.a);
   });
 
   test('the token cannot be used twice', async () => {

@@ -1,12 +1,10 @@
 /** Two clusters with what a small company would keep in them, and a third one that is new. */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROLE as LDAP_ROLE, PEOPLE } from '@holdfast/core/backends/directory/testing/memory-directory';
-import { follow, promote, type Site, startSite } from '../../tests/acceptance/site.ts';
-import { ClusterNode, until } from '../../tools/cluster/node.ts';
+import { follow, promote, type Site, startSite, startUninitialized } from '../../tests/acceptance/site.ts';
+import { type ClusterNode, until } from '../../tools/cluster/node.ts';
 
 const POLICIES: Readonly<Record<string, string>> = {
   'ci-deploy': `# The pipeline reads what it deploys, and nothing else.
@@ -81,19 +79,13 @@ export class Scene implements AsyncDisposable {
   static async start(): Promise<Scene> {
     const ends: (() => Promise<void>)[] = [];
     const cleanup = { after: (end: () => Promise<void>): void => void ends.push(end) };
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-lisbon-'));
-    const lisbon = await ClusterNode.create({ name: 'lisbon', folder });
-    cleanup.after(async () => {
-      await lisbon.stop('SIGKILL');
-      rmSync(folder, { recursive: true, force: true });
-    });
     const shares = { shares: 5, threshold: 3 };
-    const [frankfurt, dublin] = await Promise.all([
+    const [frankfurt, dublin, lisbon] = await Promise.all([
       startSite(cleanup, 'frankfurt', shares),
       startSite(cleanup, 'dublin', shares),
-      lisbon.start(),
+      startUninitialized(cleanup, 'lisbon'),
     ]);
-    const scene = new Scene(frankfurt, dublin, lisbon, ends);
+    const scene = new Scene(frankfurt, dublin, lisbon.node, ends);
     await scene.#fill();
     return scene;
   }

@@ -1,11 +1,8 @@
 /** How the server serves the interface, as a browser sees it: where it is, what its policy stops, what it forgets. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright-core';
-import { ClusterNode } from '../../tools/cluster/node.ts';
+import { startUninitialized } from '../../tests/acceptance/site.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
 import { logIn } from './pair.ts';
@@ -31,21 +28,14 @@ describe('serving the interface', () => {
     await visitor.close();
   });
 
-  test('ui = false: nothing is served, and the API works all the same', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-no-ui-'));
-    const node = await ClusterNode.create({ name: 'bare', folder, ui: false });
-    try {
-      await node.start();
-      for (const path of ['/ui/', '/ui/login', '/ui/assets/index.js', '/ui/index.html']) {
-        assert.equal((await node.call('GET', path)).status, 404, path);
-      }
-      const root = await node.call('GET', '/');
-      assert.notEqual(root.headers['location'], '/ui/');
-      assert.equal((await node.call('GET', 'sys/seal-status')).status, 200);
-    } finally {
-      await node.stop('SIGKILL');
-      rmSync(folder, { recursive: true, force: true });
+  test('ui = false: nothing is served, and the API works all the same', async (t) => {
+    const { node } = await startUninitialized(t, 'bare', { ui: false });
+    for (const path of ['/ui/', '/ui/login', '/ui/assets/index.js', '/ui/index.html']) {
+      assert.equal((await node.call('GET', path)).status, 404, path);
     }
+    const root = await node.call('GET', '/');
+    assert.notEqual(root.headers['location'], '/ui/');
+    assert.equal((await node.call('GET', 'sys/seal-status')).status, 200);
   });
 
   test('the policy names no unsafe source, no other host, and trusted types', async () => {

@@ -3,16 +3,17 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
-import { initialise, type Keys, logIn, Pair, unseal } from './pair.ts';
+import { initialise, type Keys, logIn, unseal } from './pair.ts';
+import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
 
 describe('a session', () => {
-  let pair: Pair;
+  let pair: SitePair;
   let visitor: Visitor;
   let keys: Keys;
 
   before(async () => {
-    pair = await Pair.start();
+    pair = await SitePair.uninitialized();
     visitor = await pair.visit(pair.a);
     keys = await initialise(visitor);
     await unseal(visitor, keys);

@@ -1,9 +1,17 @@
-/** Two sites that are ready for work, and a browser: for tests that begin where the guide has ended. */
+/** Two sites and a browser. */
 import type { Browser } from 'playwright-core';
-import { follow, type Site, startSite } from '../../tests/acceptance/site.ts';
+import {
+  type Cleanup,
+  follow,
+  type Site,
+  startSite,
+  startUninitialized,
+} from '../../tests/acceptance/site.ts';
 import type { NodeOptions } from '../../tools/cluster/node.ts';
 import { openChromium } from './chromium.ts';
 import { Visitor } from './visitor.ts';
+
+const NAMES = ['frankfurt', 'dublin'] as const;
 
 export class SitePair implements AsyncDisposable {
   readonly a: Site;
@@ -19,11 +27,16 @@ export class SitePair implements AsyncDisposable {
     this.#ends = ends;
   }
 
-  /** Five keys each, of which three are needed. */
-  static async start(names: readonly [string, string] = ['frankfurt', 'dublin']): Promise<SitePair> {
+  /** By default both are initialized and unsealed. */
+  static async start(names: readonly [string, string] = NAMES, start = startReady): Promise<SitePair> {
     const ends: (() => Promise<void>)[] = [];
-    const [a, b, browser] = await Promise.all([site(ends, names[0]), site(ends, names[1]), openChromium()]);
+    const t = cleanupOf(ends);
+    const [a, b, browser] = await Promise.all([start(t, names[0]), start(t, names[1]), openChromium()]);
     return new SitePair(a, b, browser, ends);
+  }
+
+  static uninitialized(): Promise<SitePair> {
+    return SitePair.start(NAMES, startUninitialized);
   }
 
   /** Makes `b` the secondary of `a`, by calls. */
@@ -33,7 +46,7 @@ export class SitePair implements AsyncDisposable {
 
   /** Another site beside the two, removed with them. */
   site(name: string, options: Partial<NodeOptions> = {}): Promise<Site> {
-    return site(this.#ends, name, options);
+    return startReady(cleanupOf(this.#ends), name, options);
   }
 
   async visit(target: Site, path = '/'): Promise<Visitor> {
@@ -53,11 +66,11 @@ export class SitePair implements AsyncDisposable {
   }
 }
 
-function site(
-  ends: (() => Promise<void>)[],
-  name: string,
-  options: Partial<NodeOptions> = {},
-): Promise<Site> {
-  const cleanup = { after: (end: () => Promise<void>): void => void ends.push(end) };
-  return startSite(cleanup, name, { shares: 5, threshold: 3, ...options });
+function cleanupOf(ends: (() => Promise<void>)[]): Cleanup {
+  return { after: (end) => void ends.push(end) };
+}
+
+/** Five key shares, of which three are needed. */
+function startReady(t: Cleanup, name: string, options: Partial<NodeOptions> = {}): Promise<Site> {
+  return startSite(t, name, { shares: 5, threshold: 3, ...options });
 }
