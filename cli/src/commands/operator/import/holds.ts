@@ -6,6 +6,7 @@
 
 import { isSet } from '@holdfast/api/import-rule';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
+import { checkGrants, type Operators } from './operators.ts';
 import type { Report } from './report.ts';
 import { isExcluded, type Run } from './section.ts';
 import { ItemFailure } from './server.ts';
@@ -21,13 +22,16 @@ const GROUPS = 'identity/group/id/';
 const BUILT_IN: readonly string[] = ['sys/', 'identity/', 'cubbyhole/', 'auth/token/'];
 
 export class Holds {
+  /** Only in the root namespace of a generated deployment. */
+  readonly operators: Operators | undefined;
   readonly #report: Report;
   /** By the beginning of the paths that are held back: the path of the missing restriction. */
   readonly #causes = new Map<string, string>();
   /** The same for what is held back in every descendant namespace. */
   readonly #inherited = new Map<string, string>();
 
-  constructor(report: Report) {
+  constructor(report: Report, operators?: Operators) {
+    this.operators = operators;
     this.#report = report;
   }
 
@@ -61,6 +65,7 @@ export class Holds {
     const names = ['token_policies', 'policies', 'allowed_policies'].flatMap((name) =>
       textsOf(item.get(name)),
     );
+    if (this.operators) checkGrants(this.operators, item, names);
     const cause = names
       .flatMap((name) =>
         [ACL, 'sys/policies/rgp/'].flatMap((folder) => [folder + name.toLowerCase(), folder]),

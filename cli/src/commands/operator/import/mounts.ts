@@ -222,6 +222,12 @@ function itemOf({ sys, table, old, here, ttls }: Both, path: string): Item | und
   const at = `sys/${table.folder}${path}`;
   sys.holds.check(mount);
   checkSettings(sys, sysMountTune, at, without(mapOf(row.get('config')), ['force_no_cache']));
+  const maxTtl = numberOf(mapOf(row.get('config')).get('max_lease_ttl')) || ttls.max_lease_ttl;
+  if (sys.holds.operators && type === 'token' && maxTtl)
+    sys.report.note(
+      at,
+      `its max_lease_ttl of ${maxTtl}s also limits new on-call tokens; tune it here if they must last longer`,
+    );
   return {
     content: plus(pick(row, SETTINGS), ttls),
     async write() {
@@ -276,7 +282,7 @@ function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Moun
   const own = here.get(path);
   const at = `sys/${table.folder}${path}`;
   if (sys.report.isMissing(at)) {
-    if (own === undefined) return undefined;
+    if (own === undefined || (table.prefix !== '' && sys.holds.operators?.logins.has(path))) return undefined;
     sys.holds.hold(mount, at);
   }
   const isReady = own

@@ -13,6 +13,7 @@ import {
 } from './holds.ts';
 import { bringMounts } from './mounts.ts';
 import { bringNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
+import { operatorsOf } from './operators.ts';
 import { identity } from './parts/identity.ts';
 import { policies, quotas, reportCredentials, reportTheRest, settingsOf } from './parts/system.ts';
 import { storageOf } from './raw-storage.ts';
@@ -42,14 +43,15 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
     throw new Failure(2, `The source server is Holdfast. ${RAW_OF_HOLDFAST}`);
   const namespaces = { source: from.namespace, target: to.namespace };
   const report = new Report(call, { ...options, fromHoldfast, namespaces });
-  const begun = { ...options, source, target, report, holds: new Holds(report), origin, isPlanned: false };
+  const begun = { ...options, source, target, report, origin, isPlanned: false };
   await orFail('Error checking the servers', check(begun, cluster)).catch(
     hinting(/namespace (?:not found|\S+ does not exist)/, NO_DESTINATION),
   );
   const storage = options.readsRaw
     ? await orFail('Error reading the source server', storageOf(source))
     : undefined;
-  const run: Run = { ...begun, storage };
+  const operators = await orFail('Error checking the servers', operatorsOf(source, target, origin));
+  const run: Run = { ...begun, storage, holds: new Holds(report, operators) };
   await mustKeepRaw(run).catch((error: unknown) => {
     throw error instanceof ItemFailure ? new Failure(1, error.message) : error;
   });
@@ -130,7 +132,7 @@ async function isHoldfast(server: Server): Promise<boolean> {
 }
 
 async function check(
-  { source, target, origin, readsRaw }: Omit<Run, 'storage'>,
+  { source, target, origin, readsRaw }: Omit<Run, 'storage' | 'holds'>,
   cluster: string,
 ): Promise<void> {
   const here = await identify(target);

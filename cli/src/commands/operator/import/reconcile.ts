@@ -8,6 +8,7 @@
  */
 import type { TreeMap } from '../../../output/tree.ts';
 import { BEGUN, type Entry, fingerprint, Journal, newSalt } from './journal.ts';
+import { isKept } from './operators.ts';
 import { inParallel } from './parallel.ts';
 import type { Change } from './report.ts';
 import { type Item, isExcluded, type Place, type Section } from './section.ts';
@@ -85,6 +86,10 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   const present = await presentOf(work, name);
   const target = fingerprint(salt, present);
   if (known?.source === source && known.target === target)
+    return void place.report.count(place.mount, path, 'unchanged');
+  const { operators } = place.holds;
+  const wasImported = known !== undefined;
+  if (operators && present && isKept(operators, path, { content: item?.content, present, wasImported }))
     return void place.report.count(place.mount, path, 'unchanged');
   const isUntouched = known
     ? [target, BEGUN.target].includes(known.target)

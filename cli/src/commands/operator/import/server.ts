@@ -14,6 +14,9 @@ export class ItemFailure extends RequestError {}
 /** The item is here, and differs from that of the old server. */
 export class Conflict extends ItemFailure {}
 
+/** The token is valid, but lacks a capability. */
+export class Denied extends ItemFailure {}
+
 /** A change of the active node passes: the waits double, and come to at least a minute. The throttle waits for quotas. */
 const PASSING: readonly number[] = [412, 429, 503];
 const RETRY_AFTER_MS_MAX = 300_000;
@@ -165,9 +168,8 @@ export class Server {
     )
       return undefined;
     const message = `${this.#connection.name} returned ${status}: ${text ?? 'the response is not JSON'}`;
-    throw text?.includes('invalid token') && status === 403
-      ? new RequestError(message)
-      : new ItemFailure(message);
+    if (status !== 403) throw new ItemFailure(message);
+    throw text?.includes('invalid token') ? new RequestError(message) : new Denied(message);
   }
 }
 

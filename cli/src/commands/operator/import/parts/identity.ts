@@ -3,11 +3,11 @@
 import type { Endpoint } from '@holdfast/api';
 import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
-import { pick, without } from '../members.ts';
+import { pick, plus, without } from '../members.ts';
 import type { Place, Section } from '../section.ts';
 import { checkSettings, listed, named, single } from '../settings.ts';
 import { mfa } from './mfa.ts';
-import { oidcProvider } from './oidc-provider.ts';
+import { deploymentIssuer, oidcProvider } from './oidc-provider.ts';
 
 /** Members of an entity or a group that follow from other items. */
 const DERIVED = [
@@ -23,7 +23,9 @@ export function* identity(place: Place): Iterable<Section> {
   yield members(place, 'entity/id/', sysImportEntity);
   yield members(place, 'group/id/', sysImportGroup);
   yield* mfa(place);
-  yield single(place, identityOidcConfig);
+  yield single(place, identityOidcConfig, async (config) =>
+    plus(config, { issuer: config.get('issuer') || (await deploymentIssuer(place)) || undefined }),
+  );
   yield { ...named(place, identityOidcKey), isBuiltIn: (name) => name === 'default' };
   yield named(place, identityOidcRole, (role, name) => {
     place.report.note(

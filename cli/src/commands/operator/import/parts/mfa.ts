@@ -7,6 +7,7 @@ import {
 } from '@holdfast/api/endpoints/sys-import';
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
 import { without } from '../members.ts';
+import { checkEnforcement } from '../operators.ts';
 import { RawStorage } from '../raw-storage.ts';
 import { isExcluded, type Place, type Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
@@ -70,11 +71,13 @@ async function enforcement(place: Place, shown: TreeMap, name: string): Promise<
     if ((await source.read(mount + METHODS + id))?.get('enable_self_enrollment') === true)
       throw new ItemFailure(`without ${missing}, a password would be enough to enroll again`);
   }
+  const { operators } = place.holds;
+  if (operators) checkEnforcement(operators, shown);
   // A mount that this server had before the import has another accessor.
   const accessors = new Set(textsOf(shown.get('auth_method_accessors')));
   const here = mapOf(await target.read('sys/auth'));
   for (const [at, row] of mapOf(await source.read('sys/auth'))) {
-    if (here.has(at) && accessors.has(textOf(mapOf(row).get('accessor'))))
+    if (here.has(at) && !operators?.logins.has(at) && accessors.has(textOf(mapOf(row).get('accessor'))))
       accessors.add(textOf(mapOf(here.get(at)).get('accessor')));
   }
   return new Map<string, Tree>([

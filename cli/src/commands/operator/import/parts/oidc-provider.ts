@@ -21,6 +21,11 @@ export function* oidcProvider(place: Place): Iterable<Section> {
   yield providers(place);
 }
 
+/** The public address of a generated deployment, which survives a failover. Elsewhere '', which stands for the api_addr. */
+export async function deploymentIssuer({ holds, target, mount }: Place): Promise<string> {
+  return holds.operators ? textOf((await target.read(`${mount}oidc/config`))?.get('issuer')) : '';
+}
+
 function clients(place: Place): Section {
   const { source, target, mount, report } = place;
   const folder = 'oidc/client/';
@@ -54,7 +59,7 @@ function providers(place: Place): Section {
         `identity/oidc/provider/${name}`,
         `its issuer stays at ${address}; point that address at this server, or change "issuer"`,
       );
-    return plus(provider, { issuer: isOwn ? '' : address });
+    return plus(provider, { issuer: isOwn ? await deploymentIssuer(place) : address });
   });
   return { ...section, isBuiltIn: (name) => name === 'default' };
 }

@@ -4,8 +4,9 @@ import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
 import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { isSet } from '@holdfast/api/import-rule';
-import { mapOf, type TreeMap } from '../../../../output/tree.ts';
+import { mapOf, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { pick, without } from '../members.ts';
+import { checkDefaultPolicy } from '../operators.ts';
 import { isExcluded, type Place, type Run, type Section, type Sections } from '../section.ts';
 import type { Server } from '../server.ts';
 import { named, single } from '../settings.ts';
@@ -24,12 +25,15 @@ const LACKING: readonly string[] = [
 ];
 
 export function* policies(place: Place): Iterable<Section> {
-  const acl = named(place, sysPoliciesAclName, (policy, name) => {
+  const acl = named(place, sysPoliciesAclName, async (policy, name) => {
     if (isSet(policy.get('expiration')))
       return place.report.leave(
         `sys/policies/acl/${name}`,
         'the policy has an expiration, which would not apply here',
       );
+    const { operators } = place.holds;
+    if (operators && name === 'default')
+      await checkDefaultPolicy(operators, place.target, textOf(policy.get('policy')));
     return without(policy, ['modified', 'version']);
   });
   yield {
