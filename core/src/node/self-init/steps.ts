@@ -31,7 +31,8 @@ const OPERATIONS = new Map<unknown, OperationName>([
 ]);
 
 /** They seal the node, or replace the data that has the root token and the marker. */
-const ENDS_THE_RUN = /^sys\/(seal|step-down|replication\/\w+\/(secondary\/enable|primary\/demote))\/?$/;
+const ENDS_THE_RUN =
+  /^sys\/(seal|step-down|replication\/\w+\/(secondary\/enable|primary\/demote|source\/enable|backup\/restore|follow))\/?$/;
 
 const FIELDS = {
   operation: (value: unknown) =>

@@ -1,7 +1,7 @@
 /** The value sources of OpenBao's `initialize` stanza: objects with `eval_source`, at any depth. No message repeats a value. */
 import { isObject, parseBool } from '@holdfast/api/values';
-import { render } from '../../backends/accounts/names/template.ts';
-import { parseTemplate, type Value } from '../../backends/accounts/names/template-syntax.ts';
+import { checkTemplate, render } from '../../backends/accounts/names/template.ts';
+import type { Value } from '../../backends/accounts/names/template-syntax.ts';
 import type { Env } from '../../base/env.ts';
 import { base62, uuid } from '../../base/ids.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -63,7 +63,7 @@ export function checkSources(value: unknown, earlier: ReadonlySet<string>): void
     const known = ['eval_source', 'eval_type', ...fields.texts, fields.optional];
     const unknown = Object.keys(source).find((name) => !known.includes(name));
     if (unknown !== undefined) throw badRequest(`the source "${kind}" has no field "${unknown}"`);
-    if (kind === 'template') parseTemplate(String(source['template']), TEMPLATE_LENGTH_MAX);
+    if (kind === 'template') checkTemplate(String(source['template']), TEMPLATE_LENGTH_MAX);
     if ('initialize_name' in source && !earlier.has(requestOf(source)))
       throw badRequest(`"${requestOf(source)}" is not an earlier request`);
   }

@@ -45,6 +45,8 @@ function piecesOf(source: string): Piece[] {
     const before = rest.slice(0, open.index);
     const words: string[] = [];
     rest = rest.slice(open.index + open[0].length);
+    const keyword = /^\s*(?:else\s+)?(range|with|define|block)\b/.exec(rest)?.[1];
+    if (keyword !== undefined) throw new TemplateError(`{{${keyword}}} is not supported`);
     for (;;) {
       const found =
         /^\s*(?:(-\}\}\s*|\}\})|\/\*.*?\*\/|("(?:[^"\\]|\\.)*"|`[^`]*`|:=|[()|=]|(?:\.\w+)+|[-$]?\w+))/s.exec(
@@ -56,6 +58,8 @@ function piecesOf(source: string): Piece[] {
         );
       rest = rest.slice(found[0].length);
       if (found[1] !== undefined) break;
+      if (found[2] === ')' && rest.startsWith('.'))
+        throw new TemplateError('a field of a parenthesized value is not supported; use index');
       if (found[2] !== undefined) words.push(found[2]);
     }
     pieces.push(open[1] === undefined ? before : before.trimEnd(), words.length > 0 ? words : '');
@@ -120,7 +124,18 @@ function command(words: string[], piped: readonly Operand[]): Operand {
   if (rest.length === 0) return head;
   if (head.kind !== 'call' || head.operands.length > 0)
     throw new TemplateError('only a function takes arguments');
-  return { ...head, operands: rest };
+  return (head.name === 'index' && indexed(rest)) || { ...head, operands: rest };
+}
+
+/** `index .a "b" 0` is the variable `.a.b.0`. */
+function indexed([base, ...keys]: readonly Operand[]): Operand | undefined {
+  if (
+    base?.kind !== 'variable' ||
+    !base.name.startsWith('.') ||
+    !keys.every((key) => key.kind === 'constant')
+  )
+    return undefined;
+  return { kind: 'variable', name: [base.name, ...keys.map(({ value }) => value)].join('.') };
 }
 
 function operand(words: string[]): Operand {

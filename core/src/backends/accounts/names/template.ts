@@ -25,7 +25,7 @@ export type Functions = Readonly<Record<string, (...values: Value[]) => Value>>;
 
 /** Throws TemplateError. */
 export function render(source: string, input: TemplateInput): string {
-  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(input), ...input.functions };
+  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(() => input), ...input.functions };
   const { lengthMax = TEXT_LENGTH_MAX } = input;
   const variables = new Map(Object.entries(input.variables).map(([name, value]) => [`.${name}`, value]));
   const known = [...variables.keys()].join(', ').replace(/, (?=\S+$)/, ' and ');
@@ -35,10 +35,7 @@ export function render(source: string, input: TemplateInput): string {
     const { name } = operand;
     if (operand.kind === 'variable')
       return variables.get(name) ?? wrong(`${name} is unknown; there are ${known}`);
-    const called =
-      (Object.hasOwn(functions, name) && functions[name]) || wrong(`function "${name}" not defined`);
-    if (operand.operands.length < called.length)
-      wrong(`wrong number of args for ${name}: want ${called.length}`);
+    const called = functionOf(functions, name, operand.operands.length);
     return bounded(called(...operand.operands.map(evaluate)), lengthMax);
   }
 
@@ -51,6 +48,28 @@ export function render(source: string, input: TemplateInput): string {
   }
 
   return bounded(parseTemplate(source, lengthMax).map(output).join(''), lengthMax);
+}
+
+/** Throws TemplateError for a mistake that needs no variable to show, in any branch. */
+export function checkTemplate(source: string, lengthMax: number): void {
+  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(() => wrong('a check calls no function')) };
+  function checkOperand(operand: Operand): void {
+    if (operand.kind !== 'call') return;
+    functionOf(functions, operand.name, operand.operands.length);
+    operand.operands.forEach(checkOperand);
+  }
+  function check(node: Node): void {
+    checkOperand(node.operand);
+    if (node.kind === 'if') [...node.yes, ...node.no].forEach(check);
+  }
+  parseTemplate(source, lengthMax).forEach(check);
+}
+
+function functionOf(functions: Functions, name: string, operands: number): Functions[string] {
+  if (name === 'index') wrong('index takes a field and constant keys, as in index .a "b" 0');
+  const called =
+    (Object.hasOwn(functions, name) && functions[name]) || wrong(`function "${name}" not defined`);
+  return operands < called.length ? wrong(`wrong number of args for ${name}: want ${called.length}`) : called;
 }
 
 const GO_FUNCTIONS: Functions = {
@@ -69,11 +88,11 @@ const GO_FUNCTIONS: Functions = {
   ge: (a, b) => a >= b,
 };
 
-function vaultFunctions({ now, crypto, random, uuid }: TemplateInput): Functions {
-  const sha256 = (text: Value) => toHex(crypto.sha256(utf8(String(text))));
+function vaultFunctions(input: () => TemplateInput): Functions {
+  const sha256 = (text: Value) => toHex(input().crypto.sha256(utf8(String(text))));
   return {
-    random: (length) => random(lengthOf(length)),
-    uuid,
+    random: (length) => input().random(lengthOf(length)),
+    uuid: () => input().uuid(),
     truncate: (length, text) => String(text).slice(0, lengthOf(length)),
     truncate_sha256(length, value) {
       const text = String(value);
@@ -88,9 +107,9 @@ function vaultFunctions({ now, crypto, random, uuid }: TemplateInput): Functions
     sha256,
     base64: (text) => toBase64(utf8(String(text))),
     hex: (text) => toHex(utf8(String(text))),
-    unix_time: () => String(Math.floor(now / 1000)),
-    unix_time_millis: () => String(Math.floor(now)),
-    timestamp: (layout) => goTime(String(layout), now),
+    unix_time: () => String(Math.floor(input().now / 1000)),
+    unix_time_millis: () => String(Math.floor(input().now)),
+    timestamp: (layout) => goTime(String(layout), input().now),
   };
 }
 
