@@ -14,6 +14,7 @@ import { hasElapsed, isAhead } from '../base/steady-clock.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Json } from '../model/logical/request.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
+import { isInitializing } from '../storage/seal/self-init-marker.ts';
 import { Archiver, type Progress } from './archiver.ts';
 import { Catalog, shownSpan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';
@@ -149,6 +150,8 @@ export class Schedule {
     const { index } = barrier.ledger.head();
     const deadline = env.clock.monotonic() + NEW_KEYS_MS_MAX;
     if (isRekey) await this.window.readKeys(index);
+    // The first backup is still to come, and will have the keys.
+    if (isInitializing(barrier.ledger)) return false;
     // A full backup would push an older one out of the retention.
     if (!this.archiver.isIncremental) return false;
     await this.runNow(false);
@@ -501,6 +504,8 @@ export class Schedule {
       });
     this.#running.add(running);
     this.#inScope(async () => {
+      while (isInitializing(this.#deps.barrier.ledger))
+        await this.#deps.env.timers.sleep(TICK_MS, this.#scope.signal);
       const error = await (task === 'increment' ? run() : this.#longWork.run(run)).then(() => '', messageOf);
       this.#running.delete(running);
       if (!this.#scope.signal.aborted) this.#ended(running, error);

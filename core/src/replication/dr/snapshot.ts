@@ -10,6 +10,7 @@ import type { ArchiveRead } from '../../storage/archive/archive.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { isInitializing } from '../../storage/seal/self-init-marker.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { keyProofsOf, provesKey, rotationOf } from '../link/rotation.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
@@ -22,6 +23,8 @@ import { TEXT } from './texts.ts';
 export const CLUSTER_KEY = 'own/core/cluster';
 
 export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
+  if (isInitializing(dr.deps.barrier.ledger))
+    throw new Refusal(503, 'a snapshot can be taken only after the self-initialization');
   // The snapshot takes its head after this, and so has every WAL entry that a secondary has acknowledged.
   await dr.deps.barrier.ledger.inbox?.drain();
   return [...(await reencrypted(dr.deps.barrier, [CLUSTER_KEY])), ...(await roleOf(dr))];

@@ -4,11 +4,14 @@
  * Invariants
  *   -    Connections are bounded in total and per certificate. One secondary, even a revoked one, cannot take the slots of the others.
  *   -    A port that cannot be bound does not keep the cluster from serving clients.
+ *   -    No peer is served before a self-initialization has finished.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Log, Signal } from '../../base/env.ts';
 import { CONNECT_MS_MAX, HEARTBEAT_MS, LINKS_MAX, LINKS_PER_CERTIFICATE_MAX } from '../../base/limits.ts';
 import type { Scope } from '../../base/scope.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
+import { isInitializing } from '../../storage/seal/self-init-marker.ts';
 import { peerPin } from '../link/dial.ts';
 import { type Certificates, serverMaterial } from '../link/enroll/certificates.ts';
 import { FrameChannel } from '../link/frames/channel.ts';
@@ -36,7 +39,7 @@ export type ServerProtocol<F extends AnyFrame> = {
   serve(caller: Caller<F>, signal: Signal): Promise<void>;
 };
 
-type Deps = { readonly env: Env; readonly network: ReplicationNetwork };
+type Deps = { readonly env: Env; readonly network: ReplicationNetwork; readonly barrier: BarrierControl };
 
 export class ClusterPort<F extends AnyFrame> {
   readonly #deps: Deps;
@@ -90,7 +93,8 @@ export class ClusterPort<F extends AnyFrame> {
   accept(connection: Connection): void {
     const pin = peerPin(this.#deps.env, connection);
     const held = [...this.#served.values()].filter((other) => other === pin).length;
-    if (this.#scope.signal.aborted || this.#served.size >= LINKS_MAX || held >= LINKS_PER_CERTIFICATE_MAX) {
+    const isClosed = this.#scope.signal.aborted || isInitializing(this.#deps.barrier.ledger);
+    if (isClosed || this.#served.size >= LINKS_MAX || held >= LINKS_PER_CERTIFICATE_MAX) {
       connection.close();
       return;
     }

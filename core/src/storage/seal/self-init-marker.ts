@@ -1,11 +1,13 @@
 /**
  * The first commit of a self-initialization stores the ID of its process, and the last one deletes it. In between only that
- * process may become active, so data that a failure or a crash has left half configured is never served.
+ * process may become active, so data that a failure or a crash has left half configured is never served. Snapshots and secondaries
+ * would not get the marker, so no data is copied to them meanwhile.
  */
 import { Fault } from '../../base/refusal.ts';
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';
 import { type Feature, featureKey } from '../ledger/features.ts';
+import type { Reading } from '../ledger/ledger.ts';
 import type { EntryReader } from './seal-config.ts';
 
 const KEY = 'own/core/self-initialization';
@@ -31,6 +33,11 @@ export function markFinished(tx: Tx): void {
 /** It needs no key. */
 export async function isUnfinished(ledger: EntryReader): Promise<boolean> {
   return (await ledger.begin().get(KEY)) !== undefined;
+}
+
+/** For the active node, which knows it without a read. */
+export function isInitializing(ledger: Pick<Reading, 'features'>): boolean {
+  return ledger.features().includes(UNFINISHED_FEATURE);
 }
 
 export async function mustBeFinishedOrOwn(tx: ReadTx, processId: string): Promise<void> {
