@@ -17,8 +17,15 @@ export const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
 const LOOK_MS = 500;
 
+/** Key holders use a link, or the shares come from stdin, where the caller may have read the first. */
+type ShareInput = { readonly byLink?: boolean | undefined; readonly first?: string | undefined };
+
 /** Throws Failure; an attempt that fails is given up, so that the next one can begin. */
-export async function makeToken(call: BaseCall, client: Client, byLink = false): Promise<string> {
+export async function makeToken(
+  call: BaseCall,
+  client: Client,
+  { byLink, first }: ShareInput = {},
+): Promise<string> {
   const before = await orFail('Error getting operation token status', client.json('GET', ATTEMPT));
   if (before.get('started') === true) {
     const cancel = `${call.program} operator generate-root -dr-token -cancel`;
@@ -35,7 +42,8 @@ export async function makeToken(call: BaseCall, client: Client, byLink = false):
     client.json('PUT', ATTEMPT, { body: { otp } }),
   );
   try {
-    return decodeModern(await (byLink ? awaitShares : collectShares)(call, client, attempt), otp);
+    const encoded = byLink ? awaitShares(call, client, attempt) : collectShares(call, client, attempt, first);
+    return decodeModern(await encoded, otp);
   } catch (error) {
     // Nobody else knows the one-time password, so nobody could finish it.
     const nonce = textOf(attempt.get('nonce'));
@@ -66,17 +74,24 @@ async function awaitShares(call: BaseCall, client: Client, attempt: TreeMap): Pr
 }
 
 /** Asks for shares until the server has enough; gives the encoded token. */
-async function collectShares(call: BaseCall, client: Client, attempt: TreeMap): Promise<string> {
+async function collectShares(
+  call: BaseCall,
+  client: Client,
+  attempt: TreeMap,
+  first?: string,
+): Promise<string> {
   const nonce = textOf(attempt.get('nonce'));
   const required = numberOf(attempt.get('required'));
   const name = keyNameOf(attempt);
   let progress = numberOf(attempt.get('progress'));
-  for (;;) {
-    const key = await requireKeyShare(
-      call.host,
-      `${name.title} ${progress + 1} of ${required} (will be hidden): `,
-      `Too few valid key shares: the input ended after ${progress} of ${required}. Give different shares, one on each line.`,
-    );
+  for (let given = first; ; given = undefined) {
+    const key =
+      given ??
+      (await requireKeyShare(
+        call.host,
+        `${name.title} ${progress + 1} of ${required} (will be hidden): `,
+        `Too few valid key shares: the input ended after ${progress} of ${required}. Give different shares, one on each line.`,
+      ));
     try {
       const answer = await client.json('PUT', UPDATE, { body: { key, nonce } });
       if (answer.get('complete') === true) return textOf(answer.get('encoded_token'));

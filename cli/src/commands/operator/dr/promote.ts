@@ -50,6 +50,9 @@ Usage: {program} operator dr promote [options]
 
       $ {program} operator dr promote -dr-token=- < token.txt
 
+  If your own token is a batch token that allows a failover, the command uses
+  it after you type the name of the cluster. A script confirms with -yes.
+
   To avoid split brain, make sure that the former primary is down or isolated
   from its clients. It stops accepting writes only once it can reach the new
   primary and learns of the promotion.
@@ -70,7 +73,7 @@ Usage: {program} operator dr promote [options]
     },
     'primary-cluster-addr': { kind: 'string', usage: 'Cluster address that secondaries connect to.' },
     ...WITHOUT_WITNESS_FLAG,
-    yes: { kind: 'bool', usage: 'If another cluster is active, warn without asking for confirmation.' },
+    yes: { kind: 'bool', usage: 'Skip the confirmation prompts. Warnings are still shown.' },
   }),
   async run(call) {
     exactly(0, call.args);
@@ -89,10 +92,10 @@ Usage: {program} operator dr promote [options]
       const danger = primaryRuns(status)
         ? warningOf(status, call.program)
         : await splitBrainWarning(token.reader, status);
-      if (danger !== '') await warnOfPrimary(call, danger, call.flags.yes);
+      const isConfirmed = danger !== '' && (await warnOfPrimary(call, danger, call.flags.yes));
       const address = call.flags['primary-cluster-addr'];
       const body = {
-        dr_operation_token: await token.get(),
+        dr_operation_token: await token.get({ isConfirmed }),
         force: call.flags.force,
         ...(call.flags['without-witness'] && { without_witness: true }),
         ...(address === '' ? {} : { primary_cluster_addr: address }),
@@ -228,10 +231,10 @@ async function splitBrainWarning(client: Client, status: ReportedStatus): Promis
   return writers.map((writer) => wrap(`WARNING! ${splitBrainText(writer)}`)).join('\n');
 }
 
-/** Throws Failure 1 when a person does not agree. */
-async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): Promise<void> {
+/** Whether a person was asked. Throws Failure 1 when they do not agree. */
+async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): Promise<boolean> {
   call.terminal.warn(`\n${warning}\n`);
-  if (agreed || call.nonInteractive || !call.host.stdin.isTerminal) return;
+  if (agreed || call.nonInteractive || !call.host.stdin.isTerminal) return false;
   const answer = await askShown(call.host, {
     text: 'Promote anyway? Type "yes" to continue: ',
     to: 'stderr',
@@ -239,6 +242,7 @@ async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): 
     instead: 'Use -yes to skip the confirmation.',
   });
   if (answer.toLowerCase() !== 'yes') throw new Failure(1, 'Not promoted; nothing was changed.');
+  return true;
 }
 
 /** The server is away for a moment while it changes its role. Throws Failure 2 when it does not become primary. */

@@ -1,18 +1,26 @@
 /**
  * The token of a role change: that of -dr-token, else the caller's batch token if the server accepts it, else one from key shares.
  * It is obtained as late as possible, so that nobody enters a share for a plan that is refused. A hardened listener needs it for the plan.
+ * A token in the environment does not show that anybody means to promote a cluster, so that use of it needs a confirmation.
  */
-import type { Workflow } from '@holdfast/api/failover';
+import type { Plan, Workflow } from '@holdfast/api/failover';
+import { isKeyShare } from '@holdfast/server/seal/key-share';
 import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError, TransportError } from '../../../client/errors.ts';
-import { RequestError } from '../../../failure.ts';
+import { Failure, RequestError } from '../../../failure.ts';
 import { askDr } from './answers.ts';
+import { askName, checkName, isNameOf } from './cluster-name.ts';
 import { ATTEMPT, makeToken } from './make-token.ts';
 import { type DrTokenCall, isBatchToken } from './secret-flag.ts';
 
 type RoleChangeCall = DrTokenCall & {
-  readonly flags: { readonly 'dry-run'?: boolean; readonly 'key-link'?: boolean };
+  readonly flags: {
+    readonly yes: boolean;
+    readonly cluster?: string;
+    readonly 'dry-run'?: boolean;
+    readonly 'key-link'?: boolean;
+  };
 };
 
 export class RoleChangeToken {
@@ -22,6 +30,8 @@ export class RoleChangeToken {
   #reader: Client;
   #prepared: Promise<string> | undefined;
   #generated: string | undefined;
+  /** The dry run that accepted the caller's own token. */
+  #ownPlan: Plan | undefined;
 
   constructor(call: RoleChangeCall, client: Client, workflow: Workflow, readFlag: () => Promise<string>) {
     this.#call = call;
@@ -48,7 +58,7 @@ export class RoleChangeToken {
           'This listener shows the plan only to a valid token. Key shares can generate one.',
         );
       }
-      this.#reader = this.#reader.with({ token: await this.get() });
+      this.#reader = this.#reader.with({ token: await this.#obtain() });
       return ask(this.#reader);
     }
   }
@@ -59,11 +69,22 @@ export class RoleChangeToken {
     return this.#prepared;
   }
 
-  async get(): Promise<string> {
-    const prepared = await this.prepared();
-    if (prepared !== '') return prepared;
-    this.#generated ??= await makeToken(this.#call, this.#reader, this.#call.flags['key-link']);
-    return this.#generated;
+  /** `isConfirmed`: the operator has already agreed at a prompt. Throws Failure 1 if a required confirmation is not given. */
+  async get({ isConfirmed }: { readonly isConfirmed: boolean }): Promise<string> {
+    const token = await this.#obtain();
+    const plan = this.#ownPlan;
+    const { yes, cluster } = this.#call.flags;
+    // A rejoin promotes no cluster and discards no write.
+    if (plan === undefined || isConfirmed || yes || this.#workflow === 'follow') return token;
+    const answer = cluster || (await askName(this.#call, plan));
+    if (answer === '') {
+      const flags = cluster === undefined ? '-yes' : `-cluster=${plan.cluster.cluster_name} or -yes`;
+      throw new Failure(1, `Nothing has changed. In a script, confirm with ${flags}.`);
+    }
+    // A script may pipe key shares whatever its token is. They then authorize the change, so the server verifies them.
+    if (!isNameOf(plan, answer) && isKeyShare(answer)) return this.#generate(answer);
+    checkName(plan, answer);
+    return token;
   }
 
   /** Deletes a generated token, which nobody else knows. A promotion has already deleted it. */
@@ -74,11 +95,23 @@ export class RoleChangeToken {
       .catch(() => {});
   }
 
+  async #obtain(): Promise<string> {
+    return (await this.prepared()) || this.#generate();
+  }
+
+  async #generate(first?: string): Promise<string> {
+    this.#generated ??= await makeToken(this.#call, this.#reader, {
+      byLink: this.#call.flags['key-link'],
+      first,
+    });
+    return this.#generated;
+  }
+
   async #ownToken(): Promise<string> {
     const { token } = this.#reader.settings;
     if (!isBatchToken(token) || this.#call.flags['key-link']) return '';
     try {
-      await askDr(this.#reader, this.#workflow, { dry_run: true });
+      this.#ownPlan = await askDr<Plan>(this.#reader, this.#workflow, { dry_run: true });
       return token;
     } catch (error) {
       // Only a refusal, or a release without workflows, leads to key shares. Any other failure says nothing about the token.

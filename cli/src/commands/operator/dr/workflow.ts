@@ -4,22 +4,21 @@
  */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { Plan, Report, Sighting, WhoServes, Workflow } from '@holdfast/api/failover';
-import { pastedText } from '@holdfast/api/text';
 import { placeOf, splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail } from '../../../failure.ts';
 import { type FlagValues, flags } from '../../../flags/flag.ts';
-import { askKeyShare, askShown } from '../../../input/hidden.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { askDr, checksText, hanging } from './answers.ts';
+import { askName, checkName } from './cluster-name.ts';
 import { findWhoServes, orSayWhoServes, servingText, writersSeenFromHere } from './known-clusters.ts';
 import { afterHooks, printReport } from './report.ts';
 import { RoleChangeToken } from './role-change-token.ts';
-import { drTokenOf, isBatchToken, LINE, secretOf } from './secret-flag.ts';
+import { drTokenOf, isBatchToken, secretOf } from './secret-flag.ts';
 import { tokenHint } from './token-hint.ts';
 import { NEEDS_WITHOUT_WITNESS, type WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 
@@ -70,9 +69,6 @@ export const JOIN_FLAGS = flags({
 /** An error from the current primary names "primary_token", and concerns that token. */
 const OWN_DENIAL = /^(?!.*primary_token).*permission denied/s;
 
-/** 32 bytes in base64. */
-const KEY_SHARE_LENGTH_MIN = 43;
-
 type WorkflowCall = BaseCall & {
   readonly flags: FlagValues<typeof WORKFLOW_FLAGS> &
     Partial<FlagValues<typeof TAKE_OVER_FLAGS & typeof JOIN_FLAGS & typeof WITHOUT_WITNESS_FLAG>>;
@@ -117,8 +113,7 @@ async function planAndRun(
       call,
       await orFail('Error reading the report', askDr<Report>(quiet, 'reports/latest')),
     );
-  if (isInteractive(call)) checkName(plan, await askName(call, plan.cluster.cluster_name));
-  else if (workflow === 'failover') await confirmByPipe(call, plan, token);
+  if (isInteractive(call)) checkName(plan, await askName(call, plan));
   return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
 }
 
@@ -152,29 +147,6 @@ function lacksOverride({ flags }: WorkflowCall, { needs, possible }: Plan): bool
 
 function isInteractive({ flags, nonInteractive, host }: WorkflowCall): boolean {
   return !flags.yes && flags.cluster === '' && !nonInteractive && host.stdin.isTerminal;
-}
-
-/** A failover can lose writes, and a token in the environment alone does not show that a script means it. */
-async function confirmByPipe(call: WorkflowCall, plan: Plan, token: RoleChangeToken): Promise<void> {
-  const { flags, host, nonInteractive } = call;
-  if (flags.yes || flags.cluster || flags['dr-token'] || nonInteractive || (await token.prepared()) === '')
-    return;
-  const name = plan.cluster.cluster_name;
-  const answer = pastedText(await askKeyShare(host, `Type "${name}" to continue: `));
-  if (answer === '')
-    throw new Failure(1, `Nothing has changed. Without a terminal, confirm with -cluster=${name} or -yes.`);
-  // Scripts for earlier releases send key shares here.
-  if (answer.length < KEY_SHARE_LENGTH_MIN) checkName(plan, answer);
-}
-
-function checkName({ cluster }: Plan, meant: string): void {
-  const names = [cluster.cluster_name, cluster.cluster_id].map((name) => name.toLowerCase());
-  // The typed text stays out of the message: it may be a key share that came too early.
-  if (!names.includes(meant.trim().toLowerCase()))
-    throw new Failure(
-      1,
-      `This cluster is ${placeOf(cluster)}, which is not the name you gave. Nothing has changed.`,
-    );
 }
 
 async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise<string> {
@@ -251,7 +223,7 @@ async function execute(
     call.terminal.warn(
       'Instead of key shares, this fenced primary also accepts one of its regular tokens in -dr-token.',
     );
-  const body = { ...fields, dr_operation_token: await token.get() };
+  const body = { ...fields, dr_operation_token: await token.get({ isConfirmed: isInteractive(call) }) };
   try {
     return await untilDone(call, client, plan, body);
   } catch (error) {
@@ -300,8 +272,4 @@ async function fieldsOf(call: WorkflowCall, callerToken: string, plan: Plan): Pr
       'The current primary must authorize this cluster. Log in there, or use -primary-token.',
     );
   return { ...fields, id: flags.id, primary_token: own };
-}
-
-async function askName({ host }: BaseCall, name: string): Promise<string> {
-  return pastedText(await askShown(host, { ...LINE, text: `Type "${name}" to continue: ` }));
 }

@@ -1,0 +1,30 @@
+/** An operator confirms a role change with the name of the cluster. */
+import type { Plan } from '@holdfast/api/failover';
+import { pastedText } from '@holdfast/api/text';
+import { placeOf } from '@holdfast/api/who-serves';
+import type { BaseCall } from '../../../command.ts';
+import { Failure } from '../../../failure.ts';
+import { askKeyShare, askShown } from '../../../input/hidden.ts';
+import { LINE } from './secret-flag.ts';
+
+/** '' if nobody answers. The line of a pipe is not shown, because it may be a key share. */
+export async function askName({ host, nonInteractive }: BaseCall, { cluster }: Plan): Promise<string> {
+  const text = `Type "${cluster.cluster_name}" to continue: `;
+  if (!host.stdin.isTerminal) return pastedText(await askKeyShare(host, text));
+  return nonInteractive ? '' : pastedText(await askShown(host, { ...LINE, text }));
+}
+
+export function isNameOf({ cluster }: Plan, text: string): boolean {
+  return [cluster.cluster_name, cluster.cluster_id].some(
+    (name) => name.toLowerCase() === text.trim().toLowerCase(),
+  );
+}
+
+export function checkName(plan: Plan, meant: string): void {
+  // The typed text stays out of the message: it may be a key share that came too early.
+  if (!isNameOf(plan, meant))
+    throw new Failure(
+      1,
+      `This cluster is ${placeOf(plan.cluster)}, which is not the name you gave. Nothing has changed.`,
+    );
+}
