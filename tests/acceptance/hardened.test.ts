@@ -103,6 +103,7 @@ test('hardened clusters change roles with the on-call token, or with key shares'
     async () => (await b.must('GET', `${DR}/failover`)).data.possible === 'yes',
   );
   assert.match(await operator(b, 'dr failover', { token, code: 1 }), /confirm with -cluster=b/);
+  assert.match(await operator(b, 'dr promote', { token, code: 1 }), /confirm with -yes/);
   assert.match(await operator(b, 'dr failover', { token, stdin: 'no\n', code: 1 }), /Nothing has changed/);
   assert.match(
     await operator(b, 'dr failover', { token: expired, stdin: shares, code: 2 }),
