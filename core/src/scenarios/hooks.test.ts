@@ -219,9 +219,19 @@ test('the report shows each hook without its output, and where the public addres
     const report = await b.read(`${DR}/reports/latest`);
     assert.equal(report.at('data.public_address.state'), state);
     assert.match(report.text('data.text'), /delivered +all .*\n +retrying +dns .*exit status 1/);
-    assert.equal(report.text('data.text').includes('Point clients'), state !== 'reaches');
+    assert.equal(
+      report.text('data.text').includes('Keep clients on https://vault.test'),
+      state !== 'reaches',
+    );
     assert.doesNotMatch(JSON.stringify([report.json, (await b.read(`${DR}/hooks`)).json]), /private/);
   }
+});
+
+test('a role change names the public address for clients before it has been checked', async () => {
+  const { sites, b } = await pair();
+  const text = (await sites.run(b, 'switchover')).text('data.text');
+  assert.match(text, /Keep clients on https:\/\/vault\.test/);
+  assert.doesNotMatch(text, /Point clients/);
 });
 
 test('a test on a secondary needs an operation token, claims no role and is not journalled', async () => {

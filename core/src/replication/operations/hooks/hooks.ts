@@ -99,6 +99,11 @@ export class Hooks {
     };
   }
 
+  /** `public_addr`, if it is set. */
+  get publicUrl(): string | undefined {
+    return this.#edge.publicAddress?.url;
+  }
+
   /** Undefined without `public_addr` or DR replication. Callers need no token, so those that overlap share one request. */
   async publicAddress(): Promise<PublicAddressCheck | undefined> {
     const { publicAddress } = this.#edge;
@@ -157,7 +162,7 @@ export class Hooks {
       cluster_name: clusterName,
       api_address: apiAddress,
       cluster_addresses: clusterAddresses,
-      public_address: this.#edge.publicAddress?.url ?? '',
+      public_address: this.publicUrl ?? '',
     };
   }
 

@@ -34,6 +34,8 @@ export type CurrentState = {
   /** While the cooldown keeps automatic failover from arming. */
   readonly cooldownUntil?: number | undefined;
   readonly hooks: readonly HookDelivery[];
+  /** `public_addr`, also where the report has no check of it. */
+  readonly publicUrl: string | undefined;
   readonly publicAddress?: PublicAddressCheck | undefined;
 };
 
@@ -199,9 +201,7 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
   return [
     shares,
     run.workflow === 'failover' && shortfall,
-    run.promotion &&
-      present.publicAddress?.state !== 'reaches' &&
-      `Point clients at ${nameAndAddressOf(run.self)}.`,
+    run.promotion && clientsStep(run, present),
     ...(run.promotion?.source ? stepsAfterStandby(run.promotion.source.lockedNamespaces) : []),
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
@@ -221,6 +221,12 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
       `Automatic failover is not armed before ${utc(present.cooldownUntil)}. To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
     run.workflow === 'follow' && `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
   ].filter((line) => typeof line === 'string');
+}
+
+function clientsStep({ self }: Run, { publicUrl, publicAddress }: CurrentState): string | undefined {
+  if (publicUrl === undefined) return `Point clients at ${nameAndAddressOf(self)}.`;
+  if (publicAddress?.state === 'reaches') return undefined;
+  return `Keep clients on ${publicUrl}, and check with "holdfast operator dr report" that it reaches ${nameOf(self)}. If no health check or hook moves it there, update the load balancer or DNS record.`;
 }
 
 function textOf(run: Run, report: Omit<Report, 'text'>): string {

@@ -52,6 +52,7 @@ export async function readReports(
     shortfall,
     shares,
     lostWrites,
+    publicUrl: hooks.publicUrl,
     unreachableSince: lagUnknownSince(snapshot),
   };
   const resumable = resumableRun(snapshot.ledger, runs);
