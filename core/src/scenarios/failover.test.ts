@@ -141,6 +141,20 @@ test('only a token of the new primary lets a cluster follow it', async (t) => {
   assert.equal((await reportsOf(b))[0]?.missing?.exact, true);
 });
 
+test('a failback without a link names the link as the reason for a token', async (t) => {
+  const { a, b } = await pair(t);
+  const summary = async () => String((await order(b, 'failback', { dry_run: true }))['summary']);
+  assert.doesNotMatch(await summary(), /no link/);
+  await post(a, 'sys/seal');
+  await b.until(
+    'the link is down',
+    async () => (await coreOf(b).replication.status())['connection_state'] !== 'ready',
+  );
+  await assert.rejects(order(b, 'failback'), /400 .*has no link to the primary/);
+  assert.match(await summary(), /has no link to .* is lost or demoted, run "failover"/);
+  assert.match(String((await order(b, 'failover'))['next']), /Point clients at /);
+});
+
 test('a demoted primary finds its successor, and another secondary follows with an activation token', async (t) => {
   const { env, a, b, standby, activation } = await pair(t);
   const c = await standby('c');

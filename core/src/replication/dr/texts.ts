@@ -40,7 +40,7 @@ export const TEXT = {
   otherCluster: (name: string, meant: string) =>
     `this cluster is ${name}, not ${JSON.stringify(meant.slice(0, 128))}: check the address`,
   noPrimaryToken:
-    'the cluster that serves must authorize this one: give one of its tokens as "primary_token", or an activation token as "token"',
+    'the cluster that serves must authorize this one: give one of its tokens as "primary_token", or an activation token as "token". This is needed only because this cluster has no link to the primary; the replication status shows why',
   interrupted: (workflow: string, why: string) =>
     `the ${workflow} stopped: ${why}. Run the same command again to resume`,
   targetBehind: 'the standby did not confirm the last WAL entries in time, so the primary keeps serving',

@@ -269,7 +269,7 @@ async function fieldsOf(call: WorkflowCall, callerToken: string, plan: Plan): Pr
   if (own === '' && plan.needs.includes('primary_token'))
     throw new Failure(
       1,
-      'The current primary must authorize this cluster. Log in there, or use -primary-token.',
+      'The current primary must authorize this cluster, which has no link to it. Log in there, or use -primary-token.',
     );
   return { ...fields, id: flags.id, primary_token: own };
 }

@@ -92,6 +92,7 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
     summary: ofSource
       ? `${INTENTS.failover(here, there)} ${SOURCE_TEXT.limits}`
       : INTENTS[workflow](here, there) +
+        (rejoins ? noLinkText(situation) : '') +
         leaseWaitText(situation, waitMs) +
         (lacksWitness ? ` ${NO_WITNESS}` : ''),
     obstacles,
@@ -171,6 +172,14 @@ function obstaclesOf({
 function needsOverride({ workflow, view }: Situation, { settings, witness }: FailoverView): boolean {
   if (workflow !== 'failover' || settings.mode !== 'on' || view.contact?.sealed) return false;
   return witness?.state !== 'ok' && witness?.state !== 'unknown';
+}
+
+/** Why a token of the primary is needed. A secondary may merely be cut off from its primary, and then no token helps. */
+function noLinkText({ workflow, role, here, there }: Situation): string {
+  const cause = ` ${here} has no link to ${there}, so it must first enroll with the current primary.`;
+  if (role !== 'secondary' && role !== 'syncing') return cause;
+  const lost = workflow === 'failback' ? ' If the primary is lost or demoted, run "failover".' : '';
+  return `${cause} If the link should be up, run "doctor".${lost}`;
 }
 
 function leaseWaitText({ workflow, view, there }: Situation, remainingMs: number): string {
