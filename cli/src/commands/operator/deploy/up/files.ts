@@ -1,19 +1,11 @@
 /** The files that `up` reads and writes. A written file is whole and on disk before anything depends on it. */
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { textOf } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { LAYOUT, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from '@holdfast/server/deploy/layout';
+import { writeWhole } from '@holdfast/server/deploy/write-file';
 import { makeFolderSync } from '@holdfast/server/process/make-folder';
 import { Failure } from '../../../../failure.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
@@ -37,20 +29,11 @@ export function readGenerated(folder: string, name: string): string {
   );
 }
 
-/** The temporary file has a fixed name, so that the next write removes a root token that a killed run has left in it. */
+/** The caller holds the lock of `lockDeployment`. */
 export function writeSecret(folder: string, name: string, line: string): void {
   const path = join(folder, name);
-  const partial = `${path}~`;
   try {
-    makeFolderSync(dirname(path), SECRET_FOLDER_MODE);
-    rmSync(partial, { force: true });
-    writeFileSync(partial, `${line}\n`, { mode: SECRET_FILE_MODE, flag: 'wx', flush: true });
-    renameSync(partial, path);
-    for (const parent of [dirname(path), dirname(dirname(path))]) {
-      const descriptor = openSync(parent, 'r');
-      fsyncSync(descriptor);
-      closeSync(descriptor);
-    }
+    writeWhole(path, `${line}\n`, { secret: true, locked: true });
   } catch (error) {
     throw new Failure(1, `Error writing ${path}: ${fileCause(error)}`);
   }

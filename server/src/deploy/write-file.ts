@@ -1,0 +1,41 @@
+/**
+ * Writes a file of a deployment, whole or not at all. A secret is private from its first byte, and on disk when the call returns.
+ * It is synchronous, so that two writes of one process never overlap.
+ */
+import { randomUUID } from 'node:crypto';
+import { closeSync, fsyncSync, linkSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { makeFolderSync } from '../process/make-folder.ts';
+import { SECRET_FILE_MODE, SECRET_FOLDER_MODE } from './layout.ts';
+
+export type WriteOptions = {
+  readonly secret: boolean;
+  /** Fail if the file exists. */
+  readonly exclusive?: boolean;
+  /** The caller excludes other runs. The temporary name is then fixed, so the next write removes what a killed run has left. */
+  readonly locked?: boolean;
+};
+
+/** Throws the error of the file system. */
+export function writeWhole(
+  target: string,
+  content: string | Uint8Array,
+  { secret, exclusive, locked }: WriteOptions,
+): void {
+  const parent = dirname(target);
+  const temporary = locked ? `${target}~` : join(parent, `.${randomUUID()}.tmp`);
+  makeFolderSync(parent, secret ? SECRET_FOLDER_MODE : 0o755);
+  rmSync(temporary, { force: true });
+  try {
+    writeFileSync(temporary, content, { mode: secret ? SECRET_FILE_MODE : 0o644, flag: 'wx', flush: true });
+    (exclusive ? linkSync : renameSync)(temporary, target);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+  if (!secret) return;
+  // The parent may be new too.
+  for (const folder of [parent, dirname(parent)]) {
+    using stack = new DisposableStack();
+    fsyncSync(stack.adopt(openSync(folder, 'r'), closeSync));
+  }
+}
