@@ -79,6 +79,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     pattern: /^systemctl (enable --now holdfast|edit holdfast|reload holdfast|status)$/,
     why: 'needs systemd',
   },
+  { pattern: /^(journalctl -u holdfast |grep -v \^\{)/, why: 'needs the journal of systemd' },
   { pattern: /^(for host in |ls nodes$|do$|done$|ssh root@|scp )/, why: 'needs the hosts of a deployment' },
   {
     pattern: /^(helm (repo add|install)|kubectl create secret|watch kubectl label) /,

@@ -58,6 +58,7 @@ const NAMES: Table<never> = [
   [/ \[PATH\]/, ' PATH'],
   [/‹(type|mode)›/, 'dr'],
   [/‹run.workflow›/, 'failover'],
+  [/(?<=username=)‹name›/, 'admin'],
   [/‹namespaceFlag.*?›|(?<=-init| dr| backup) …$/, ''],
   [/‹version›|(?<=-threshold=)…/, '1'],
   [/‹SUBCOMMAND.*›/, 'get secret/app'],

@@ -177,7 +177,10 @@ export function stateOf(command: string): string {
 }
 
 export function userpass(world: World): Promise<unknown> {
-  const users = ['ann', 'sally', 'my-username'].map((name) => [`users/${name}`, { password: PASSWORD }]);
+  const users = ['admin', 'ann', 'sally', 'my-username'].map((name) => [
+    `users/${name}`,
+    { password: PASSWORD },
+  ]);
   return mount('auth/userpass', 'userpass', Object.fromEntries(users))(world);
 }
 

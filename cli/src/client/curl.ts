@@ -24,6 +24,6 @@ export function curlCommand(request: Exchange, tls: TlsNames, program: string): 
   return parts.join(' ');
 }
 
-function quoted(text: string): string {
+export function quoted(text: string): string {
   return `'${text.replaceAll("'", `'"'"'`)}'`;
 }

@@ -1,6 +1,7 @@
 /** What `up` says at its end, and when it runs again afterwards. */
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { quoted } from '../../../../client/curl.ts';
 import type { ExitCode } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
 import { columns } from '../../../../output/table.ts';
@@ -14,7 +15,7 @@ const SECONDARY_STATUS = 472;
 
 export function nextSteps(run: Run): string {
   const { description, call } = run.options;
-  const { sites, keyThreshold, keyShares, witness } = description;
+  const { sites, keyThreshold, keyShares, witness, publicAddr, administrators } = description;
   const use = sites.some(({ sealType }) => sealType === 'shamir')
     ? 'unseal a node after each restart'
     : 'recover the data if the seal is lost';
@@ -25,7 +26,9 @@ export function nextSteps(run: Run): string {
     `  Any ${keyThreshold} of the ${keyShares} ${use}, at either site. Store them apart from the backups.`,
     run.state.pgpKeys.length > 0 && '  Each holder decrypts theirs with: base64 -d FILE | gpg --decrypt',
     `\nPasswords: ${dirname(run.pathOf(LAYOUT.administrator('name')))}`,
-    '  Each administrator logs in with the userpass method, changes the password and sets up MFA.',
+    '  Each administrator logs in, changes the password and sets up MFA:',
+    `    export VAULT_ADDR=${quoted(publicAddr)} VAULT_CACERT=${quoted(resolve(run.pathOf(LAYOUT.ca)))}`,
+    ...administrators.map((name) => `    ${call.program} login -method=userpass username=${name}`),
     `\nOn-call token: ${run.pathOf(LAYOUT.onCallToken)}`,
     '  Store it outside this deployment. It expires within 30 days, so schedule its replacement.',
     `  With it, "${call.program} operator dr doctor" checks the whole deployment.`,
