@@ -31,6 +31,7 @@ export const EPOCHS_KEY = 'shared/core/performance/epochs';
 export const SECONDARIES_PREFIX = 'local/replication/performance/secondaries/';
 
 export const ENROLMENT: Enrolment = {
+  mac: 'setMac',
   mode: 'performance',
   keyPairKey: 'own/replication/performance/public-key',
 };

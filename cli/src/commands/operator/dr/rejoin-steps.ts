@@ -17,7 +17,7 @@ Or step by step:
   1. Here, with the keys of this cluster:
        token=$(${program} operator dr token)
        ${program} write sys/replication/dr/primary/demote dr_operation_token="$token"
-  2. On the new primary:
+  2. On the new primary, as an administrator:
        ${program} write sys/replication/dr/primary/secondary-token id="..."
   3. Here, with the wrapping token of step 2:
        ${program} write sys/replication/dr/secondary/update-primary \\

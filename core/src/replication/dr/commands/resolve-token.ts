@@ -1,11 +1,13 @@
 /** From a DR activation token to a link. */
 import { isJwt } from '../../link/enroll/activation.ts';
 import { isRejoinToken } from '../../link/enroll/rejoin-token.ts';
-import { resolveActivation } from '../../link/enroll/resolve.ts';
+import { type Enrolment, resolveActivation } from '../../link/enroll/resolve.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 import type { DrContext } from '../context.ts';
 import { spentActivation } from '../keys/lost-rekey.ts';
 import { type Link, PUBLIC_KEY_KEY } from '../rows.ts';
+
+export const ENROLMENT: Enrolment = { mode: 'dr', mac: 'lineageMac', keyPairKey: PUBLIC_KEY_KEY };
 
 /** As `resolveActivation`. Only a command that stopped at a lost rekey may present a JWT again. */
 export async function resolveToken(
@@ -14,5 +16,5 @@ export async function resolveToken(
 ): Promise<{ readonly setId: string; readonly link: Link }> {
   const hasNewKeyPair = isJwt(options.token) || isRejoinToken(options.token);
   const spent = hasNewKeyPair ? await spentActivation(dr, options.token) : undefined;
-  return spent ?? resolveActivation(dr.deps, { mode: 'dr', keyPairKey: PUBLIC_KEY_KEY }, options);
+  return spent ?? resolveActivation(dr.deps, ENROLMENT, options);
 }

@@ -9,6 +9,7 @@ import type { DrContext } from '../context.ts';
 import { addSecondary } from '../known-secondaries.ts';
 import { mustAllow } from '../role.ts';
 import { TEXT } from '../texts.ts';
+import { ENROLMENT } from './resolve-token.ts';
 
 export async function secondaryToken(
   dr: DrContext,
@@ -22,7 +23,7 @@ export async function secondaryToken(
   return issueActivation(
     dr.deps,
     {
-      mode: 'dr',
+      kind: ENROLMENT,
       setId,
       authority,
       server,

@@ -8,7 +8,7 @@ import { createSecondaryLeaf } from './ca.ts';
 import { loadCertificate, type StoredCertificate } from './credentials.ts';
 import { parsePublicKey } from './public-key.ts';
 import { checkSecondaryId, type EnrolledSecondary } from './registry.ts';
-import { type SetKeys, sealRejoinToken } from './rejoin-token.ts';
+import { type SetKeys, sealRejoinToken, type TokenKind } from './rejoin-token.ts';
 import { ENROLL_TEXT } from './texts.ts';
 
 const TTL_MS_MAX: number = 30 * 86_400_000;
@@ -21,7 +21,7 @@ export type SecondaryTokenOptions = {
 };
 
 export type Issuer = {
-  readonly mode: string;
+  readonly kind: TokenKind;
   readonly setId: string;
   readonly authority: StoredCertificate;
   readonly server: StoredCertificate;
@@ -60,7 +60,7 @@ export async function issueActivation(
     packageKey: publicKey === undefined ? undefined : toBase64(publicKey),
   });
   const payload = activationPayload(env.crypto, {
-    mode: issuer.mode,
+    mode: issuer.kind.mode,
     id: options.id,
     setId: issuer.setId,
     clusterAddress: shownAddress(address),
@@ -72,6 +72,6 @@ export async function issueActivation(
     client,
   });
   const data: Json = publicKey ? { token: sealActivation(env.crypto, publicKey, payload) } : payload;
-  if (options.isRejoin) return { data: { token: sealRejoinToken(keys, issuer.mode, data) } };
+  if (options.isRejoin) return { data: { token: sealRejoinToken(keys, issuer.kind, data) } };
   return publicKey ? { data } : { data, wrap: { ttlMs: options.ttlMs, format: 'jwt' } };
 }

@@ -9,15 +9,15 @@ import { RefusedByPrimary } from '../dial.ts';
 import type { PrimaryLink } from '../primary-link.ts';
 import { addressOfJwt, isJwt, linkOfPayload, openActivation } from './activation.ts';
 import { loadKeyPair } from './public-key.ts';
-import { isRejoinToken, openRejoinToken, type SetKeys } from './rejoin-token.ts';
+import { isRejoinToken, openRejoinToken, type SetKeys, type TokenKind } from './rejoin-token.ts';
 import { ENROLL_TEXT } from './texts.ts';
 import { type ConnectOptions, type UnwrapAtPrimary, UnwrapRefused } from './unwrap.ts';
 
 type Deps = SetKeys & { readonly barrier: Store; readonly unwrapAtPrimary: UnwrapAtPrimary };
 type Options = ConnectOptions & { readonly token: string };
 
-/** A kind of replication: its name in the token, and where it stores the key pair of `generate-public-key`. */
-export type Enrolment = { readonly mode: string; readonly keyPairKey: string };
+/** A kind of replication, and where it stores the key pair of `generate-public-key`. */
+export type Enrolment = TokenKind & { readonly keyPairKey: string };
 
 /** Refusal 400 with Vault's texts, which clients compare. This spends a JWT, whatever happens later. */
 export async function resolveActivation(
@@ -64,7 +64,7 @@ async function unwrap(deps: Deps, options: Options): Promise<Json> {
 }
 
 async function openAsMember(deps: Deps, enrolment: Enrolment, token: string) {
-  const payload = openRejoinToken(deps, enrolment.mode, token);
+  const payload = openRejoinToken(deps, enrolment, token);
   const inner = payload['token'];
   return typeof inner === 'string'
     ? open(deps, enrolment, inner)

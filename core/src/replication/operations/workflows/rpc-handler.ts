@@ -8,6 +8,7 @@ import type { Signal } from '../../../base/env.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import { demote } from '../../dr/commands/demote.ts';
+import { ENROLMENT } from '../../dr/commands/resolve-token.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { noteLostRekey } from '../../dr/keys/carry-over.ts';
@@ -98,7 +99,7 @@ async function enroll(dr: Dr, request: PeerRequestOf<'enroll'>, from: Connection
     const data = await issue('secondary-token').catch(async (error: unknown) => {
       if (!(error instanceof Refusal) || error.status !== 403) throw error;
       // The caller has proven its membership by this call, and may run a release that cannot open a rejoin token.
-      return openRejoinToken(dr.deps, 'dr', String((await issue('rejoin-token'))['token']));
+      return openRejoinToken(dr.deps, ENROLMENT, String((await issue('rejoin-token'))['token']));
     });
     return { activation: String(data['token']) };
   };

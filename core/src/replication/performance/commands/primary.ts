@@ -87,7 +87,7 @@ export async function secondaryToken(
   const response = await issueActivation(
     roles.deps,
     {
-      mode: ENROLMENT.mode,
+      kind: ENROLMENT,
       setId,
       authority,
       server,
