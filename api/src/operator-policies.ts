@@ -71,6 +71,7 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCa
     [`${DR}/backup/load`]: ['update', 'sudo'],
     [`${RAFT}/snapshot-load*`]: ['read', 'update', 'delete', 'list'],
     'sys/recovery/*': ['read', 'update', 'delete'],
+    'sys/recovery/recover': ['update'],
     '*': ['recover', 'sudo'],
   },
   'inspect and repair a Raft cluster': {
@@ -128,8 +129,10 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCa
   },
 };
 
-/** Otherwise these could install foreign keys and tokens, whose owner would be root on a node that has the seal key and the backups. */
 const CONSTRAINTS: Readonly<Record<string, string>> = {
+  // A copy under a new name would be readable by other policies, and its logins would belong to no disabled entity.
+  'sys/recovery/recover': 'allowed_parameters = { to = [""], "*" = [] }',
+  // These could install foreign keys and tokens, whose owner would be root on a node that has the seal key and the backups.
   [`${DR}/backup/restore`]: 'denied_parameters = { force = [true] }',
   [`${DR}/secondary/update-primary`]: 'denied_parameters = { force = [true] }',
   [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',

@@ -11,6 +11,7 @@ import {
 import { text } from '../base/bytes.ts';
 import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
+import { RecoveryWorld } from '../testing/recovery.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
 
 const CLOSED = [
@@ -150,4 +151,18 @@ test('the on-call token has each right of its table, and neither reads secrets n
   for (const [operation, path] of forbidden)
     assert.equal((await a.send(operation, path, {}, onCall)).status, 403, path);
   assert.equal((await a.send('update', 'auth/token/renew-self', {}, onCall)).status, 400);
+});
+
+test('the on-call policy recovers in place, and copies nothing to a path that others may read', async () => {
+  const { world, a } = await RecoveryWorld.with({ payments: 'kv', 'auth/userpass': 'userpass' });
+  await a.write('payments/db', { password: 'secret' });
+  await a.write('sys/namespaces/bank');
+  await a.write('sys/policies/acl/on-call', { policy: ON_CALL_POLICY });
+  const onCall = (await a.write('auth/token/create', { policies: ['on-call'] })).text('auth.client_token');
+  const snapshot = (await world.snapshot(a)).as(onCall);
+  for (const from of ['payments/', 'bank/', 'auth/userpass/', 'payments/db'])
+    await assert.rejects(snapshot.recover(from, from.replace(/\/?$/, '-copy$&')), /permission denied/, from);
+  await a.write('payments/db', { password: 'wrong' });
+  await snapshot.recover('payments/');
+  assert.equal((await a.read('payments/db')).text('data.password'), 'secret');
 });

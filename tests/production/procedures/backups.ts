@@ -26,6 +26,8 @@ export async function itemWasDeleted(call: OnCall): Promise<void> {
   await call.run(primary, 'recover -yes payments/');
   await payments.assertNothingLost();
   await call.run(primary, 'recover -yes team/');
+  await call.askAdministrator('secrets disable -namespace=team kv');
+  await call.run(primary, 'recover -yes team/kv/');
   assert.equal(await call.askAdministrator('read -field=owner team/kv/app'), 'team');
 
   const changes = await call.run(primary, `operator dr backup changes -time=${time} -created=false`);
