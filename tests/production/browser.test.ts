@@ -8,6 +8,7 @@ import { violations } from '../../web/e2e/accessibility.ts';
 import { openChromium } from '../../web/e2e/chromium.ts';
 import { logIn } from '../../web/e2e/pair.ts';
 import { Visitor } from '../../web/e2e/visitor.ts';
+import { PATIENT } from './on-call.ts';
 
 const DR = 'sys/replication/dr';
 
@@ -17,7 +18,7 @@ async function paste(visitor: Visitor, token: string): Promise<void> {
 }
 
 test('on-call fails over, recovers a mount and fails back in the browser', async (t) => {
-  const deployment = await startProduction(t);
+  const deployment = await startProduction(t, { description: PATIENT });
   const { onCallToken, sites } = deployment;
   const [frankfurt, dublin] = sites;
   const primary = await frankfurt.active();

@@ -9,9 +9,13 @@ import { LAYOUT } from '../../server/src/deploy/layout.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { Deployment } from '../../tools/cluster/production.ts';
 import { TimeoutError } from '../../tools/retryable.ts';
+import { PATIENT } from './on-call.ts';
 
 test('deploy up continues after kill -9, waits for a shared backup directory, and its PGP-encrypted share unseals the secondary', async (t) => {
-  const deployment = await Deployment.create(t, { seal: 'shamir', description: 'key_shares = 1' });
+  const deployment = await Deployment.create(t, {
+    seal: 'shamir',
+    description: `key_shares = 1\n${PATIENT}`,
+  });
   const { folder, sites, program } = deployment;
   const { node } = sites[1].servers[2] ?? assert.fail();
   const { launch } = node;

@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as openpgp from 'openpgp';
 import { ADMIN_POLICY } from '../../../api/src/operator-policies.ts';
-import { TransportError } from '../../../cli/src/client/errors.ts';
+import { ApiError, TransportError } from '../../../cli/src/client/errors.ts';
 import { DR, type NodeRequest, sender } from '../../../cli/src/commands/operator/deploy/up/requests.ts';
 import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
+import { ENROLL_TEXT } from '../../../core/src/replication/link/enroll/texts.ts';
 import { LAYOUT } from '../../../server/src/deploy/layout.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { type ClusterNode, until } from '../../../tools/cluster/node.ts';
@@ -288,4 +289,28 @@ test('a run that must not begin changes no server', async (t) => {
     for (const key of await initByHand()) await a.call('POST', 'sys/unseal', { key });
     await assert.rejects(pair.up({ send }), /not with the keys of this deployment/);
   });
+});
+
+test('a run reports a shortened on-call token, outlasts a failed connection, and needs the token to finish', async (t) => {
+  const pair = await smallPair(t, 'static');
+  await pair.interrupted(before('auth/token/roles/on-call'));
+  const token = pair.state().sites[0].keys?.rootToken ?? assert.fail();
+  const body = { default_lease_ttl: '1h', max_lease_ttl: '24h' };
+  await pair.send({ address: pair.a.address, path: 'sys/auth/token/tune', body, token });
+  const isFirst = firstTimes();
+  let onCall = '';
+  const send = async <T>(request: NodeRequest) => {
+    const { path } = request;
+    if (path.endsWith('secondary/enable') && isFirst(path))
+      throw new ApiError('POST', path, 400, JSON.stringify({ errors: [ENROLL_TEXT.unreachable('reset')] }));
+    if (path.endsWith('revoke-self') && isFirst(path)) {
+      onCall = pair.read(LAYOUT.onCallToken);
+      rmSync(join(pair.folder, LAYOUT.onCallToken));
+    }
+    return pair.send<T>(request);
+  };
+  await assert.rejects(pair.up({ send }), /on-call-token must hold a valid on-call token/);
+  assert.match(pair.output(), /WARNING: The on-call token: .*24h/s);
+  pair.write(LAYOUT.onCallToken, onCall);
+  assert.equal(await pair.up(), 0);
 });

@@ -8,7 +8,10 @@ import { readOptional, writeSecret } from './files.ts';
 import { allowing, Pending } from './requests.ts';
 import type { Run } from './run.ts';
 
-type Login = { readonly auth: { readonly client_token: string } };
+type Login = {
+  readonly auth: { readonly client_token: string };
+  readonly warnings?: readonly string[] | null;
+};
 
 const PASSWORD_BYTES = 20;
 const LOGIN_TTL = '8h';
@@ -43,11 +46,23 @@ export async function createOnCallToken(primary: Cluster): Promise<void> {
   const token = onCallToken(primary.run);
   if (token !== '' && (await primary.send('auth/token/lookup', { token }).catch(allowing(400, 403)))) return;
   await primary.send(`auth/token/roles/${ON_CALL}`, ON_CALL_ROLE);
-  const { auth } = await primary.send<Login>(`auth/token/create/${ON_CALL}`, {
+  const { auth, warnings } = await primary.send<Login>(`auth/token/create/${ON_CALL}`, {
     ttl: ON_CALL_TTL,
     display_name: ON_CALL,
   });
   writeSecret(primary.run.options.folder, LAYOUT.onCallToken, auth.client_token);
+  // A `max_lease_ttl` may have shortened its life.
+  for (const text of warnings ?? [])
+    primary.run.options.call.terminal.warn(`WARNING: The on-call token: ${text}`);
+}
+
+export async function checkOnCallToken(primary: Cluster): Promise<void> {
+  const { run } = primary;
+  if (await primary.read('auth/token/lookup-self', onCallToken(run)).catch(allowing(400, 403))) return;
+  throw new Failure(
+    2,
+    `${run.pathOf(LAYOUT.onCallToken)} must hold a valid on-call token, to check the replication.`,
+  );
 }
 
 export async function revokeRootToken(primary: Cluster): Promise<void> {

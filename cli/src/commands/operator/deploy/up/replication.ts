@@ -4,11 +4,14 @@ import type { ReportedStatus } from '@holdfast/api/dr-status';
 import { clusterAddr } from '@holdfast/server/deploy/description';
 import { DR_STATUS } from '../../../../client/dr-status.ts';
 import { Failure } from '../../../../failure.ts';
-import { onCallToken } from './access.ts';
+import { checkOnCallToken, onCallToken } from './access.ts';
 import { checkEmpty } from './checks.ts';
 import type { Cluster } from './cluster.ts';
 import { awaitVoters } from './initialize.ts';
-import { allowing, DR, hasStatus, Pending } from './requests.ts';
+import { allowing, DR, hasStatus, Pending, reasonOf } from './requests.ts';
+
+/** Of the primary's cluster port, as during an election. */
+const CONNECTION_FAILED = 'code = Unavailable';
 
 export async function enablePrimary(primary: Cluster): Promise<void> {
   if ((await primary.activeNode()).replication_dr_mode === 'primary') return;
@@ -37,6 +40,11 @@ export async function enableSecondary(primary: Cluster, secondary: Cluster, caPe
     run.save();
     await secondary.send(`${DR}/secondary/enable`, { token, ca_cert: caPem, primary_api_addr: address });
   } catch (error) {
+    if (hasStatus(error, 400) && error.body.includes(CONNECTION_FAILED)) {
+      // This request has used the token up, so no other can succeed with it.
+      run.state.activationToken = '';
+      throw new Pending(reasonOf(error));
+    }
     if (!stored || !(error instanceof Failure || hasStatus(error, 400, 403))) throw error;
     if (await isEnabled()) return;
     if (error instanceof Failure) throw error;
@@ -49,7 +57,9 @@ export async function enableSecondary(primary: Cluster, secondary: Cluster, caPe
 export async function awaitReplication(primary: Cluster, secondary: Cluster): Promise<void> {
   const { name } = secondary.site;
   const setId = (await primary.activeNode()).replication_dr_set_id;
-  const written = (await statusOf(primary))?.last_wal ?? 0;
+  const own = await statusOf(primary);
+  if (own === undefined) await checkOnCallToken(primary);
+  const written = own?.last_wal ?? 0;
   await primary.run.until(async () => {
     const { replication_dr_mode: mode, replication_dr_set_id } = await secondary.activeNode();
     if (mode === 'bootstrapping') throw new Pending(`${name} has not completed its initial sync`);
@@ -59,6 +69,7 @@ export async function awaitReplication(primary: Cluster, secondary: Cluster): Pr
         `${name} is no longer a DR secondary of ${primary.site.name}. It may hold data, so it is left as it is.`,
       );
     const status = await statusOf(secondary);
+    if (own && !status) throw new Pending(`${name} does not show its status to the on-call token`);
     if (status && (status.state !== 'stream-wals' || (status.last_wal ?? 0) < written))
       throw new Pending(`${name} has not caught up: ${status.last_error || status.state}`);
   });
@@ -78,7 +89,10 @@ export async function awaitSecondary(primary: Cluster, secondary: Cluster): Prom
 export async function observeWitness(primary: Cluster, secondary: Cluster): Promise<void> {
   const path = `${DR}/auto-failover`;
   if ((await primary.read<AutoFailoverStatus>(path)).mode === 'off')
-    await primary.send(path, { mode: 'observe', secondary: secondary.site.name });
+    await primary.send(path, { mode: 'observe', secondary: secondary.site.name }).catch((error: unknown) => {
+      // The server also refuses while the secondary reconnects, and after one failed call to the witness.
+      throw hasStatus(error, 400) ? new Pending(reasonOf(error)) : error;
+    });
   const { witness } = await primary.read<AutoFailoverStatus>(path);
   if (witness?.state !== 'reachable')
     throw new Pending(
@@ -117,7 +131,7 @@ async function newActivationToken(primary: Cluster, id: string): Promise<string>
   return created.wrap_info.token;
 }
 
-/** Undefined before 0.4.0, where a hardened listener closes the status even to tokens. */
+/** Undefined without a valid token, and before 0.4.0, where a hardened listener closes the status even to tokens. */
 function statusOf(cluster: Cluster): Promise<ReportedStatus | undefined> {
   return cluster.read<ReportedStatus>(DR_STATUS, onCallToken(cluster.run)).catch(allowing(404));
 }

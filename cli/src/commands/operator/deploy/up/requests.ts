@@ -29,6 +29,8 @@ export type Send = <T>(request: NodeRequest) => Promise<T>;
 /** What a step waits for has not happened yet. */
 export class Pending extends RequestError {}
 
+class Redirected extends RequestError {}
+
 export const DR = 'sys/replication/dr';
 export const HEALTH = 'sys/health';
 
@@ -62,7 +64,7 @@ export function sender(
     const answer = await (body === undefined
       ? client.request('GET', path, { query: path.endsWith('/') ? { list: 'true' } : {} })
       : client.request('POST', path, { body }));
-    if (answer.location !== undefined) throw new Pending(`${address} redirects to another node`);
+    if (answer.location !== undefined) throw new Redirected(`${address} redirects to another node`);
     return parseResponse(address, answer.body);
   };
 }
@@ -78,7 +80,7 @@ export function parseResponse<T>(address: string, body: string): T {
 export function isTemporary(error: unknown): error is RequestError {
   if (error instanceof TransportError) return error.retryable || error.reason.includes('deadline exceeded');
   if (error instanceof ApiError) return error.status === 412 || isPassingStatus(error.status);
-  return error instanceof Pending;
+  return error instanceof Pending || error instanceof Redirected;
 }
 
 export function hasStatus(error: unknown, ...statuses: readonly number[]): error is ApiError {
