@@ -1,5 +1,7 @@
 /** Changes of the primary. */
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { OnCall } from '../on-call.ts';
 import { poll } from '../waiting.ts';
 
@@ -67,6 +69,11 @@ export async function arm(call: OnCall): Promise<void> {
 async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'failback'): Promise<void> {
   await call.watch(call.secondary, `operator dr ${command} -dry-run`, /would\s+start/);
   await call.run(call.secondary, `operator dr ${command} -cluster=${call.secondary.name}`);
+  const logs = call.secondary.servers.map(({ node }) => join(node.dataFolder, 'dr-operations.log'));
+  assert.ok(
+    logs.some((log) => existsSync(log) && readFileSync(log, 'utf8').includes(`/dr/${command}"`)),
+    `no record of the ${command}`,
+  );
   call.swapRoles();
   await call.writers.nextWrite();
 }
