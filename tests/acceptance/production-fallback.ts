@@ -23,7 +23,7 @@ const NEEDS: Readonly<Record<string, readonly RegExp[]>> = {
   'an operator without an entity': [/: entities, aliases and merges/, /: identity tokens are answered/],
   'anonymous access to key ceremonies': [/\/(?:operation-token|vectors|guide|guide-by-curl).test/],
   'one process, or its files': [
-    /\/(?:file-copy|hardened|operating).test/,
+    /\/(?:file-copy|hardened|newest-primary|operating).test/,
     /\/(?:nodes|workers)\//,
     /: a DR operation token shows the nodes/,
     /: an issuer that takes calls/,

@@ -8,6 +8,23 @@ import { GENERATED_NOTICE, LAYOUT } from './layout.ts';
 /** The addresses of a cloud's load balancer change. */
 const RESOLVERS = '\nresolvers system\n  parse-resolv-conf\n';
 
+/** A site of three nodes passes four checks a second, so this is about 30 s: longer than an election at the newer primary. */
+const CHECKS_PER_EPOCH = 120;
+
+/**
+ * A former primary that cannot reach its successor still passes the health check. `proc.newest` is the highest epoch seen, scaled. It
+ * counts down, because a cluster that was restored from an old backup has a lower epoch too. `iflt` takes a maximum, `ifgt` a minimum.
+ */
+const NEWEST_EPOCH_ONLY = `  # A primary fails the check until no higher epoch has passed it for ${CHECKS_PER_EPOCH} checks.
+  http-check expect rstring '\\}\\s*$'
+  http-check set-var(check.epoch) int(0)
+  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${CHECKS_PER_EPOCH})
+  http-check set-var(proc.newest) var(proc.newest),sub(1)
+  http-check set-var(proc.newest,iflt) var(check.epoch)
+  http-check set-var(proc.newest,ifgt) var(check.epoch),add(${CHECKS_PER_EPOCH})
+  http-check set-var(check.refused) var(check.epoch),div(proc.newest),bool,iif(none,primary)
+  http-check expect on-error "a newer primary exists" ! string-lf '"replication_dr_mode":"%[var(check.refused)]"'`;
+
 export function haproxyConfig(description: Description): string {
   const { sites, loadBalancers, publicAddr } = description;
   const name = publicHost(description);
@@ -26,9 +43,11 @@ export function haproxyConfig(description: Description): string {
   option httpchk
   http-check send meth GET uri /v1/sys/health${query} hdr X-Vault-Request true
   http-check expect status 200
+${NEWEST_EPOCH_ONLY}
 ${servers.join('\n')}`;
-  return `${GENERATED_NOTICE}# For HAProxy 2.4 or newer.
+  return `${GENERATED_NOTICE}# For HAProxy 2.6 or newer.
 global
+  set-var proc.newest int(0)
   default-path config
   log stdout format short daemon notice
   presetenv HOLDFAST_BIND ${hostPortText({ host: bound, port })}
