@@ -1,5 +1,8 @@
 /** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
+import type { Sighting } from '../failover.ts';
+import { whoServes } from '../who-serves.ts';
 import {
+  authorityOf,
   type DeploymentFinding,
   type DeploymentReport,
   DOCTOR_CHECKS,
@@ -11,7 +14,7 @@ import {
   unknownCheck,
   WORST_FIRST,
 } from './report.ts';
-import type { Survey } from './survey.ts';
+import type { MissingNode, Survey } from './survey.ts';
 
 type Visits = Survey['visits'];
 type Located = NodeCheck & { readonly node: string };
@@ -32,18 +35,34 @@ const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
 /** No single node reports on these. */
 const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'clocks'];
 
-export function assessDeployment(survey: Survey): DeploymentReport {
-  const { visits, missing } = survey;
+const END_SPLIT_BRAIN = 'Keep clients away from the former primary, and rejoin it.';
+
+/** `sightings` says which clusters serve, including those that gave no report. */
+export function assessDeployment(survey: Survey, sightings: readonly Sighting[] = []): DeploymentReport {
+  const { visits } = survey;
+  const rivals = unvisitedRivals(visits, sightings);
+  const missing = [
+    ...rivals,
+    ...survey.missing.filter(({ node }) => !rivals.some((rival) => rival.node === node)),
+  ];
+  const isSplit = rivals.length > 0 || clustersOf(primariesOf(visits)).length > 1;
   const all: readonly Located[] = [
     ...missing.map(({ node, problem }) => ({ ...problem, node })),
-    ...roleChecks(survey),
+    ...roleChecks({ ...survey, missing }),
     ...settingChecks(visits),
     ...clockChecks(visits),
     ...untriedRoutes(visits),
     ...ownChecks(survey),
     ...publicChecks(survey),
   ];
-  const findings = merged(all.filter(isFinding));
+  const findings = merged(all.filter(isFinding)).map((finding) =>
+    isSplit && finding.name === 'public-name'
+      ? {
+          ...finding,
+          remedy: 'End the split brain first: both primaries pass the health check of a load balancer.',
+        }
+      : finding,
+  );
   const ofNode = (node: string) => worstOf(findings.filter(({ nodes }) => nodes.includes(node)));
   const total = visits.length + missing.length;
   const unchecked =
@@ -53,7 +72,7 @@ export function assessDeployment(survey: Survey): DeploymentReport {
     summary:
       findings.length === 0
         ? `The deployment is healthy: ${counted(total, 'node')} checked.`
-        : `The deployment has ${counted(findings.length, 'finding')}.${unchecked}`,
+        : `The deployment has ${counted(findings.length, 'finding')}${isSplit ? ', including split brain' : ''}.${unchecked}`,
     nodes: [
       ...visits.map(({ node, report: { cluster_name, role, active, version } }) => ({
         node,
@@ -116,6 +135,25 @@ function primariesOf(visits: Visits): Visits {
   return visits.filter(({ report }) => report.role === 'primary' && report.active);
 }
 
+/** The primaries of a split brain that gave no report. A report overrides a sighting, which may be cached. */
+function unvisitedRivals(visits: Visits, sightings: readonly Sighting[]): readonly MissingNode[] {
+  const isIn = (nodes: Visits, { cluster_id }: Sighting) =>
+    nodes.some(({ report }) => report.cluster_id === cluster_id);
+  const primaries = visits.filter(({ report }) => report.role === 'primary');
+  const writers = sightings.filter(
+    (seen) => seen.state === 'serving' && (isIn(primaries, seen) || !isIn(visits, seen)),
+  );
+  if (writers.length < 2) return [];
+  const reason = `Split brain: ${whoServes(writers).summary}`;
+  return writers
+    .filter((seen) => !isIn(visits, seen))
+    .map(({ api_address, cluster_name }) => ({
+      node: authorityOf(api_address),
+      cluster_name,
+      problem: { name: 'nodes', subject: '', state: 'stop', reason, remedy: END_SPLIT_BRAIN },
+    }));
+}
+
 /** If the public name verifies although no node has it, a load balancer terminates TLS, and no node needs it. */
 function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
   const checks = visits.flatMap(({ node, report }) => report.checks.map((check) => ({ ...check, node })));
@@ -133,12 +171,7 @@ function roleChecks({ visits, missing }: Survey): readonly Located[] {
     nodes.map(({ node }): Located => ({ name: 'nodes', subject: '', node, state, reason, remedy }));
   const primaries = primariesOf(visits);
   if (clustersOf(primaries).length > 1)
-    return at(
-      primaries,
-      'stop',
-      'Split brain: several clusters serve as the primary.',
-      'Keep clients away from the former primary, and rejoin it.',
-    );
+    return at(primaries, 'stop', 'Split brain: several clusters serve as the primary.', END_SPLIT_BRAIN);
   if (missing.length > 0) return [];
   const leaderless = clustersOf(visits).filter((nodes) => !nodes.some(({ report }) => report.active));
   if (leaderless.length > 0)

@@ -111,3 +111,26 @@ test('beside a connection check, a failure of the deployment changes the exit co
   assert.match(await doctor('-strict'), /^2 /);
   assert.match(await doctor('-on-call-token=other'), /^2 /);
 });
+
+test('a former primary that only this machine reaches is a split brain until it is fenced, and gets no token', async (t) => {
+  const { one, report, doctor } = await cluster(t);
+  await using former = await fakeServer();
+  const clusters = [
+    { cluster_id: 'a', cluster_name: 'a', api_address: one.address, state: 'serving', epoch: 2 },
+    { cluster_id: 'b', cluster_name: 'b', api_address: former.address, state: 'unreachable' },
+  ];
+  const status = 'GET /v1/sys/replication/dr/status';
+  one.answer('GET /v1/sys/replication/dr/serving', json({ data: { clusters } }));
+  former.answer(status, json({ data: { mode: 'primary', role: 'fenced' } }));
+  assert.match(await doctor('-strict'), /^0 /);
+  former.answer(status, json({ data: { mode: 'primary' } }));
+  former.answer(HEALTH, json({ cluster_id: 'b' }));
+  one.answer(`${DOCTOR}/node`, report(0, { public_addr: former.address }));
+  const shown = await doctor();
+  assert.match(
+    shown,
+    /^2 .* network unknown .* Split brain: a .* b \S+ also accepts writes.* End the split brain/,
+  );
+  assert.doesNotMatch(shown, /DNS/);
+  assert.doesNotMatch(JSON.stringify(former.takeAsked()), /on-call/);
+});

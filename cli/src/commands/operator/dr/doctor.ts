@@ -98,7 +98,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
     const onCallToken = await secretOf(call, call.flags['on-call-token'], 'On-call token');
     const client = (await call.connect()).with(token === '' ? {} : { token });
     const answer =
-      fields.size > 0 ? client.write(DOCTOR, fields) : diagnoseAll(client, { addresses, onCallToken });
+      fields.size > 0 ? client.write(DOCTOR, fields) : diagnoseAll(call, client, { addresses, onCallToken });
     const explained = answer.catch((error: unknown) => explainDenial(client, call.program, error));
     const report = await printAnswer(call, FAILURE, explained, wholeText);
     const [verdict, state] = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
@@ -130,15 +130,16 @@ export async function printDiagnosis(call: BaseCall, answer: Promise<Secret | un
 
 /** The released fields keep describing the connection. On a primary that has none to check, they describe the deployment. */
 async function diagnoseAll(
+  call: BaseCall,
   client: Client,
-  options: Parameters<typeof checkDeployment>[1],
+  options: Parameters<typeof checkDeployment>[2],
 ): Promise<Secret | undefined> {
   const connection = await ownConnection(client).catch((error: unknown) => {
     if (error instanceof ApiError && error.message.includes('the doctor needs an activation token'))
       return error;
     throw error;
   });
-  const found = await checkDeployment(client.forPreflight(), options);
+  const found = await checkDeployment(call, client.forPreflight(), options);
   const deployment = parseTree(JSON.stringify(found?.report ?? null));
   if (!(connection instanceof ApiError))
     return found && connection?.data

@@ -19,8 +19,10 @@ import { isLoopback } from '@holdfast/server/config/address';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
-import { RequestError } from '../../../../failure.ts';
+import type { BaseCall } from '../../../../command.ts';
+import { Failure, RequestError } from '../../../../failure.ts';
 import { plain } from '../answers.ts';
+import { findWhoServes } from '../known-clusters.ts';
 
 type Options = Omit<SurveyOptions, 'token'>;
 
@@ -35,6 +37,7 @@ const UNVERIFIED = unknownCheck(
 
 /** Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server. */
 export async function checkDeployment(
+  call: BaseCall,
   client: Client,
   options: Options,
 ): Promise<{ readonly report: DeploymentReport; readonly isPrimary: boolean } | undefined> {
@@ -48,7 +51,12 @@ export async function checkDeployment(
     ...options,
     token: client.settings.token,
   });
-  return { report: assessDeployment(survey), isPrimary: first.report.role === 'primary' };
+  // No node reports a former primary that has not rejoined. The checks of the nodes explain a failure of this request.
+  const who = await findWhoServes(call, client.with({ followRedirects: false })).catch((error: unknown) => {
+    if (error instanceof RequestError || error instanceof Failure) return undefined;
+    throw error;
+  });
+  return { report: assessDeployment(survey, who?.clusters), isPrimary: first.report.role === 'primary' };
 }
 
 function visitorOf(client: Client, options: Options): Visitor {
