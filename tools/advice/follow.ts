@@ -158,13 +158,15 @@ async function runProgram(
   const token = /^token (renew|revoke -self)/.test(command)
     ? (await childToken(world)).client_token
     : site.token;
+  // These pages put the on-call token in VAULT_TOKEN. A secondary accepts an operation token in its place.
+  const isOnCall = command === 'operator dr drill' && /^docs\/(runbook|drills)\.md$/.test(advice.file);
   const host = pretendedHost({
     homeDirectory: world.folder,
     env: {
       // That page says to set it.
       ...(advice.file.endsWith('dr/drills.tsx') && { HOLDFAST_DR_TOKEN: OPERATION_TOKEN }),
       ...env,
-      VAULT_TOKEN: env['VAULT_TOKEN'] || token,
+      VAULT_TOKEN: env['VAULT_TOKEN'] || (isOnCall ? OPERATION_TOKEN : token),
       HOME: world.folder,
       ...(command.startsWith('ssh ') && { PATH: world.pathOf('bin') }),
       // With these names the command does not look for the AWS credentials of this machine.

@@ -31,6 +31,8 @@ Usage: {program} operator dr drill [options]
 
       $ {program} operator dr drill -dr-token="$token"
 
+  With a batch token in VAULT_TOKEN, such as the on-call token, omit -dr-token.
+
   Checks use your regular token. A check is a path to read, a file of
   requests, or a local program that runs with VAULT_ADDR set to the copy:
 

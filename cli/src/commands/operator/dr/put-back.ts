@@ -8,6 +8,7 @@ import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { awaited, printAnswer, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
 
 const SETS_FAILED = 'Error reading stranded sets';
+const OVERWRITE = 'To overwrite a conflict, specify its path and pass its listed value in -cas.';
 
 export const PUT_BACK_FLAGS = flags({
   all: { kind: 'bool', usage: 'Put back every write that is ready.' },
@@ -91,7 +92,7 @@ function setsText(data: TreeMap): readonly (string | false)[] {
     ),
     sets.length === 0
       ? 'There are no stranded writes here or on a connected secondary.'
-      : 'Select a stranded set with -id.',
+      : 'Nothing was put back. Select a stranded set with -id.',
     data.get('awaits_former_primary') === true &&
       'The stranded writes of the former primary appear once it has rejoined this cluster.',
     ...rowsOf(data.get('unreachable')).map(
@@ -126,12 +127,14 @@ async function list(
         ...(has('name') && { name: 'Name' }),
         ...(has('reason') && { reason: 'Reason' }),
       }),
-      count('ready') > 0 && 'Specify the paths to put back, or use -all.',
       others > 0 && `Other changes, which cannot be put back: ${others}.`,
       ...rowsOf(data.get('left')).map((row) =>
         leftText(row, `"${call.program} operator dr stranded ${id}" on ${keeper}`),
       ),
       incompleteText(data),
+      count('conflict') > 0 && OVERWRITE,
+      count('ready') + count('conflict') > 0 &&
+        `This is only a list: it has put nothing back.${count('ready') > 0 ? ' Specify the paths to put back, or use -all.' : ''}`,
     ];
   });
   return 0;
@@ -167,8 +170,7 @@ async function putBack(
   const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
     `Writes put back: ${numberOf(data.get('put_back'))}.`,
-    results(data, 'conflict').length > 0 &&
-      'To overwrite a conflict, specify its path and pass its listed value in -cas.',
+    results(data, 'conflict').length > 0 && OVERWRITE,
     incompleteText(data),
   ]);
   if (call.terminal.format === 'table')

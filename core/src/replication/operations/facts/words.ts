@@ -28,3 +28,6 @@ export function daysSince(time: number, now: number): number {
 export function daysAgo(days: number): string {
   return `${days === 0 ? 'less than a day' : counted(days, 'day')} ago`;
 }
+
+/** Follows a suggested command with -dr-token, so that on-call does not call the key holders for it. */
+export const OR_BATCH_TOKEN = 'With a batch token in VAULT_TOKEN, such as the on-call token, omit -dr-token.';

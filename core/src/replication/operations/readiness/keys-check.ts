@@ -6,7 +6,8 @@ import { go, warn } from './check.ts';
 
 /** Half a year: people leave, and their shares with them. */
 const QUORUM_AGE_DAYS_MAX = 183;
-const REMEDY = 'Have the key holders run "holdfast operator dr token" on this cluster.';
+const REMEDY =
+  'With a valid token, a failover needs no key holders. To test the shares at another time, have them run "holdfast operator dr token" on this cluster.';
 export const UNTESTED_BY_AUTO_UNSEAL = 'and auto-unseal does not test them';
 
 export type KeyFacts = {

@@ -14,7 +14,7 @@ import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf, protectionText } from '../facts/protection.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { sourceWords } from '../facts/source.ts';
-import { daysAgo, daysSince, nameOf } from '../facts/words.ts';
+import { daysAgo, daysSince, nameOf, OR_BATCH_TOKEN } from '../facts/words.ts';
 import { DAMAGE_REMEDY, go, stop, warn, worstOf } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
@@ -137,8 +137,7 @@ function primaryChecks({ snapshot, stored }: ReadinessFacts): readonly Check[] {
   const lost = stored && lostWritesOf(snapshot, stored.promotion);
   if (lost?.state !== 'stranded') return [link];
   // A lost key version or revocation stays lost until an operator acts.
-  const remedy =
-    'Run "holdfast operator dr put-back" and "revived", then drop each set with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it.';
+  const remedy = `Run "holdfast operator dr revived -revoke". List the writes with "holdfast operator dr put-back", and put them back with -all or by path. Only when a set holds nothing that you still need, delete it with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it. ${OR_BATCH_TOKEN}`;
   return [link, warn('lag', 'lost writes', lost.summary, remedy)];
 }
 
@@ -203,7 +202,7 @@ function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
 }
 
 function drillCheck(drill: LastDrill | undefined, now: number): Check {
-  const remedy = 'Run "holdfast operator dr drill -dr-token=-" on this cluster.';
+  const remedy = `Run "holdfast operator dr drill -dr-token=-" on this cluster. ${OR_BATCH_TOKEN}`;
   if (drill === undefined) return warn('drill', '', 'No drill has run on this cluster.', remedy);
   const days = daysSince(drill.time, now);
   const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${daysAgo(days)}.`;

@@ -8,7 +8,7 @@ import { stepsAfterStandby } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import { clusterView } from '../facts/peers.ts';
 import { sourcePromotion } from '../facts/source.ts';
-import { nameAndAddressOf, nameOf } from '../facts/words.ts';
+import { nameAndAddressOf, nameOf, OR_BATCH_TOKEN } from '../facts/words.ts';
 import { automaticFailoverOf, automaticRows } from './automatic-text.ts';
 import type { Run } from './journal.ts';
 import { STEPS, stepsOf } from './steps.ts';
@@ -214,9 +214,10 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
       (peer) => `Run ${command('follow')} on ${nameAndAddressOf(peer)}, once it is up and unsealed.`,
     ),
     lost && `Revoke the revived credentials with ${command('revived -revoke')} on ${nameOf(primary)}.`,
-    lost && `Put the missing writes back with ${command('put-back')} on ${nameOf(primary)}.`,
+    lost && `List the missing writes with ${command('put-back')} on ${nameOf(primary)}.`,
+    lost && `Put them back with ${command('put-back -all')}, or by path, and resolve any conflicts.`,
     lost &&
-      `Then drop each stranded set with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it.`,
+      `Only when a stranded set holds nothing that you still need, delete it permanently with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it. ${OR_BATCH_TOKEN}`,
     present.cooldownUntil &&
       `Automatic failover is not armed before ${utc(present.cooldownUntil)}. To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
     run.workflow === 'follow' && `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
