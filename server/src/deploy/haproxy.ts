@@ -14,12 +14,13 @@ const CHECKS_PER_EPOCH = 120;
 /**
  * A former primary that cannot reach its successor still passes the health check. `proc.newest` is the highest epoch seen, scaled. It
  * counts down, because a cluster that was restored from an old backup has a lower epoch too. `iflt` takes a maximum, `ifgt` a minimum.
+ * A node without an epoch, such as one that is starting, changes neither.
  */
 const NEWEST_EPOCH_ONLY = `  # A primary fails the check until no higher epoch has passed it for ${CHECKS_PER_EPOCH} checks.
   http-check expect rstring '\\}\\s*$'
-  http-check set-var(check.epoch) int(0)
-  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${CHECKS_PER_EPOCH})
   http-check set-var(proc.newest) var(proc.newest),sub(1)
+  http-check set-var(check.epoch) var(proc.newest)
+  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${CHECKS_PER_EPOCH})
   http-check set-var(proc.newest,iflt) var(check.epoch)
   http-check set-var(proc.newest,ifgt) var(check.epoch),add(${CHECKS_PER_EPOCH})
   http-check set-var(check.refused) var(check.epoch),div(proc.newest),bool,iif(none,primary)
