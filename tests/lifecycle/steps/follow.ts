@@ -23,9 +23,9 @@ export const follow: Step = {
       const { role } = await (await other.active()).drStatus();
       assert.ok(role === 'fenced', `${other.name} is not fenced, but ${role}`);
     });
-    // The released versions issue no rejoin tokens.
-    const onCall = primary.software.isReleased ? undefined : deployment.production?.onCallToken;
-    await deployment.workflow('follow', { primary_token: onCall ?? primary.token });
+    await deployment.workflow('follow', {
+      primary_token: deployment.production?.onCallToken ?? primary.token,
+    });
     other.drToken = deployment.batchToken;
   },
 };
