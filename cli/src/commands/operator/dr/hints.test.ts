@@ -112,25 +112,15 @@ test('the list of put-back ends by saying that it has put nothing back', async (
   assert.match(await dr('put-back -id=1-a', answers), /has put nothing back.*-all\.\n$/);
 });
 
-test('stranded -drop asks only at a terminal, and explains an unknown set', async () => {
+test('stranded -drop explains an unknown set, and never stops a script that has a terminal', async () => {
   await using server = await fakeServer();
-  const sets = '/v1/sys/replication/dr/stranded';
-  server.answer(`GET ${sets}`, { status: 200, body: '{"data":{"sets":[{"id":"1-a","records":9}]}}' });
-  server.answer(`DELETE ${sets}/1`, { status: 204, body: '' });
-  for (const [args, input, deletes, expected] of [
-    [['1'], { typed: 'no\n' }, false, /^1 .*1-a, WAL entries: 9.*Nothing was dropped/s],
-    [['1'], { typed: 'yes\n' }, true, /^0 Success/],
-    [['-yes', '1'], { typed: '' }, true, /^0 Success.*\n$/],
-    [['1'], {}, true, /^0 Success.*\n$/],
-    [['2'], { typed: '' }, false, /^2 No stranded set: 2/],
-    [['2'], {}, true, /^2 No stranded set: 2/],
+  server.answer('DELETE /v1/sys/replication/dr/stranded/1', { status: 204, body: '' });
+  for (const [id, expected] of [
+    ['1', /^0 Success/],
+    ['2', /^2 No stranded set: 2/],
   ] as const) {
-    const host = pretendedHost({ env: { VAULT_ADDR: server.address }, ...input });
-    const code = await run(host, 'holdfast', ['operator', 'dr', 'stranded', '-drop', ...args]);
+    const host = pretendedHost({ env: { VAULT_ADDR: server.address }, typed: '' });
+    const code = await run(host, 'holdfast', ['operator', 'dr', 'stranded', '-drop', id]);
     assert.match(`${code} ${host.out()}${host.err()}`, expected);
-    assert.equal(
-      server.takeAsked().some(({ method }) => method === 'DELETE'),
-      deletes,
-    );
   }
 });

@@ -3,19 +3,16 @@ import { atMostOne } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
 import { ApiError } from '../../../client/errors.ts';
-import { type BaseCall, command } from '../../../command.ts';
+import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
-import { askShown } from '../../../input/hidden.ts';
 import { goValue } from '../../../output/go-format.ts';
 import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
-import { isList, isMap, numberOf, type Tree, textOf } from '../../../output/tree.ts';
-import { wrap } from '../../../output/wrap.ts';
-import { rowsOf } from './rows.ts';
+import { isList, isMap, type Tree } from '../../../output/tree.ts';
 import { DR_TOKEN_FLAG } from './secret-flag.ts';
 import { strandedElsewhere } from './status.ts';
-import { type StrandedClient, strandedClient } from './stranded/client.ts';
+import { strandedClient } from './stranded/client.ts';
 
 export const drStranded = command({
   name: 'operator dr stranded',
@@ -36,8 +33,8 @@ Usage: {program} operator dr stranded [options] [ID]
 
       $ {program} operator dr stranded export -id=122-9d10 > lost.jsonl
 
-  Permanently delete a stranded set, once it holds nothing that you need. At a
-  terminal, the command asks for confirmation:
+  Permanently delete a stranded set, once it holds nothing that you need. The
+  command does not ask for confirmation:
 
       $ {program} operator dr stranded -drop 122-9d10
 
@@ -52,19 +49,15 @@ Usage: {program} operator dr stranded [options] [ID]
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
     drop: { kind: 'bool', usage: 'Permanently delete the stranded set.' },
-    yes: { kind: 'bool', usage: 'Skip the confirmation prompt of -drop.' },
   }),
   output: ['format'],
   async run(call) {
     const id = atMostOne(call.args, '0-1');
     if (call.flags.drop && id === '')
       throw new Failure(1, 'Not enough arguments with -drop (expected 1, got 0)');
-    const stranded = await strandedClient(call);
-    const { client, base, explained } = stranded;
+    const { client, base, explained } = await strandedClient(call);
     const path = id === '' ? base : `${base}/${id}`;
     if (call.flags.drop) {
-      if (!call.flags.yes && !call.nonInteractive && call.host.stdin.isTerminal)
-        await confirmDrop(call, stranded, id);
       const dropped = client.delete(path).catch((error: unknown) => {
         throw error instanceof ApiError && error.status === 404 ? nothingToDrop(id) : error;
       });
@@ -84,32 +77,6 @@ Usage: {program} operator dr stranded [options] [ID]
     return 0;
   },
 });
-
-/** Throws Failure 1 unless the operator agrees. */
-async function confirmDrop(call: BaseCall, { client, base }: StrandedClient, id: string): Promise<void> {
-  // A token may allow the deletion but not the list. The deletion reports any other failure.
-  const list = (
-    await client
-      .forPreflight()
-      .read(base)
-      .catch(() => undefined)
-  )?.data;
-  const sets = ['sets', 'quarantined']
-    .flatMap((field) => rowsOf(list?.get(field)))
-    .filter((set) => textOf(set.get('id')).startsWith(id));
-  if (list && sets.length === 0) throw nothingToDrop(id);
-  const contents = sets.map(
-    (set) => `${textOf(set.get('id'))}, WAL entries: ${numberOf(set.get('records'))}`,
-  );
-  call.terminal.warn(
-    wrap(
-      `This permanently deletes the stranded set (${contents.join('; ') || id}). Its writes and revocations are lost, unless they were already put back or repeated on the primary.`,
-    ),
-  );
-  const answer = await askShown(call.host, { text: 'Type "yes" to drop it: ', to: 'stderr', optional: true });
-  if (answer.toLowerCase() !== 'yes')
-    throw new Failure(1, 'Nothing was dropped. Confirm with "yes", or add -yes.');
-}
 
 function nothingToDrop(id: string): Failure {
   return new Failure(
