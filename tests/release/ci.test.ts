@@ -9,7 +9,7 @@ test('this build keeps the statuses, exit codes, fields and labels of the last r
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts')], {
     encoding: 'utf8',
   });
-  // The check ran into a time limit before it had found any change.
+  // The check ran into a time limit, or a refusal of the release, before it had found any change.
   if (status === 3 && !stderr.includes(UNEXPECTED_EXIT)) throw new TimeoutError(stderr);
   assert.equal(status, 0, stdout + stderr);
   assert.ok(Number(/Compared (\d+) steps/.exec(stdout)?.[1]) > 3000, stdout);

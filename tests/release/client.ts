@@ -28,9 +28,10 @@ export class Client {
     );
   }
 
-  /** For a request that later steps depend on. Two equal refusals would leave those with nothing to compare. */
-  async must(request: Request): Promise<void> {
-    mustSucceed(request.line, await this.send(request));
+  must(request: Request): Promise<void> {
+    return this.#comparison.required(`${this.#stage}, ${request.line}`, (side) =>
+      side.send(this.#site, request),
+    );
   }
 
   post(path: string, body: Request['body'] = {}, keep: Keep = {}): Promise<void> {
@@ -43,8 +44,10 @@ export class Client {
     );
   }
 
-  async mustRun(line: string, keep?: Keep): Promise<void> {
-    mustSucceed(line, await this.run(line, keep));
+  mustRun(line: string, keep?: Keep): Promise<void> {
+    return this.#comparison.required(`${this.#stage}, holdfast ${line}`, (side) =>
+      side.run(this.#site, line, keep),
+    );
   }
 
   /** A command without effects, as a table and as JSON. */
@@ -65,11 +68,4 @@ export class Client {
     });
     assert.ok(facts.length > 0, `${this.#stage}: the release has no metrics`);
   }
-}
-
-function mustSucceed(line: string, { outcome, isUnknown, excerpt }: Observation): void {
-  assert.ok(
-    isUnknown || /^(?:status 2|exit code 0)/.test(outcome),
-    `the release refuses ${line}: ${excerpt}`,
-  );
 }

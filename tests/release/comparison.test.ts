@@ -52,3 +52,14 @@ test('a correction excuses only its own change, and fails once that is gone', as
     stale,
   ]);
 });
+
+test('a required step is a failed set-up if the release refuses it, and a change if this build does', async () => {
+  const refused = json({ errors: ['busy'] }, 503);
+  const [old, built] = [new Comparison(refused, EMPTY, []), new Comparison(EMPTY, refused, [])];
+  await assert.rejects(
+    old.required('step', async (side) => side),
+    { name: 'SetupError' },
+  );
+  await built.required('step', async (side) => side);
+  assert.deepEqual([old.hasChanges, built.hasChanges], [false, true]);
+});

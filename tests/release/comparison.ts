@@ -1,5 +1,6 @@
 /** Takes each step on the release and on the build under test, and collects what the build breaks. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SetupError } from '../../tools/retryable.ts';
 import { changesBetween, type Observation } from './observation.ts';
 
 export type Correction = {
@@ -45,6 +46,15 @@ export class Comparison<Side> {
   /** Returns what the release did. */
   async step(name: string, observe: Observe<Side>): Promise<Observation> {
     return this.#record(name, await this.onBoth(observe));
+  }
+
+  /** A step that later ones depend on. If the release refuses it, they would have nothing to compare, which is no fault of this build. */
+  async required(name: string, observe: Observe<Side>): Promise<void> {
+    const both = await this.onBoth(observe);
+    const [{ outcome, isUnknown, excerpt }] = both;
+    if (!isUnknown && !/^(?:status 2|exit code 0)/.test(outcome))
+      throw new SetupError(`the release refuses ${name}: ${excerpt}`);
+    this.#record(name, both);
   }
 
   /** A step without effects. It is repeated while the sides differ, because background work may be ahead on one of them. */
