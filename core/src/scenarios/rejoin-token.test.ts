@@ -105,5 +105,5 @@ test('a DR secondary does not follow a primary that has its history, but not its
   const { sites, a, b } = await Sites.pair();
   const token = (await a.write(`${DR}/primary/secondary-token`, { id: 'again' })).text('wrap_info.token');
   t.mock.method(a.vault.core.barrier, 'lineageMac', () => new Uint8Array(32));
-  await assert.rejects(sites.settle(b.operate('update-primary', { token })), /no history in common/);
+  await assert.rejects(sites.settle(b.operate('update-primary', { token })), /does not have the keys/);
 });

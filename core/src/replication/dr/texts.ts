@@ -58,6 +58,8 @@ export const TEXT = {
     'this secondary has shown the replication keys before, and now presents only a certificate',
   stranger:
     'the data of this cluster has no history in common with that primary; disable replication here and enable it as a secondary, which replaces all data',
+  unprovenPrimary:
+    'that primary does not have the keys of this replication set; check where the activation token came from',
   outdated:
     'that cluster is not the latest primary of this replication set: another one was promoted after it',
   reindexDamaged:

@@ -116,9 +116,10 @@ export async function linkThatAnswers(
     repairing: ledger.repairing(),
     mustCompare: false,
   });
-  // The set's ID and its epochs are no secrets, so anybody could claim them.
-  if (way === 'stranger' || !isProven(dr.deps.barrier, welcome)) throw badRequest(TEXT.stranger);
+  if (way === 'stranger') throw badRequest(TEXT.stranger);
   if (way === 'outdated') throw badRequest(TEXT.outdated);
+  // The set's ID and its epochs are no secrets, so anybody could claim them.
+  if (!isProven(dr.deps.barrier, welcome)) throw badRequest(TEXT.unprovenPrimary);
   const answered = {
     ...withAddressesOf(link, welcome),
     primaryClusterId: welcome.clusterId,
