@@ -23,8 +23,7 @@ test('subscribers learn of a backup, its restore test and its failure', async (t
   for (const name of world.files('.snap')) writeFileSync(join(world.folder, name), 'damaged');
   await a.task('verify');
   await until('the failure is sent', async () => seen.size >= 4);
-  assert.deepEqual(
-    [...seen],
-    ['backup/completed main', 'backup/verified main', 'backup/window-shrunk main', 'backup/failed main'],
-  );
+  assert.deepEqual([...seen].slice(0, 2), ['backup/completed main', 'backup/verified main']);
+  // Their order depends on whether a listing or the restore test finds the damage first.
+  assert.deepEqual([...seen].slice(2).sort(), ['backup/failed main', 'backup/window-shrunk main']);
 });
