@@ -55,6 +55,7 @@ export class Node {
   readonly #log: Log;
   #state: State;
   #isRenewingTls = false;
+  #roleAtStop: NodeState = 'sealed';
 
   constructor(deps: NodeDeps, initialized: boolean) {
     this.#deps = deps;
@@ -67,6 +68,8 @@ export class Node {
   #become(next: State): void {
     assertTransition(this.#state.kind, next.kind);
     const before = this.cluster()?.identity?.clusterName;
+    if (this.isRunning() && this.unloadedRole() === undefined)
+      this.#roleAtStop = roleState(this.#core.replication);
     this.#state = next;
     // The metrics keep the name for the time when this node is sealed.
     const cluster = this.cluster()?.identity?.clusterName;
@@ -404,6 +407,13 @@ export class Node {
     if (state.kind === 'retired') return 'standby';
     if (this.#core.barrier.sealed()) return state.kind === 'changing-role' ? state.before : 'sealed';
     return this.isServing() ? roleState(this.#core.replication) : this.#ha.idleState;
+  }
+
+  /** What this node passes for while its DR role is not loaded, and so reads as `disabled`. Undefined at other times. */
+  unloadedRole(): NodeState | undefined {
+    const { kind } = this.#state;
+    if (kind === 'unsealing') return 'sealed';
+    return kind === 'stopped' || kind === 'sealing' || kind === 'retired' ? this.#roleAtStop : undefined;
   }
 
   /** Whether this node answers for its cluster. A role change only delays requests. */

@@ -345,3 +345,44 @@ test('without the witness, the secondary leaves a silent leader in time to grant
   await replaceActive(a);
   await put(a, 'k', '1');
 });
+
+test('a node passes standbyok through a step-down and an unseal only in the primary', async () => {
+  const { a, b } = await pair({ autoSeals: true });
+  await order(a, 'primary/enable');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  const health = async (cluster: SeveralNodes, node: Node) =>
+    (await cluster.ask(node, 'read', 'sys/health', {}, '', { query: { standbyok: ['true'] } })).status;
+
+  for (const [cluster, expected] of [
+    [a, 200],
+    [b, 472],
+  ] as const) {
+    const node = cluster.active() as Node;
+    const { core } = node.vault;
+    node.pause();
+    const steppedDown = core.stepDown();
+    // One call to the storage at a time, until the old vault has given up its keys.
+    await cluster.until('the vault is retired', () => {
+      if (core.barrier.sealed()) return true;
+      node.resume();
+      node.pause();
+      return false;
+    });
+    assert.equal(await health(cluster, node), expected);
+    node.resume();
+    await cluster.settle(steppedDown);
+  }
+
+  const starting = await b.start('b4');
+  const seen = new Set<number>();
+  await b.until('it knows its role', () => {
+    starting.resume();
+    starting.pause();
+    void health(b, starting).then((status) => seen.add(status));
+    return seen.has(472);
+  });
+  assert.deepEqual([...seen], [503, 472]);
+  await a.close();
+  await b.close();
+});

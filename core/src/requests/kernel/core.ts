@@ -141,6 +141,8 @@ export interface Core {
   roleChange?(): Promise<void> | undefined;
   /** Whether this node is a standby that serves reads now. */
   servesReads?(): boolean;
+  /** What a standby passes for before it has loaded its DR role, and after it has dropped it. */
+  unloadedRole?(): NodeState | undefined;
   readonly ha: HaState;
   /** Absent on a lone Raft node, and with other storage. */
   readonly raft?: RaftCluster;

@@ -78,7 +78,7 @@ function passesFor(core: Core, standing: Standing, fields: HealthFields): Health
   if (state !== 'standby' || cluster !== 'active') return cluster;
   if (servesReads) return flagValue(fields.perfstandbyok) ? 'active' : 'performance-standby';
   return flagValue(fields.standbyok) || (performanceStandby && flagValue(fields.perfstandbyok))
-    ? 'active'
+    ? (core.unloadedRole?.() ?? 'active')
     : 'standby';
 }
 
