@@ -8,8 +8,8 @@ import { GENERATED_NOTICE, LAYOUT } from './layout.ts';
 /** The addresses of a cloud's load balancer change. */
 const RESOLVERS = '\nresolvers system\n  parse-resolv-conf\n';
 
-/** A site of three nodes passes four checks a second, so this is about 30 s: longer than an election at the newer primary. */
-const CHECKS_PER_EPOCH = 120;
+/** A site of three nodes passes five checks a second, so this is about 30 s: longer than an election at the newer primary. */
+const CHECKS_PER_EPOCH = 150;
 
 /**
  * A former primary that cannot reach its successor still passes the health check. `proc.newest` is the highest epoch seen, scaled. It
@@ -26,6 +26,10 @@ const NEWEST_EPOCH_ONLY = `  # A primary fails the check until no higher epoch h
   http-check set-var(check.refused) var(check.epoch),div(proc.newest),bool,iif(none,primary)
   http-check expect on-error "a newer primary exists" ! string-lf '"replication_dr_mode":"%[var(check.refused)]"'`;
 
+/** A node that has not loaded its role reports the same as a new cluster. */
+const REPLICATED_ONLY = `
+  http-check expect on-error "DR replication is disabled" rstring '"replication_dr_mode":"(primary|secondary)"'`;
+
 export function haproxyConfig(description: Description): string {
   const { sites, loadBalancers, publicAddr } = description;
   const name = publicHost(description);
@@ -40,16 +44,18 @@ export function haproxyConfig(description: Description): string {
       return `  server ${host} ${address} verifyhost ${verified}${site.kubernetes ? ' resolvers system' : ''}`;
     }),
   );
-  const backend = (label: string, query: string) => `backend ${label}
+  const backend = (label: string, query: string, condition: string) => `backend ${label}
   option httpchk
   http-check send meth GET uri /v1/sys/health${query} hdr X-Vault-Request true
-  http-check expect status 200
+  http-check expect status 200${condition}
 ${NEWEST_EPOCH_ONLY}
 ${servers.join('\n')}`;
   return `${GENERATED_NOTICE}# For HAProxy 2.6 or newer.
 global
   set-var proc.newest int(0)
   default-path config
+  # Until its first check, every node counts as healthy.
+  max-spread-checks 50ms
   log stdout format short daemon notice
   presetenv HOLDFAST_BIND ${hostPortText({ host: bound, port })}
   # systemd starts HAProxy as root.
@@ -79,13 +85,17 @@ defaults
 
 frontend holdfast
   bind "$HOLDFAST_BIND"
-  use_backend standby if { nbsrv(active) eq 0 }
-  default_backend active
+  use_backend active if { nbsrv(active) gt 0 }
+  use_backend standby if { nbsrv(standby) gt 0 }
+  default_backend fallback
 
 # Only the active node of the primary passes this check.
-${backend('active', '')}
+${backend('active', '', REPLICATED_ONLY)}
 
 # During an election, the other nodes of the primary accept requests and forward them.
-${backend('standby', '?standbyok=true&perfstandbyok=true')}
+${backend('standby', '?standbyok=true&perfstandbyok=true', REPLICATED_ONLY)}
+
+# A cluster without DR replication, such as a rebuilt site, gets clients only while there is no primary.
+${backend('fallback', '', '')}
 `;
 }

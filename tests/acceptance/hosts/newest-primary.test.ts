@@ -1,4 +1,4 @@
-/** The generated HAProxy configuration, in front of two primaries that cannot reach each other. */
+/** The generated HAProxy configuration, in front of two clusters that both report themselves as healthy. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -11,7 +11,7 @@ import { callApi } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { startBalancer } from '../../../tools/cluster/production/balancer.ts';
-import { type Cleanup, promote, type Site, startPair } from '../site.ts';
+import { type Cleanup, promote, type Site, startPair, startSite } from '../site.ts';
 
 /** Gives a function that names the cluster which a new connection reaches. */
 async function balance(t: Cleanup, sites: readonly [Site, Site]): Promise<() => Promise<string | undefined>> {
@@ -72,4 +72,21 @@ test('HAProxy avoids a former primary that was never fenced, until the newer one
 
   await b.node.stop('SIGKILL');
   await until('clients reach the only primary', async () => (await reached()) === a.node.name);
+});
+
+test('HAProxy prefers the primary to a new cluster, and keeps it when its replication is disabled', async (t) => {
+  const [a, rebuilt] = await Promise.all([startSite(t, 'a'), startSite(t, 'rebuilt')]);
+  await a.must('POST', 'sys/replication/dr/primary/enable');
+  const reached = await balance(t, [a, rebuilt]);
+  let inARow = 0;
+  await until('only the primary gets clients', async () => {
+    inARow = (await reached()) === a.node.name ? inARow + 1 : 0;
+    return inARow === 10;
+  });
+
+  await rebuilt.node.stop();
+  await a.must('POST', 'sys/replication/dr/primary/disable');
+  // Two failed checks take it out of the backends of a primary.
+  await pause(2500);
+  await until('clients reach the only cluster', async () => (await reached()) === a.node.name);
 });
