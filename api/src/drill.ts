@@ -2,6 +2,9 @@
 
 export type DrillStep = 'copy' | 'promote' | 'checks' | 'hold' | 'discard';
 
+/** The `error` of a drill that a step-down, a promotion or a seal has cancelled. */
+export const DRILL_INTERRUPTED = 'the DR secondary changed its role or was sealed during the drill';
+
 export type DrillCheck = {
   readonly name: string;
   /** The server saw the outcome itself, or the operator reported it. */

@@ -5,6 +5,7 @@ import { existsSync, globSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as openpgp from 'openpgp';
+import { DRILL_INTERRUPTED } from '../../../api/src/drill.ts';
 import { ADMIN_POLICY } from '../../../api/src/operator-policies.ts';
 import { ApiError, TransportError } from '../../../cli/src/client/errors.ts';
 import { DR, type NodeRequest, sender } from '../../../cli/src/commands/operator/deploy/up/requests.ts';
@@ -291,7 +292,7 @@ test('a run that must not begin changes no server', async (t) => {
   });
 });
 
-test('a run reports a shortened on-call token, outlasts a failed connection, and needs the token to finish', async (t) => {
+test('a run reports a shortened on-call token, outlasts a failed connection and an interrupted drill, and needs the token to finish', async (t) => {
   const pair = await smallPair(t, 'static');
   await pair.interrupted(before('auth/token/roles/on-call'));
   const token = pair.state().sites[0].keys?.rootToken ?? assert.fail();
@@ -307,7 +308,10 @@ test('a run reports a shortened on-call token, outlasts a failed connection, and
       onCall = pair.read(LAYOUT.onCallToken);
       rmSync(join(pair.folder, LAYOUT.onCallToken));
     }
-    return pair.send<T>(request);
+    const response = await pair.send<T>(request);
+    if (path.includes('drill/record/') && isFirst('drill'))
+      Object.assign(Object(response).data.record, { passed: false, error: DRILL_INTERRUPTED });
+    return response;
   };
   await assert.rejects(pair.up({ send }), /on-call-token must hold a valid on-call token/);
   assert.match(pair.output(), /WARNING: The on-call token: .*24h/s);

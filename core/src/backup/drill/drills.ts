@@ -1,5 +1,5 @@
 /** The drills of this standby, one at a time. A real promotion or a seal cancels a drill and never waits for it. */
-import type { DrillCheck, DrillStatus } from '@holdfast/api/drill';
+import { DRILL_INTERRUPTED, type DrillCheck, type DrillStatus } from '@holdfast/api/drill';
 import { toBase64 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration } from '../../base/time.ts';
@@ -68,7 +68,7 @@ export class Drills {
   }
 
   stop(): void {
-    this.#running?.cancel('the DR secondary changed its role or was sealed during the drill');
+    this.#running?.cancel(DRILL_INTERRUPTED);
   }
 
   stopped(): Promise<void> {

@@ -1,6 +1,6 @@
 /** The first restore test and the first drill. */
 import { type BackupRow, type BackupStatus, NODE_ACCESS_TEXT } from '@holdfast/api/backup';
-import type { DrillStatus, SignedDrill } from '@holdfast/api/drill';
+import { DRILL_INTERRUPTED, type DrillStatus, type SignedDrill } from '@holdfast/api/drill';
 import { Failure } from '../../../../failure.ts';
 import { recordText } from '../../dr/drill/print.ts';
 import { onCallToken, passwordOf } from './access.ts';
@@ -68,7 +68,8 @@ export async function runDrill(secondary: Cluster): Promise<void> {
   const signed = await secondary
     .read<SignedDrill>(`${DR}/drill/record/${data.id}`, token)
     .catch(allowing(404));
-  if (signed === undefined) throw new Pending('the drill was interrupted');
+  if (signed === undefined || signed.record.error === DRILL_INTERRUPTED)
+    throw new Pending('the drill was interrupted');
   if (!signed.record.passed) throw new Failure(2, recordText(signed.record));
 }
 
