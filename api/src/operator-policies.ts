@@ -12,6 +12,8 @@ export type OnCallNeed = {
   readonly task: string;
   /** As in a policy: `+` is one segment, and a final `*` any suffix. Each path occurs once. */
   readonly path: string;
+  /** One path that the pattern matches, which stands for all in a check. */
+  readonly samplePath: string;
   readonly capabilities: readonly OperatorCapability[];
 };
 
@@ -139,7 +141,12 @@ const CONSTRAINTS: Readonly<Record<string, string>> = {
 };
 
 export const ON_CALL_NEEDS: readonly OnCallNeed[] = Object.entries(TASKS).flatMap(([task, rules]) =>
-  Object.entries(rules).map(([path, capabilities]) => ({ task, path, capabilities })),
+  Object.entries(rules).map(([path, capabilities]) => ({
+    task,
+    path,
+    samplePath: path.replace(/(?<=[^/])\*$/, '').replace(/[+*]/g, 'any'),
+    capabilities,
+  })),
 );
 
 /** The name of the policy, and of the token role. */

@@ -29,7 +29,7 @@ const GENERATED_HEADER = ADMIN_POLICY.slice(0, ADMIN_POLICY.indexOf('\n'));
 
 /** Administrators who can write `default` can repair everything else. */
 const NEEDS = [
-  { name: ADMIN, path: `${ACL}default`, capabilities: ['update'] },
+  { name: ADMIN, samplePath: `${ACL}default`, capabilities: ['update'] },
   ...ON_CALL_NEEDS.map((need) => ({ name: ON_CALL, ...need })),
 ];
 
@@ -108,9 +108,7 @@ export async function checkDefaultPolicy(
   text: string,
 ): Promise<void> {
   if (text.trim() === (await policyOf(target, 'default'))) return;
-  const problems = await inParallel(NEEDS, async ({ name, path: pattern, capabilities }) => {
-    // One path that the pattern matches stands for all.
-    const path = pattern.replace(/(?<=[^/])\*$/, '').replace(/[+*]/g, 'any');
+  const problems = await inParallel(NEEDS, async ({ name, samplePath: path, capabilities }) => {
     const added = await ruleOf(target, text, path);
     const own = added && (await ruleOf(target, policies.get(name) ?? '', path));
     if (added === undefined || own === undefined) return undefined;

@@ -67,9 +67,8 @@ export function withTokenChecks(
 }
 
 function rightsChecks(acl: Acl): readonly NodeCheck[] {
-  const gaps = ON_CALL_NEEDS.flatMap(({ task, path, capabilities }) => {
-    // One path that the pattern matches stands for all.
-    const granted = acl.capabilities(path.replace(/(?<=[^/])\*$/, '').replace(/[+*]/g, 'any'));
+  const gaps = ON_CALL_NEEDS.flatMap(({ task, path, samplePath, capabilities }) => {
+    const granted = acl.capabilities(samplePath);
     const lacking = acl.root ? [] : capabilities.filter((capability) => !granted.includes(capability));
     return lacking.length === 0 ? [] : [{ task, text: `${lacking.join(', ')} on ${path}` }];
   });
