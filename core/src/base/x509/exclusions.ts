@@ -3,7 +3,7 @@
  * covers the host, a name with a trailing dot, a mailbox or URI in a subdomain, and a URI whose host is no domain name (RFC 5280,
  * 4.2.1.10). Go refuses these too.
  */
-import { matchesAny } from '../glob.ts';
+import { matchesAny } from '@holdfast/api/glob';
 import type { Certificate } from './certificate.ts';
 
 /** The first such name of `certificate` under the exclusions of `authority`. */

@@ -6,6 +6,7 @@
  * up, a denial winning. What no rule names is denied. Where a handler ignores the letter case of a name, so do the rules.
  */
 
+import { matchesAny } from '@holdfast/api/glob';
 import {
   matchesPath,
   moreSpecific,
@@ -13,7 +14,6 @@ import {
   parsePattern,
   reachesBelow,
 } from '@holdfast/api/policy-pattern';
-import { matchesAny } from '../../base/glob.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { atOnce, type Steps } from '../../base/pace.ts';
 import type {

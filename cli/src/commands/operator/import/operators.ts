@@ -2,6 +2,7 @@
  * A generated deployment has no root token, so nobody could repair what an import does to its operators' access. No run replaces
  * or restricts that access, and no imported item gets the operators' policies in place of the source's of the same names.
  */
+import { matchesAny } from '@holdfast/api/glob';
 import { isSet } from '@holdfast/api/import-rule';
 import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_NEEDS, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
 import { moreSpecific, parsePattern } from '@holdfast/api/policy-pattern';
@@ -78,7 +79,7 @@ export function isKept(
 
 /** Throws ItemFailure for an item that would hand out a policy of the operators. `names` are those that it lists. */
 export function checkGrants({ differing }: Operators, item: TreeMap, names: readonly string[]): void {
-  const lists = (field: string, name: string) => textsOf(item.get(field)).some((glob) => fits(glob, name));
+  const lists = (field: string, name: string) => matchesAny(textsOf(item.get(field)), name);
   const granted = differing.find(
     (name) =>
       (names.some((one) => one.trim().toLowerCase() === name) || lists('allowed_policies_glob', name)) &&
@@ -163,8 +164,4 @@ async function visible(server: Server, path: string): Promise<TreeMap> {
 function isSame(a: TreeMap, b: TreeMap): boolean {
   const settings = (item: TreeMap) => compactJson(new Map([...item].filter(([, value]) => isSet(value))));
   return settings(a) === settings(b);
-}
-
-function fits(glob: string, name: string): boolean {
-  return new RegExp(`^${glob.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`).test(name);
 }

@@ -1,7 +1,8 @@
 /** Which role lets a certificate in. */
+
+import { matchesAny } from '@holdfast/api/glob';
 import { equalConstantTime, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { matchesAny } from '../../../base/glob.ts';
 import { statusAfter } from '../../../base/outage.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { type Certificate, extensionText, readCertificate } from '../../../base/x509/certificate.ts';

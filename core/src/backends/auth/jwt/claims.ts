@@ -1,6 +1,6 @@
 /** Claims by name or by JSON pointer (RFC 6901), and whether they are what a role asks for. */
 
-import { matchesAny } from '../../../base/glob.ts';
+import { matchesAny } from '@holdfast/api/glob';
 import { pointerPath, valueAt } from '../../../base/json-pointer.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Claims } from '../jose/signed-token.ts';

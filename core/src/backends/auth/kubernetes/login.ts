@@ -6,8 +6,8 @@
  */
 
 import { kubernetesLogin } from '@holdfast/api/endpoints/kubernetes';
+import { matchesAny } from '@holdfast/api/glob';
 import { pastedText } from '@holdfast/api/text';
-import { matchesAny } from '../../../base/glob.ts';
 import { sameJson } from '../../../base/json.ts';
 import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';

@@ -1,7 +1,7 @@
 /** Making a token for a caller of auth/token/create*: every rule of Vault's token store in order. */
 
 import type { tokenCreate } from '@holdfast/api/endpoints/auth-token';
-import { matchesAny } from '../../../base/glob.ts';
+import { matchesAny } from '@holdfast/api/glob';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { sameNamespace } from '../../../base/namespace.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';

@@ -1,5 +1,5 @@
 /** Which policies a token made through auth/token carries, or why it may not be made. */
-import { matchesAny } from '../../../base/glob.ts';
+import { matchesAny } from '@holdfast/api/glob';
 import { badRequest } from '../../../base/refusal.ts';
 import { NON_ASSIGNABLE_POLICIES } from '../../../model/policy/names.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { matchesAny } from '../../../base/glob.ts';
+import { matchesAny } from '@holdfast/api/glob';
 import type { Json } from '../../../model/logical/request.ts';
 import { HOUR_MS, tokenEndpoints } from '../../../testing/backends/token.ts';
 import { newTokenPolicies } from './new-policies.ts';

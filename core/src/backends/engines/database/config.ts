@@ -6,9 +6,9 @@ import {
   databaseConnection,
   databaseConnections,
 } from '@holdfast/api/endpoints/database';
+import { matchesAny } from '@holdfast/api/glob';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '../../../base/database-url.ts';
 import { DatabaseFailure } from '../../../base/databases.ts';
-import { matchesAny } from '../../../base/glob.ts';
 import { OUTAGE_STATUS } from '../../../base/outage.ts';
 import { badRequest, notFound, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';

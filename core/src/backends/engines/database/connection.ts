@@ -1,8 +1,8 @@
 /** A connection as it is stored. The password of its root user has an entry of its own (password.ts). */
 import type { Fields } from '@holdfast/api';
 import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
+import { matchesAny } from '@holdfast/api/glob';
 import { isAmbiguousUrl } from '../../../base/database-url.ts';
-import { matchesAny } from '../../../base/glob.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';

@@ -1,8 +1,8 @@
 /** Which host names, addresses and mailboxes a role allows. Letter case means nothing in a domain. */
 
+import { matchesAny } from '@holdfast/api/glob';
 import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { inRanges } from '../../../base/cidr.ts';
-import { matchesAny } from '../../../base/glob.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { OtherName } from '../../../base/x509/names.ts';
 import { isObjectId } from '../../../base/x509/write-values.ts';

@@ -1,10 +1,10 @@
 /** The subject and the alternative names of a certificate: those that request and CSR ask for, if the role allows each. */
 
 import type { WISH_FIELDS } from '@holdfast/api/endpoints/pki-fields';
+import { matchesAny } from '@holdfast/api/glob';
 import type { Bytes } from '../../../base/bytes.ts';
 import { addressBytes } from '../../../base/cidr.ts';
 import type { Env } from '../../../base/env.ts';
-import { matchesAny } from '../../../base/glob.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Names, NO_NAMES, type OtherName, writeNames, writeSubject } from '../../../base/x509/names.ts';

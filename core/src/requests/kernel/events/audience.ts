@@ -8,8 +8,8 @@
  *   -   A filter sees only allowed events, or its running time would tell of hidden paths.
  */
 
+import { matchesAny } from '@holdfast/api/glob';
 import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
-import { matchesAny } from '../../../base/glob.ts';
 import {
   isWithin,
   type Namespace,

@@ -6,7 +6,7 @@
  *   -   One throttled task serves all subscribers, a page at a time. Tenants take turns.
  *   -   Each page is authorized in a transaction of its own, just before it is sent.
  */
-import { matchesAny } from '../../../base/glob.ts';
+import { matchesAny } from '@holdfast/api/glob';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
