@@ -2,12 +2,12 @@
  * Peer RPC: one request and one response between two clusters, over the cluster port. A workflow
  * therefore needs no network route or CA that replication does not already need.
  *
- * Each message is JSON under AES-256-GCM. Its key is the lineage MAC of a fresh salt, so it is used once and the zero nonce
- * cannot repeat. A stolen certificate can neither read nor forge a message. A response is bound to its request's salt.
+ * Each message is encrypted under a key from the lineage MAC, so a stolen certificate can neither read nor forge one.
+ * A response is bound to its request's salt.
  */
 
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
-import { type Bytes, concat, EMPTY, text, utf8 } from '../../base/bytes.ts';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { CONNECT_MS_MAX, DEMOTE_DRAIN_MS_MAX, REQUESTS_DRAIN_MS_MAX } from '../../base/limits.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
@@ -19,6 +19,7 @@ import { expectFrame } from '../link/frames/channel.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Connection, ReplicationNetwork } from '../link/network.ts';
 import { addressesOf, materialOf, type PrimaryLink } from '../link/primary-link.ts';
+import { openSalted, type SaltedKeys, sealSalted } from '../link/salted-aead.ts';
 import { ALPN_DR, type Channel, channelOver } from './protocol/frames.ts';
 import type { RpcFrame } from './protocol/handshake.ts';
 import type { Peer } from './rows.ts';
@@ -86,8 +87,6 @@ type Reply<R> = { readonly answer: R } | { readonly declined: string };
 
 /** An input of the key derivation, and so part of the wire format. */
 const LABEL = 'holdfast errand v1\n';
-const SALT_BYTES = 16;
-const NONCE_BYTES = 12;
 /** In a switchover the primary calls the target and drains its requests and connections before it can decline. */
 const RESPONSE_MS_MAX: number = 2 * CONNECT_MS_MAX + REQUESTS_DRAIN_MS_MAX + DEMOTE_DRAIN_MS_MAX;
 
@@ -149,25 +148,18 @@ export async function reply(
   await channel.sendWithin(encrypt(deps, response, frame.salt), CONNECT_MS_MAX);
 }
 
-function keyOf({ env, barrier }: Deps, salt: Bytes) {
-  return env.crypto.aeadKey(barrier.lineageMac(concat(utf8(LABEL), salt)));
+function keysOf({ env, barrier }: Deps): SaltedKeys {
+  return { env, label: LABEL, mac: (input) => barrier.lineageMac(input) };
 }
 
 /** `requestSalt` is empty in a request. */
 function encrypt(deps: Deps, message: PeerRequest | Reply<PeerResponse>, requestSalt: Bytes): RpcFrame {
-  const salt = deps.env.entropy.bytes(SALT_BYTES);
-  const sealed = keyOf(deps, salt).seal(
-    new Uint8Array(NONCE_BYTES),
-    utf8(JSON.stringify(message)),
-    requestSalt,
-  );
-  return { kind: 'rpc', salt, sealed };
+  return { kind: 'rpc', ...sealSalted(keysOf(deps), message, requestSalt) };
 }
 
-function decrypt<T>(deps: Deps, { salt, sealed }: RpcFrame, requestSalt: Bytes): T {
-  const plain = keyOf(deps, salt).open(new Uint8Array(NONCE_BYTES), sealed, requestSalt);
-  if (plain === undefined)
+function decrypt<T>(deps: Deps, frame: RpcFrame, requestSalt: Bytes): T {
+  const message = openSalted<T>(keysOf(deps), frame, requestSalt);
+  if (message === undefined)
     throw new MalformedFrame('a peer RPC is not encrypted with the keys of this lineage');
-  // Only `encrypt` on a cluster with this keyring produces what decrypts here.
-  return JSON.parse(text(plain)) as T;
+  return message;
 }
