@@ -283,6 +283,7 @@ function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Moun
   const at = `sys/${table.folder}${path}`;
   if (sys.report.isMissing(at)) {
     if (own === undefined || (table.prefix !== '' && sys.holds.operators?.logins.has(path))) return undefined;
+    if (sys.ownAccess?.logsInAt(mount)) return undefined;
     sys.holds.hold(mount, at);
   }
   const isReady = own

@@ -14,6 +14,7 @@ import {
 import { bringMounts } from './mounts.ts';
 import { bringNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
 import { operatorsOf } from './operators.ts';
+import { OwnAccess } from './own-access.ts';
 import { identity } from './parts/identity.ts';
 import { policies, quotas, reportCredentials, reportTheRest, settingsOf } from './parts/system.ts';
 import { storageOf } from './raw-storage.ts';
@@ -51,7 +52,8 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
     ? await orFail('Error reading the source server', storageOf(source))
     : undefined;
   const operators = await orFail('Error checking the servers', operatorsOf(source, target, origin));
-  const run: Run = { ...begun, storage, holds: new Holds(report, operators) };
+  const ownAccess = await orFail('Error checking the servers', OwnAccess.of(begun));
+  const run: Run = { ...begun, storage, ownAccess, holds: new Holds(report, operators) };
   await mustKeepRaw(run).catch((error: unknown) => {
     throw error instanceof ItemFailure ? new Failure(1, error.message) : error;
   });
@@ -132,7 +134,7 @@ async function isHoldfast(server: Server): Promise<boolean> {
 }
 
 async function check(
-  { source, target, origin, readsRaw }: Omit<Run, 'storage' | 'holds'>,
+  { source, target, origin, readsRaw }: Omit<Run, 'storage' | 'holds' | 'ownAccess'>,
   cluster: string,
 ): Promise<void> {
   const here = await identify(target);

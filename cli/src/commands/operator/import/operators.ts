@@ -5,11 +5,11 @@
 import { matchesAny } from '@holdfast/api/glob';
 import { isSet } from '@holdfast/api/import-rule';
 import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_NEEDS, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
-import { moreSpecific, parsePattern } from '@holdfast/api/policy-pattern';
 import { compactJson } from '../../../output/json.ts';
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { Journal } from './journal.ts';
 import { inParallel } from './parallel.ts';
+import { ACL, overrides, ruleOf } from './policy-rules.ts';
 import { Denied, ItemFailure, type Server } from './server.ts';
 
 /** What the root namespace of a generated deployment has before a run. */
@@ -22,7 +22,6 @@ export type Operators = {
   readonly logins: ReadonlyMap<string, string>;
 };
 
-const ACL = 'sys/policies/acl/';
 const AUTH = 'sys/auth/';
 const ROLE = `auth/token/roles/${ON_CALL}`;
 const ENFORCEMENTS = 'identity/mfa/login-enforcement/';
@@ -113,14 +112,28 @@ export async function checkDefaultPolicy(
     const added = await ruleOf(target, text, path);
     const own = added && (await ruleOf(target, policies.get(name) ?? '', path));
     if (added === undefined || own === undefined) return undefined;
-    const precedence = moreSpecific(added.pattern, own.pattern);
-    const isNarrower = capabilities.some((capability) => !added.capabilities.includes(capability));
-    return (precedence >= 0 && added.restricts) || (precedence > 0 && isNarrower)
+    return overrides(added, own, capabilities)
       ? `its rule for ${added.pattern.text} would override this deployment's policy "${name}"; move the rule to another policy on the source server`
       : undefined;
   });
   const problem = problems.find((one) => one !== undefined);
   if (problem !== undefined) throw new ItemFailure(problem);
+}
+
+/** A token may be limited to the mounts that it imports. What it cannot read here, it does not replace either. */
+export async function visible(server: Server, path: string): Promise<TreeMap> {
+  try {
+    return mapOf(await server.read(path));
+  } catch (error) {
+    if (!(error instanceof Denied)) throw error;
+    return new Map();
+  }
+}
+
+export function isSame(a: TreeMap, b: TreeMap): boolean {
+  const settings = (item: TreeMap) =>
+    compactJson(new Map([...item].filter(([, value]) => isSet(value)).sort(([x], [y]) => (x < y ? -1 : 1))));
+  return settings(a) === settings(b);
 }
 
 /** Operators may edit the generated policy. The on-call role and a run without a root token then identify the deployment. */
@@ -137,31 +150,6 @@ async function isGenerated(target: Server, origin: string): Promise<boolean> {
   );
 }
 
-async function ruleOf(target: Server, policy: string, path: string) {
-  if (policy === '') return undefined;
-  const found = await target.write('sys/policies/check', { policy, path });
-  const rule = found.get('rule');
-  if (typeof rule !== 'string') return undefined;
-  const capabilities = textsOf(found.get('capabilities'));
-  const restricts = capabilities.includes('deny') || found.get('constrained') === true;
-  return { pattern: parsePattern(rule), capabilities, restricts };
-}
-
 async function policyOf(server: Server, name: string): Promise<string> {
   return textOf((await visible(server, ACL + name)).get('policy')).trim();
-}
-
-/** A token may be limited to the mounts that it imports. What it cannot read here, it does not replace either. */
-async function visible(server: Server, path: string): Promise<TreeMap> {
-  try {
-    return mapOf(await server.read(path));
-  } catch (error) {
-    if (!(error instanceof Denied)) throw error;
-    return new Map();
-  }
-}
-
-function isSame(a: TreeMap, b: TreeMap): boolean {
-  const settings = (item: TreeMap) => compactJson(new Map([...item].filter(([, value]) => isSet(value))));
-  return settings(a) === settings(b);
 }

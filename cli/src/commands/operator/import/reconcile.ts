@@ -88,8 +88,8 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   if (known?.source === source && known.target === target)
     return void place.report.count(place.mount, path, 'unchanged');
   const { operators } = place.holds;
-  const wasImported = known !== undefined;
-  if (operators && present && isKept(operators, path, { content: item?.content, present, wasImported }))
+  const planned = { content: item?.content, present, wasImported: known !== undefined };
+  if (operators && present && isKept(operators, path, { ...planned, present }))
     return void place.report.count(place.mount, path, 'unchanged');
   const isUntouched = known
     ? [target, BEGUN.target].includes(known.target)
@@ -100,6 +100,8 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
       `${known ? 'both servers changed it' : 'it already exists on this server'}; use -overwrite to take the source server's version`,
     );
   }
+  if (place.ownAccess?.isKept(path, planned)) return void place.report.count(place.mount, path, 'unchanged');
+  await place.ownAccess?.check(path, planned);
   return { name, item, present, change: item === undefined ? 'deleted' : known ? 'updated' : 'created' };
 }
 

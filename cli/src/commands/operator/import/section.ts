@@ -2,6 +2,7 @@
 import { parseExclusion } from '@holdfast/api/exclusion';
 import type { Tree, TreeMap } from '../../../output/tree.ts';
 import type { Holds } from './holds.ts';
+import type { OwnAccess } from './own-access.ts';
 import type { RawStorage } from './raw-storage.ts';
 import type { Report } from './report.ts';
 import type { Server } from './server.ts';
@@ -22,6 +23,8 @@ export type Run = Options & {
   readonly target: Server;
   readonly report: Report;
   readonly holds: Holds;
+  /** Only in the namespace of the caller's token, unless that is a root token. */
+  readonly ownAccess: OwnAccess | undefined;
   /** Names the old cluster and its namespace: a run deletes only what came from there. */
   readonly origin: string;
   /** A dry run has not created this namespace. */

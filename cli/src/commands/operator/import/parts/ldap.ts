@@ -26,7 +26,7 @@ export async function* ldapAuth(place: Place): AsyncIterable<Section> {
     place.source.read(`${place.mount}config`),
   );
   const mappings = [ldapAuthGroup, ldapAuthUser].map((endpoint) => restricting(named(place, endpoint)));
-  if (config?.get('case_sensitive_names') === true && !place.isDry)
+  if (config?.get('case_sensitive_names') === true && !place.isDry && !place.ownAccess?.logsInAt(place.mount))
     await place.target.write(`${place.mount}config`, { case_sensitive_names: true });
   yield* mappings;
   yield configOf(place, ldapAuthConfig);
