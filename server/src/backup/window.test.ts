@@ -191,6 +191,7 @@ test('a secondary that joined after the last backup continues the window', async
   const { wrap_info } = await a.call('POST', `${DR}/primary/secondary-token`, { id: 'b' });
   await b.call('POST', `${DR}/secondary/enable`, { token: wrap_info.token });
   await until('an incremental backup', async () => world.files('.inc').length === 2);
+  await until('the secondary has its WAL entries', async () => a.ledger.head().hash === b.ledger.head().hash);
   await b.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
   Object.assign(b.keys, a.keys);
   await a.vault.close();

@@ -21,6 +21,7 @@ import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { SeveralNodes } from '@holdfast/core/testing/several-nodes';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
 import { backupEdge } from '../backup/edge.ts';
 
 const DR = 'sys/replication/dr';
@@ -318,15 +319,17 @@ test('the doctor checks every node of both sites', async (t) => {
       verify_interval: 0,
     });
     await write(a, `${DR}/backup/run/main`);
+    const schedule = a.active()?.vault.core.backups.schedule('main') ?? assert.fail();
+    await until('the backup has finished', async () => schedule.row().running === null);
     // A node's first report needs both its disk and a heartbeat.
     for (let round = 0; round < 2; round++) {
       await replicated();
-      for (const node of a.nodes) if (node !== a.active()) await node.vault.core.backups.status();
+      for (const node of [...a.nodes, ...b.nodes])
+        if (node !== a.active()) await node.vault.core.backups.status();
     }
     await replicated();
     await finds(/^$/);
     await finds(/^warn backups\(main\) b3: .* does not find the files\.$/, { b3: { hasOwnFolder: true } });
-    const schedule = a.active()?.vault.core.backups.schedule('main') ?? assert.fail();
     assert.match(scheduleCheck(schedule.row(), schedule, env.clock.now() + 3 * DAY_MS).reason, /overdue/);
     await a.ask(nodeAt(PUBLIC), 'delete', `${DR}/backup/config/main`);
   });
