@@ -1,7 +1,7 @@
 /** `bin/holdfast server` as a real process, for tests of what signals and files do to it. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,15 +14,16 @@ export function serverHome(): Disposable & {
   readonly path: string;
   write(name: string, text: string): string;
 } {
-  const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-server-'));
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-server-'));
   return {
-    path: folder.path,
+    path: folder,
     write(name, text) {
-      const path = join(folder.path, name);
+      const path = join(folder, name);
       writeFileSync(path, text);
       return path;
     },
-    [Symbol.dispose]: () => folder.remove(),
+    // A Raft member outlives its node by a moment.
+    [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }),
   };
 }
 
