@@ -64,10 +64,12 @@ async function assertWhole(sample: Sample, nodes: readonly string[]): Promise<vo
   const { token, secrets } = sample.json('held');
   let turn = 0;
   const read = async (path: string) => (await call(nodes[turn++ % nodes.length] ?? '', path, token)).data;
-  const names = await until(
-    () => `it serves:\n${sample.log}`,
-    () => read('kv?list=true').catch(() => undefined),
-  );
+  for (const node of nodes)
+    await until(
+      () => `${node} serves:\n${sample.log}`,
+      () => call(node, 'kv?list=true', token).catch(() => undefined),
+    );
+  const names = await read('kv?list=true');
   const found: Record<string, string> = {};
   for (const name of names.keys) found[name] = (await read(`kv/${name}`)).value;
   assert.deepEqual(found, secrets);
