@@ -21,7 +21,8 @@ async function newNode(home: ReturnType<typeof serverHome>, name: string) {
   const [api, cluster] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   return {
     api,
-    wipe: () => rmSync(join(home.path, name), { recursive: true }),
+    // A Raft member outlives its node by a moment.
+    wipe: () => rmSync(join(home.path, name), { recursive: true, maxRetries: 10 }),
     start(stanzas: string, retryJoin = '') {
       const config = `storage "raft" {\npath = "${name}"\nnode_id = "${name}"\n${retryJoin}\n}
         listener "tcp" { address = "${api}", cluster_address = "${cluster}", tls_disable = true }
@@ -177,6 +178,11 @@ test('three Raft nodes become one cluster, and its founder waits for it with a n
     const token = (await founder.call('auth/userpass/login/admin', '', LOGIN)).auth?.client_token;
     return (await founder.call('sys/storage/raft/autopilot/state', token)).data?.failure_tolerance === 1;
   });
+  // With the next write, another node stores that the last promotion is committed.
+  await until(
+    'a later write',
+    async () => (await founder.call('auth/userpass/login/admin', '', LOGIN)).status === 200,
+  );
 
   await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
   founder.wipe();
