@@ -45,7 +45,7 @@ export class DrSecondaryRole {
     this.#parts = parts;
     this.#scope = createScope(parts.state.signal());
     this.#tracker = new SecondaryTracker(parts.deps.env.clock, known);
-    this.#witness = parts.witness.asSecondary(this.#scope);
+    this.#witness = parts.witness.asSecondary(this.#scope, known.contact?.time);
     this.#follower = row.link && this.#createFollower(row.setId, row.link);
   }
 

@@ -192,8 +192,9 @@ export class WalReceiver implements Receiver, FrameHandler {
     const { log, saveContact, grantor, witness } = this.#context;
     await this.#ledger.inbox?.drain();
     this.#checkRoot(head);
-    witness.forget('the primary was demoted');
     this.#primaryDemoted = true;
+    const disarming = witness.disarm('the primary was demoted');
+    if (disarming !== undefined) await disarming;
     this.#noteContact(head);
     await saveContact();
     await grantor.release();

@@ -7,7 +7,10 @@ const REASON = shown(300);
 /** The secondaries of a primary, and those of the one before it. */
 const RIVALS_MAX = 2 * SECONDARIES_MAX;
 
-/** In a pong. A permit holds only under the settings beside it. */
+/** No stamp looks like these, so a secondary of 0.3.0 takes them for void permits. */
+export const PERMITS = { open: '', unchanged: 'unchanged', armed: 'armed' } as const;
+
+/** In a pong. */
 export const FAILOVER_TERMS = struct({
   settings: struct({
     mode: oneOf('mode of automatic failover', FAILOVER_MODES),
@@ -25,11 +28,11 @@ export const FAILOVER_TERMS = struct({
     isTtlChosen: flag,
     rivals: list(RIVALS_MAX, text),
   }),
-  /** Without it the heartbeat counts as none: the secondary keeps its permit, and its delay runs. */
+  /** Without it the heartbeat counts as none: the secondary stays armed, and its delay runs. */
   isAsking: flag,
-  /** The stamp of the primary's last write to the record. */
+  /** One of `PERMITS`. The stamp of the primary's last write to the record also means `armed`. */
   permit: text,
-  /** Why there is no permit. */
+  /** Why the pair is not armed. */
   reason: REASON,
   recordId: text,
 });

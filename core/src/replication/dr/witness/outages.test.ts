@@ -96,28 +96,28 @@ test('the secondary claims when the witness returns, although the response to it
   assert.equal(await write(b), 200);
 });
 
-test('a claim stops renewals, and a secondary that restarts has no permit and withdraws it', async () => {
+test('a claim stops renewals, and a secondary that restarts withdraws it', async () => {
   const { sites, a, b, witness, isolate, pass, write, restart } = await witnessedPair();
   isolate();
   witness.b.link = 'mute';
-  await sites.until('claimed', () => viewOf(b).witness?.claim !== undefined);
+  await sites.until('claimed', () => [...witness.b.records.values()].some(({ value }) => value.includes('"attempt"')));
   await sites.settle(b.vault.close());
   witness.a.link = witness.b.link = 'up';
   await sites.until('seen', () => viewOf(a).reason === REASON.claimed);
   assert.equal(await write(a), 503);
   await restart(b);
-  await pass(DELAY_MS + 1000);
-  assert.deepEqual([await write(a), viewOf(b).reason], [200, REASON.noHeartbeat]);
+  await pass(2 * DELAY_MS);
+  assert.deepEqual([await write(a), isPrimary(b)], [200, false]);
 });
 
 test('a primary that restarts without its witness block serves only on grants', async () => {
-  const { sites, a, b, cut, pass, write, restart } = await witnessedPair();
+  const { sites, a, b, cut, write, restart } = await witnessedPair();
   sites.witness = () => undefined;
   await restart(a);
   assert.deepEqual([await write(a), viewOf(a).reason], [200, REASON.noWitness]);
   cut();
-  await pass(DELAY_MS + 1000);
-  assert.deepEqual([await write(a), isPrimary(b)], [503, false]);
+  await sites.until('promoted', () => isPrimary(b));
+  assert.equal(await write(a), 503);
 });
 
 test('a primary that cannot commit lets its secondary take over', async () => {
@@ -148,8 +148,9 @@ test('observe mode restricts and promotes nothing, and knows a cut link from an 
     maxLossMs: 0,
   });
   cut();
-  await pass(DELAY_MS + 1000);
-  assert.equal(viewOf(b).reason, REASON.voided);
+  await pass(2 * DELAY_MS);
+  const { observations } = await b.vault.core.replication.autoFailover.status();
+  assert.deepEqual(observations.map((one) => one.would_fail_over), [false]);
   sites.network.heal(a.address, b.address);
   await armed();
   isolate();

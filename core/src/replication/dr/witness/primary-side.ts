@@ -7,6 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
+import { versionOf } from '../../link/program.ts';
 import type { Moment, SessionView } from '../primary/session-view.ts';
 import { failoverIn } from '../rows.ts';
 import type { LeaseWitness } from '../safety/lease-witness.ts';
@@ -15,13 +16,13 @@ import { Arming } from './arming.ts';
 import { Backlog } from './backlog.ts';
 import type { WitnessClient } from './client.ts';
 import { CommitCheck } from './commit-check.ts';
-import type { FailoverTerms } from './messages.ts';
-import { obstacleOf } from './obstacle.ts';
+import { type FailoverTerms, PERMITS } from './messages.ts';
+import { type ArmingFacts, whyForbidden, whyLeftBehind, whyNotArm } from './obstacle.ts';
 import type { WitnessParts } from './parts.ts';
 import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
-import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, TICK_MS } from './timing.ts';
+import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
 
 /** What a pong requests. */
 export type Asked = {
@@ -47,9 +48,14 @@ export class PrimarySide implements LeaseWitness {
   #isRunning = false;
   #isPolling = false;
   #wasArmed = false;
+  /** The designated secondary has found the position in the witness. */
+  #isConfirmed = false;
+  /** What the record had to say at the last review. */
+  #wanted = '';
   /** A request has waited at the loss gate for this WAL index. */
   #awaited = -1;
-  /** Both are monotonic. */
+  /** All are monotonic. */
+  readonly #startedAt: number;
   #pollAt = 0;
   #lapsedSince: number | undefined;
 
@@ -58,13 +64,17 @@ export class PrimarySide implements LeaseWitness {
     this.client = client;
     this.#scope = scope;
     this.#commits = new CommitCheck(parts);
-    const mayRenew = () => this.#mayAsk();
+    this.#startedAt = this.#now();
     this.renewer = new Renewer({
       ...parts,
       client,
       arming: this.#arming,
       signal: scope.signal,
-      mayRenew,
+      mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#yields()),
+      needsLease: () => this.#silentGrantors().length > 0,
+      isUnfit: () => this.#yields(),
+      confirmed: () => this.#currentBacklog().confirmed,
+      mayAdvance: () => !this.#usesPermit(),
       fence,
     });
   }
@@ -109,23 +119,26 @@ export class PrimarySide implements LeaseWitness {
     if (!this.#isRunning) return { leaseMs: configuredMs };
     const settings = this.#parts.settings();
     const isOn = settings.mode === 'on';
+    const isDesignated = clusterId === settings.secondaryClusterId;
     const reason = this.#review() ?? REASON.unconfirmed;
     const terms = {
       settings: { ...(this.#proposed ?? settings), rivals: this.grantors() },
       isAsking: false,
-      permit: '',
+      permit: PERMITS.open,
       reason,
       recordId: this.renewer.record?.id ?? '',
     };
-    if (!this.#mayAsk()) return { leaseMs: isOn ? undefined : configuredMs, failover: terms };
-    const beat = clusterId === settings.secondaryClusterId ? this.#arming.heartbeat(durable) : {};
+    if (!this.#isActive() || (isDesignated && this.#yields()))
+      return { leaseMs: isOn ? undefined : configuredMs, failover: terms };
+    const beat = isDesignated ? this.#arming.heartbeat(durable, this.#currentBacklog().confirmed) : undefined;
+    const permit = (beat?.intent === 'armed' && this.renewer.stamp) || PERMITS[beat?.intent ?? 'open'];
     const sent = momentOf(deps.env.clock);
     return {
       leaseMs: isOn ? settings.ttlMs : configuredMs,
-      failover: { ...terms, isAsking: true, ...(beat.permit && { permit: beat.permit, reason: '' }) },
+      failover: { ...terms, isAsking: true, permit },
       answered: () => {
         this.#answers.set(clusterId, sent);
-        beat.answered?.();
+        beat?.answered?.();
       },
     };
   }
@@ -134,7 +147,7 @@ export class PrimarySide implements LeaseWitness {
     return this.renewer.remainingMs();
   }
 
-  /** Rule 4. */
+  /** Rule 3. */
   isWithinLoss(index: number, lossMsMax: number): boolean {
     if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
@@ -198,6 +211,10 @@ export class PrimarySide implements LeaseWitness {
     }
   }
 
+  disarm(): void {
+    this.#arming.open();
+  }
+
   /** Returns whether it is free already. */
   disarmForSeal(): boolean {
     this.renewer.noteSeal();
@@ -207,23 +224,31 @@ export class PrimarySide implements LeaseWitness {
 
   /** During `work` the heartbeats carry `settings` that are not yet stored. Only while disarmed. */
   proposing(settings: FailoverSettings, work: () => Promise<void>): Promise<void> {
-    assert(this.#holds.size > 0, 'no permit is given under proposed settings');
+    assert(this.#holds.size > 0, 'the pair does not arm under proposed settings');
     this.#proposed = settings;
     return work().finally(() => {
       this.#proposed = undefined;
     });
   }
 
-  /** Undefined when the designated secondary has found its permit in the witness. */
+  /** Undefined when the designated secondary is known to be eligible. */
   whyNotArmed(): string | undefined {
-    const report = this.sessionOf(this.#parts.settings().secondaryClusterId)?.failover;
-    const isArmed = this.#arming.kind === 'armed' && report?.stamp === this.renewer.stamp;
-    return this.#obstacle() ?? (isArmed ? undefined : REASON.unconfirmed);
+    const { armedStamps, error } = this.renewer;
+    const facts = this.#facts();
+    const cause = this.#whyHeld() ?? this.#whyUnfit() ?? whyForbidden(facts);
+    if (cause !== undefined) return cause;
+    const obstacle = whyLeftBehind(facts) ?? whyNotArm(facts);
+    if (armedStamps.length === 0) return error ?? obstacle ?? REASON.unconfirmed;
+    if (obstacle === REASON.absent && !this.#isFree()) return REASON.undecided(obstacle);
+    return (
+      obstacle ?? (this.#isConfirmed && this.#arming.isStoredAtSecondary ? undefined : REASON.unconfirmed)
+    );
   }
 
   #tick(): void {
     const { guard, report } = this.#parts;
     this.#review();
+    this.renewer.watchLease();
     this.#lapsedSince = guard.mayWrite() ? undefined : (this.#lapsedSince ?? this.#now());
     guard.wake();
     if (this.#isPollDue()) this.#scope.run(() => this.#poll(), this.#failed);
@@ -237,53 +262,88 @@ export class PrimarySide implements LeaseWitness {
 
   /** Arms or disarms, and returns the obstacle. */
   #review(): string | undefined {
-    const obstacle = this.#obstacle();
-    const { stamp } = this.renewer;
-    if (obstacle === undefined) {
-      if (stamp !== undefined) this.#arming.arm(stamp, this.#parts.deps.barrier.ledger.head().index);
-    } else if (this.#arming.isEngaged) {
-      this.#arming.disarm();
-      this.#pollAt = 0;
-    }
+    const { armedStamps, record, error } = this.renewer;
+    const facts = this.#facts();
+    const cause = this.#whyHeld() ?? whyForbidden(facts) ?? whyLeftBehind(facts);
+    const obstacle = cause ?? (typeof record?.required === 'number' ? undefined : error) ?? whyNotArm(facts);
+    if (cause !== undefined) this.#arming.open();
+    else if (obstacle !== undefined) this.#arming.stopArming();
+    else this.#arming.arm(this.#parts.deps.barrier.ledger.head().index);
+    const isReported = armedStamps.includes(facts.session?.failover?.stamp ?? '');
+    this.#isConfirmed = isReported || (this.#isConfirmed && armedStamps.length > 0 && !this.#usesPermit());
+    const wanted = `${this.#arming.intent} ${this.#silentGrantors().length > 0}`;
+    if (wanted !== this.#wanted) this.#pollAt = 0;
+    this.#wanted = wanted;
     return obstacle;
   }
 
-  #obstacle(): string | undefined {
-    const { deps, store, guard } = this.#parts;
-    const { clock } = deps.env;
-    if (store.role() !== 'primary') return REASON.notPrimary;
-    if (this.#commits.isStalled()) return REASON.cannotCommit;
+  #whyHeld(): string | undefined {
+    if (this.#parts.store.role() !== 'primary') return REASON.notPrimary;
     const [hold] = this.#holds;
-    if (hold !== undefined) return hold.reason;
-    if (this.renewer.isNodeSealing) return REASON.nodeSealing;
+    return hold?.reason ?? (this.renewer.isNodeSealing ? REASON.nodeSealing : undefined);
+  }
+
+  #facts(): ArmingFacts {
+    const { deps, guard } = this.#parts;
     const settings = this.#parts.settings();
     const backlog = this.#currentBacklog();
-    const silentMs = (clusterId: string) => ageMs(clock, this.#answers.get(clusterId));
-    return obstacleOf({
+    return {
       settings,
-      now: clock.now(),
+      now: deps.env.clock.now(),
       electionMs: deps.leadership?.electionMs() ?? 0,
       isSuspended: guard.suspension()?.reason === 'operator',
-      isEngaged: this.#arming.isEngaged,
-      witness: this.renewer,
+      isArmed: this.#arming.intent === 'armed',
+      witnessError: this.renewer.error,
       isEnrolled: this.#isEnrolled(),
       session: this.sessionOf(settings.secondaryClusterId),
-      silentMs: silentMs(settings.secondaryClusterId),
-      anySilentMs: Math.max(...this.grantors().map(silentMs)),
+      silentMs: this.#silentMs(settings.secondaryClusterId),
       confirmed: backlog.confirmed,
       lagMs: backlog.oldestMs(),
-      isAwaited: this.#awaited > backlog.confirmed,
-    });
+      // The secondary first has to find a new active node.
+      isAwaited: this.#awaited > backlog.confirmed && this.#now() - this.#startedAt >= REGAIN_MS_MAX,
+    };
   }
 
-  /** A primary that cannot commit lets its lease lapse. If nobody may take over, it keeps the lease for its reads. */
-  #mayAsk(): boolean {
+  #silentMs(clusterId: string): number {
+    return ageMs(this.#parts.deps.env.clock, this.#answers.get(clusterId));
+  }
+
+  #silentGrantors(): readonly string[] {
+    return this.grantors().filter((id) => this.#silentMs(id) >= silenceMsMax(this.#parts.settings()));
+  }
+
+  #isActive(): boolean {
     const { deps, store } = this.#parts;
-    if (store.role() !== 'primary' || deps.leadership?.isCertain() === false) return false;
-    return !this.#commits.isStalled() || this.#arming.isFree || this.#holds.size > 0;
+    return store.role() === 'primary' && deps.leadership?.isCertain() !== false;
   }
 
-  /** A cluster that may have a permit is always a grantor. */
+  #whyUnfit(): string | undefined {
+    const { deps, settings } = this.#parts;
+    if (this.#commits.isStalled()) return REASON.cannotCommit;
+    const cause = deps.whySiteUnfit?.();
+    if (cause !== undefined) return REASON.unfit(cause);
+    if (this.isWorthWaiting() || this.client.view()?.state !== 'unreachable') return undefined;
+    return this.#silentGrantors().some((id) => id !== settings().secondaryClusterId)
+      ? REASON.noLease
+      : undefined;
+  }
+
+  /** Rule 10: an unfit primary lets the delay of its secondary run, if that can take over. */
+  #yields(): boolean {
+    if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
+    const session = this.sessionOf(this.#parts.settings().secondaryClusterId);
+    if (!session?.connected) return !this.#usesPermit();
+    const isReady = session.failover?.obstacle === '' && session.failover.witnessError === '';
+    const isArmed = this.#arming.isStoredAtSecondary && (this.#isConfirmed || !this.#usesPermit());
+    return isReady && (isArmed || this.#commits.isStalled());
+  }
+
+  /** A secondary of 0.3.0 takes over only from the very write that its last heartbeat named. */
+  #usesPermit(): boolean {
+    return versionOf(this.sessionOf(this.#parts.settings().secondaryClusterId)?.software ?? '') === '0.3.0';
+  }
+
+  /** A cluster that may take over is always a grantor. */
   #isFree(): boolean {
     return this.#arming.isFree || !this.grantors().includes(this.#parts.settings().secondaryClusterId);
   }
@@ -292,7 +352,7 @@ export class PrimarySide implements LeaseWitness {
     return this.#parts.guard.promotable().includes(this.#parts.settings().secondaryClusterId);
   }
 
-  /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must have no permit. */
+  /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must not be armed. */
   async #dropRivals(): Promise<void> {
     const isDue = () =>
       this.renewer.stamp !== undefined &&

@@ -38,6 +38,11 @@ export type FailoverSettings = Chosen & {
   readonly isTtlChosen: boolean;
   /** Cluster IDs whose grants the lease needs until the next renewal, enrolled or not. On a secondary: its primary's grantors. */
   readonly rivals: readonly string[];
+  /**
+   * On the designated secondary: the primary has armed it under this revision. A node of 0.3.0 drops the field before it answers a
+   * heartbeat, so that answer frees the primary too.
+   */
+  readonly armedRevision?: number | undefined;
 };
 
 const DURATION_MS_MAX = 30 * 24 * 3_600_000;
@@ -87,6 +92,7 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
       secondaryClusterId: before.primaryClusterId,
     }),
     primaryClusterId: clusterId,
+    armedRevision: undefined,
     revision: before.revision + 1,
   };
 }

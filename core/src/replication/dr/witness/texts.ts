@@ -23,7 +23,11 @@ export const REASON = {
   invalid: `the record in the witness was not written by this replication set: ${RECREATE}`,
   otherWitness: "its witness does not have the primary's record: both clusters must use the same witness",
   conflict: 'the record in the witness was changed concurrently',
-  unrenewed: 'the primary has not yet renewed its lease at the witness',
+  probation:
+    'the write lease had lapsed, so the primary renews at the witness for one "ttl" before it serves',
+  noLease: 'the primary reaches neither the witness nor all of its secondaries',
+  unfit: (cause: string) => `no node of the primary can serve clients (${cause})`,
+  undecided: (why: string) => `${why}; it may still take over if this primary fails`,
   superseded: 'the witness names a newer primary',
   claimed: 'a secondary has claimed the primary role at the witness',
   forked: `the witness names a primary whose epoch this cluster does not know: stop that cluster, then ${RECREATE}`,
@@ -32,7 +36,6 @@ export const REASON = {
   absent: 'the designated secondary is not connected',
   unenrolled:
     'the designated secondary was revoked or has not rejoined: let it follow this primary, or write "secondary" to designate a new or rebuilt one',
-  otherAbsent: 'another secondary does not grant the write lease',
   behind: 'the designated secondary has not caught up',
   lagging: 'the designated secondary lags too far behind for "max_loss"',
   unready: (why: string) => `the designated secondary is not ready: ${why}`,
@@ -41,8 +44,13 @@ export const REASON = {
 
   notDesignated: 'this cluster is not the designated secondary',
   notFollowing: 'this cluster is syncing, or another one was promoted',
-  noHeartbeat:
-    'this node has had no heartbeat from the primary since it became active, so it may lack writes',
+  disarmed: 'the primary had not armed this cluster at its last heartbeat, so this cluster may lack writes',
+  unread: 'this node has not yet read the record in the witness',
+  otherHolder: 'the witness names another primary than the one that this cluster follows',
+  outdated: (index: number) =>
+    `this cluster lacks WAL entry ${index}, which the witness requires: it may have started from an old disk`,
+  renewing: 'the primary still renews its write lease at the witness',
+  byHand: (why: string) => `${why}. If the primary is lost, run "holdfast operator dr failover" here`,
   voided:
     'the primary has disarmed at the witness since its last heartbeat: it may be serving, or an operator may have sealed it on purpose, and this cluster may lack writes',
   abandoned: (why: string) => `the promotion failed (${why})`,

@@ -69,7 +69,8 @@ export class Candidate {
     if (failed === undefined) return 'its readiness has not been checked yet';
     const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
     if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
-    if (agreed !== undefined) return undefined;
+    // The pair arms only after an agreement, which is stored.
+    if (agreed !== undefined || !follows(this.#dr)) return undefined;
     return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
   }
 
