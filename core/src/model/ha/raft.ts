@@ -75,3 +75,6 @@ export function raftAddressOf(clusterAddress: string): string {
 export function upgradeVersionOf({ upgradeVersion, version }: RaftCandidate): string {
   return upgradeVersion || version;
 }
+
+/** `isShort` is about this node's disk. With `whyQuorumFull`, the cluster refuses ordinary writes. */
+export type RaftRoom = { readonly isShort: boolean; readonly whyQuorumFull: string | undefined };
