@@ -110,6 +110,6 @@ export class FailoverBook {
     // The checkers derive each cluster's possible roles from the orders.
     Object.assign(world.order('auto-failover', to), { ended: world.now, acknowledged: true });
     Object.assign(world.order('follow', from), { ended: world.now, reply: { kind: 'lost' } });
-    for (const { name } of [from, to]) world.links.delete(name);
+    for (const { name } of world.machines) world.links.delete(name);
   }
 }

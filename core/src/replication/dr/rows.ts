@@ -25,6 +25,9 @@ export type Link = PrimaryLink & {
   readonly successorsAt?: readonly string[] | undefined;
 };
 
+/** A leaf of a primary's CA, with which any successor can answer that primary's secondaries. Nobody pins it, so it authorizes nothing. */
+export type SuccessorCertificate = Pick<PrimaryLink, 'authority' | 'identity'>;
+
 /** A cluster as it identified itself, with the names and addresses that operators know it by. */
 export type Peer = {
   readonly clusterId: string;
@@ -114,6 +117,8 @@ export type RoleRow =
       readonly original?: Link | undefined;
       /** The link to its last primary. That primary's other secondaries know this cluster by it. */
       readonly formerly?: Link | undefined;
+      /** After an automatic failover: for inherited secondaries that have missed earlier ones too. */
+      readonly successorCertificates?: readonly SuccessorCertificate[];
       /** A snapshot was taken: a copy may serve somewhere, which no secondary knows of. */
       readonly copied?: boolean | undefined;
       /** Where the secondaries of that cluster listen once they are promoted, `host:port`: a copy seeks its successor there. */

@@ -54,6 +54,11 @@ export class WitnessedPromotion {
     return this.#isOverridden;
   }
 
+  /** Cluster IDs of the former primary's secondaries. */
+  get secondaries(): readonly string[] {
+    return this.#record?.secondaries ?? [];
+  }
+
   /** The new epoch must be higher. */
   get epochCounter(): number {
     return this.#record?.epoch.counter ?? 0;

@@ -36,6 +36,7 @@ export async function readReports(
   const publicAddress =
     checksAddress && latest.finished !== undefined ? await hooks.publicAddress() : undefined;
   const absent = await notEnrolled(dr, peers);
+  const enrolled = latest.claim ? await dr.deps.barrier.read(listSecondaries) : [];
   const shortfall = await shortfallOf(dr);
   const shares = await readiness.sharesNotice(latest.started);
   const promotion = await dr.deps.barrier.read(lastPromotion);
@@ -47,6 +48,7 @@ export async function readReports(
   const present = {
     cooldownUntil: settings.mode === 'on' ? cooldownUntil : undefined,
     absent,
+    inherited: enrolled.filter(({ inherited }) => inherited).map(({ id }) => id),
     awaitsFormer,
     performanceSteps,
     shortfall,
