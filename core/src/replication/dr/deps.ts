@@ -36,7 +36,6 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly keyProofs?: KeyProofs | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
   readonly witness?: WitnessStore | undefined;
-  readonly whySiteUnfit?: () => string | undefined;
   readonly leadership?: {
     /** No other node of this cluster can be active now. */
     isCertain(): boolean;
