@@ -38,3 +38,14 @@ test('an answer frees the primary only if it has not armed since that heartbeat'
   arming.heartbeat(0, 0).answered?.();
   assert.equal(arming.isFree, true);
 });
+
+test('an open record does not free the primary once a permit may have named it', () => {
+  const arming = new Arming();
+  const renewal = arming.renewal('open', 0);
+  arming.arm(0);
+  arming.heartbeat(0, 0);
+  renewal.landed();
+  arming.heartbeat(0, 0);
+  arming.open();
+  assert.equal(arming.isFree, false);
+});

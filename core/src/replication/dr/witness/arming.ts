@@ -48,6 +48,8 @@ export class Arming {
   heartbeat(durable: number, confirmed: number): { readonly intent: Intent; answered?(): void } {
     if (this.#from !== undefined && durable >= this.#from) this.#become('armed');
     const [intent, changes] = [this.#intent, this.#changes];
+    // A secondary of 0.3.0 takes over on its permit alone, until the next write.
+    if (intent === 'armed') this.#isOpenAtWitness = false;
     if (intent === 'armed' && durable < confirmed) return { intent: 'unchanged' };
     return {
       intent,
@@ -76,7 +78,5 @@ export class Arming {
     this.#intent = intent;
     this.#atSecondary = 'unchanged';
     this.#changes += 1;
-    // A secondary of 0.3.0 takes over on its permit alone, until the next write.
-    if (intent === 'armed') this.#isOpenAtWitness = false;
   }
 }

@@ -28,7 +28,7 @@ export const FAILOVER_TERMS = struct({
     isTtlChosen: flag,
     rivals: list(RIVALS_MAX, text),
   }),
-  /** Without it the heartbeat counts as none: the secondary stays armed, and its delay runs. */
+  /** Without it the secondary's delay runs, and `permit` can only arm. */
   isAsking: flag,
   /** One of `PERMITS`. The stamp of the primary's last write to the record also means `armed`. */
   permit: text,

@@ -100,10 +100,12 @@ test('a claim stops renewals, and a secondary that restarts withdraws it', async
   const { sites, a, b, witness, isolate, pass, write, restart } = await witnessedPair();
   isolate();
   witness.b.link = 'mute';
-  await sites.until('claimed', () => [...witness.b.records.values()].some(({ value }) => value.includes('"attempt"')));
+  await sites.until('claimed', () =>
+    [...witness.b.records.values()].some(({ value }) => value.includes('"attempt"')),
+  );
   await sites.settle(b.vault.close());
   witness.a.link = witness.b.link = 'up';
-  await sites.until('seen', () => viewOf(a).reason === REASON.claimed);
+  await sites.until('seen', () => viewOf(a).reason === REASON.lapsed(REASON.claimed));
   assert.equal(await write(a), 503);
   await restart(b);
   await pass(2 * DELAY_MS);
@@ -150,7 +152,10 @@ test('observe mode restricts and promotes nothing, and knows a cut link from an 
   cut();
   await pass(2 * DELAY_MS);
   const { observations } = await b.vault.core.replication.autoFailover.status();
-  assert.deepEqual(observations.map((one) => one.would_fail_over), [false]);
+  assert.deepEqual(
+    observations.map((one) => one.would_fail_over),
+    [false],
+  );
   sites.network.heal(a.address, b.address);
   await armed();
   isolate();

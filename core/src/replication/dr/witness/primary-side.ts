@@ -23,6 +23,7 @@ import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
+import { dropRivals, recoverSettings, updateSecondaryId } from './upkeep.ts';
 
 /** What a pong requests. */
 export type Asked = {
@@ -72,7 +73,7 @@ export class PrimarySide implements LeaseWitness {
       signal: scope.signal,
       mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#yields()),
       needsLease: () => this.#silentGrantors().length > 0,
-      isUnfit: () => this.#yields(),
+      isUnfit: () => (this.#arming.intent === 'open' ? this.#whyUnfit() !== undefined : this.#yields()),
       confirmed: () => this.#currentBacklog().confirmed,
       mayAdvance: () => !this.#usesPermit(),
       fence,
@@ -106,8 +107,9 @@ export class PrimarySide implements LeaseWitness {
     everyTick(async (signal) => {
       if (settings().mode === 'off' || store.role() !== 'primary') return;
       await this.#commits.runIfDue(signal);
-      await orAborted(this.#dropRivals(), signal);
-      await orAborted(this.#updateSecondaryId(), signal);
+      if (this.#commits.isStalled()) return;
+      await orAborted(dropRivals(this.#parts, this.#mayDropRivals), signal);
+      await orAborted(updateSecondaryId(this.#parts, this.#designated()), signal);
     });
     this.#tick();
   }
@@ -128,10 +130,11 @@ export class PrimarySide implements LeaseWitness {
       reason,
       recordId: this.renewer.record?.id ?? '',
     };
-    if (!this.#isActive() || (isDesignated && this.#yields()))
-      return { leaseMs: isOn ? undefined : configuredMs, failover: terms };
+    const unasked = { leaseMs: isOn ? undefined : configuredMs, failover: terms };
+    if (!this.#isActive()) return unasked;
     const beat = isDesignated ? this.#arming.heartbeat(durable, this.#currentBacklog().confirmed) : undefined;
     const permit = (beat?.intent === 'armed' && this.renewer.stamp) || PERMITS[beat?.intent ?? 'open'];
+    if (isDesignated && this.#yields()) return { ...unasked, failover: { ...terms, permit } };
     const sent = momentOf(deps.env.clock);
     return {
       leaseMs: isOn ? settings.ttlMs : configuredMs,
@@ -235,7 +238,7 @@ export class PrimarySide implements LeaseWitness {
   whyNotArmed(): string | undefined {
     const { armedStamps, error } = this.renewer;
     const facts = this.#facts();
-    const cause = this.#whyHeld() ?? this.#whyUnfit() ?? whyForbidden(facts);
+    const cause = this.#whyHeld() ?? this.#whyUnfit() ?? this.#whyLapsed() ?? whyForbidden(facts);
     if (cause !== undefined) return cause;
     const obstacle = whyLeftBehind(facts) ?? whyNotArm(facts);
     if (armedStamps.length === 0) return error ?? obstacle ?? REASON.unconfirmed;
@@ -265,12 +268,15 @@ export class PrimarySide implements LeaseWitness {
     const { armedStamps, record, error } = this.renewer;
     const facts = this.#facts();
     const cause = this.#whyHeld() ?? whyForbidden(facts) ?? whyLeftBehind(facts);
-    const obstacle = cause ?? (typeof record?.required === 'number' ? undefined : error) ?? whyNotArm(facts);
+    const mayHavePosition = record ? typeof record.required === 'number' : this.#lacksWitness();
+    const obstacle = cause ?? (mayHavePosition ? undefined : error) ?? whyNotArm(facts);
     if (cause !== undefined) this.#arming.open();
     else if (obstacle !== undefined) this.#arming.stopArming();
     else this.#arming.arm(this.#parts.deps.barrier.ledger.head().index);
-    const isReported = armedStamps.includes(facts.session?.failover?.stamp ?? '');
-    this.#isConfirmed = isReported || (this.#isConfirmed && armedStamps.length > 0 && !this.#usesPermit());
+    const reported = facts.session?.failover?.stamp ?? '';
+    this.#isConfirmed = this.#usesPermit()
+      ? reported === armedStamps[0] && !this.#lacksOtherGrant()
+      : armedStamps.includes(reported) || (this.#isConfirmed && armedStamps.length > 0);
     const wanted = `${this.#arming.intent} ${this.#silentGrantors().length > 0}`;
     if (wanted !== this.#wanted) this.#pollAt = 0;
     this.#wanted = wanted;
@@ -295,7 +301,7 @@ export class PrimarySide implements LeaseWitness {
       isArmed: this.#arming.intent === 'armed',
       witnessError: this.renewer.error,
       isEnrolled: this.#isEnrolled(),
-      session: this.sessionOf(settings.secondaryClusterId),
+      session: this.#designated(),
       silentMs: this.#silentMs(settings.secondaryClusterId),
       confirmed: backlog.confirmed,
       lagMs: backlog.oldestMs(),
@@ -317,21 +323,32 @@ export class PrimarySide implements LeaseWitness {
     return store.role() === 'primary' && deps.leadership?.isCertain() !== false;
   }
 
+  #lacksWitness(): boolean {
+    return this.client.view()?.state === 'unreachable';
+  }
+
+  #lacksOtherGrant(): boolean {
+    return this.#silentGrantors().some((id) => id !== this.#parts.settings().secondaryClusterId);
+  }
+
+  #whyLapsed(): string | undefined {
+    const { error } = this.renewer;
+    if (error === undefined || this.isWorthWaiting()) return undefined;
+    return this.client.view()?.state === 'ok' && error !== REASON.claimed ? error : REASON.lapsed(error);
+  }
+
   #whyUnfit(): string | undefined {
-    const { deps, settings } = this.#parts;
     if (this.#commits.isStalled()) return REASON.cannotCommit;
-    const cause = deps.whySiteUnfit?.();
+    const cause = this.#parts.deps.whySiteUnfit?.();
     if (cause !== undefined) return REASON.unfit(cause);
-    if (this.isWorthWaiting() || this.client.view()?.state !== 'unreachable') return undefined;
-    return this.#silentGrantors().some((id) => id !== settings().secondaryClusterId)
-      ? REASON.noLease
-      : undefined;
+    const isCutOff = !this.isWorthWaiting() && this.#lacksWitness() && this.#lacksOtherGrant();
+    return isCutOff ? REASON.noLease : undefined;
   }
 
   /** Rule 10: an unfit primary lets the delay of its secondary run, if that can take over. */
   #yields(): boolean {
     if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
-    const session = this.sessionOf(this.#parts.settings().secondaryClusterId);
+    const session = this.#designated();
     if (!session?.connected) return !this.#usesPermit();
     const isReady = session.failover?.obstacle === '' && session.failover.witnessError === '';
     const isArmed = this.#arming.isStoredAtSecondary && (this.#isConfirmed || !this.#usesPermit());
@@ -340,7 +357,7 @@ export class PrimarySide implements LeaseWitness {
 
   /** A secondary of 0.3.0 takes over only from the very write that its last heartbeat named. */
   #usesPermit(): boolean {
-    return versionOf(this.sessionOf(this.#parts.settings().secondaryClusterId)?.software ?? '') === '0.3.0';
+    return versionOf(this.#designated()?.software ?? '') === '0.3.0';
   }
 
   /** A cluster that may take over is always a grantor. */
@@ -353,15 +370,11 @@ export class PrimarySide implements LeaseWitness {
   }
 
   /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must not be armed. */
-  async #dropRivals(): Promise<void> {
-    const isDue = () =>
-      this.renewer.stamp !== undefined &&
-      this.#holds.size === 0 &&
-      (this.#arming.isFree || this.#isEnrolled());
-    if (this.#parts.settings().rivals.length === 0 || !isDue() || this.#commits.isStalled()) return;
-    await this.#parts.store.amend('primary', ({ autoFailover, ...row }) =>
-      autoFailover && isDue() ? { ...row, autoFailover: { ...autoFailover, rivals: [] } } : undefined,
-    );
+  readonly #mayDropRivals = (): boolean =>
+    this.renewer.stamp !== undefined && this.#holds.size === 0 && (this.#arming.isFree || this.#isEnrolled());
+
+  #designated(): SessionView | undefined {
+    return this.sessionOf(this.#parts.settings().secondaryClusterId);
   }
 
   #currentBacklog(): Backlog {
@@ -395,30 +408,8 @@ export class PrimarySide implements LeaseWitness {
     guard.wake();
   }
 
-  /** After a promotion or a rejoin the designated secondary has a new ID. */
-  async #updateSecondaryId(): Promise<void> {
-    const { store, settings } = this.#parts;
-    const session = this.sessionOf(settings().secondaryClusterId);
-    if (!session?.connected || session.id === settings().secondary || this.#commits.isStalled()) return;
-    await store.amend('primary', ({ autoFailover, ...row }) =>
-      autoFailover?.secondaryClusterId === session.clusterId
-        ? { ...row, autoFailover: { ...autoFailover, secondary: session.id } }
-        : undefined,
-    );
-  }
-
-  /** An old disk, or a copy from a snapshot, may not know that automatic failover is on. */
   async #recoverSettings(): Promise<void> {
-    const { deps, store } = this.#parts;
-    const found = await this.client.read(this.signal);
-    if (found.kind !== 'ok' || found.record.settings.mode !== 'on') return;
-    const { settings, epoch } = found.record;
-    const isCurrent = epoch.counter >= deps.barrier.ledger.head().epoch.counter;
-    await store.amend('primary', (row) =>
-      row.autoFailover === undefined || (isCurrent && row.autoFailover.revision < settings.revision)
-        ? { ...row, autoFailover: settings }
-        : undefined,
-    );
+    if (!(await recoverSettings(this.#parts, this.client, this.signal))) return;
     this.run();
     await this.#poll();
   }

@@ -78,6 +78,8 @@ export function standingOf(record: WitnessRecord, { clusterId, epochs, term }: P
   const claim = record.claims.at(-1);
   if (claim !== undefined && claim.clusterId !== clusterId) return 'claimed';
   if (!isInHistory && claim === undefined) return 'forked';
+  // A former primary counts its own terms, in a witness that was restored from a backup.
+  if (record.holder !== clusterId) return 'renewable';
   return term !== undefined && record.term > term ? 'deposed' : 'renewable';
 }
 

@@ -9,6 +9,7 @@
  */
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
+import { Mutex } from '../../../base/mutex.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
@@ -40,6 +41,8 @@ export class SecondarySide {
   readonly #client: WitnessClient;
   readonly #scope: Scope;
   readonly #silence: Silence;
+  /** The write for a heartbeat may outlast its connection. */
+  readonly #storing = new Mutex();
   #state: State = { kind: 'watching' };
   /** Unix time in ms, with what has been reported about the silence since then. Undefined if that silence is no outage. */
   #lastGrant: { readonly time: number; reported?: 'obstacle' | 'failover' } | undefined;
@@ -85,7 +88,8 @@ export class SecondarySide {
   async heard(terms: FailoverTerms | undefined): Promise<boolean> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
-    if (!this.#isClaiming()) await this.#storeSettings(terms && this.#settingsUnder(terms));
+    if (!this.#isClaiming())
+      await this.#storing.run(() => this.#storeSettings(terms && this.#settingsUnder(terms)));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
     if (!terms?.isAsking) return true;
     const { permit, reason, recordId } = terms;
@@ -113,7 +117,10 @@ export class SecondarySide {
     if (this.#isClaiming()) return undefined;
     const reason = this.#whyNoClaim();
     const isOutage = this.isDesignated() && this.#now() >= this.#silence.outageAt(this.#parts.settings());
-    return reason !== undefined && isOutage ? REASON.byHand(reason) : reason;
+    if (!isOutage) return reason;
+    const error = this.#parts.settings().mode === 'on' ? this.#client.view()?.error : undefined;
+    if (error === undefined) return reason && REASON.byHand(reason);
+    return REASON.withoutWitness(reason === undefined || reason === error ? error : `${reason}; ${error}`);
   }
 
   isDesignated(): boolean {
@@ -153,7 +160,7 @@ export class SecondarySide {
   }
 
   #settingsUnder({ settings, isAsking, permit }: FailoverTerms): FailoverSettings {
-    if (!isAsking || permit === PERMITS.unchanged)
+    if (permit === PERMITS.unchanged || (permit === PERMITS.open && !isAsking))
       return { ...settings, armedRevision: this.#parts.settings().armedRevision };
     return permit === PERMITS.open ? settings : { ...settings, armedRevision: settings.revision };
   }
@@ -242,7 +249,7 @@ export class SecondarySide {
       this.#reportOutage(obstacle);
     else if (silence.renewedAt >= linkLostAt) this.#reportOutage(REASON.renewing);
     // A backup of the witness may bring the position back.
-    const isOpen = reading.kind === 'ok' && reading.record.required === 'open';
+    const isOpen = this.#reading?.kind === 'ok' && this.#reading.record.required === 'open';
     if (isOpen && this.#isArmed() && now - silence.grantedAt >= silenceMsMax(settings))
       await this.#storeDisarmed(REASON.voided);
   }
@@ -274,7 +281,8 @@ export class SecondarySide {
       this.#state = { kind: 'claiming' };
       const result = await this.#client.swap(from, withClaim(record, clusterId(), attempt.id), this.signal);
       this.#state = { kind: 'watching', attempt };
-      // The next read shows who won.
+      // The next read shows who won. An unfit primary renews as often as this node polls, and must not win every time.
+      if (result.kind === 'conflict') this.#polledAt = Number.NEGATIVE_INFINITY;
       if (result.kind !== 'ok') return;
       ({ record } = result);
     }

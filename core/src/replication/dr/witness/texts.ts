@@ -2,6 +2,8 @@
 import { utc } from '../../skeleton/words.ts';
 
 const RECREATE = 'write "mode" again while the secondaries are connected';
+const SUSPEND =
+  'To serve here, make sure that every other cluster is stopped, then run "holdfast operator dr safety -suspend"';
 
 /** Why the pair is not armed. */
 export const REASON = {
@@ -25,7 +27,8 @@ export const REASON = {
   conflict: 'the record in the witness was changed concurrently',
   probation:
     'the write lease had lapsed, so the primary renews at the witness for one "ttl" before it serves',
-  noLease: 'the primary reaches neither the witness nor all of its secondaries',
+  lapsed: (why: string) => `${why}, and the write lease has lapsed. ${SUSPEND}`,
+  noLease: `the primary reaches neither the witness nor all of its secondaries. ${SUSPEND}`,
   unfit: (cause: string) => `no node of the primary can serve clients (${cause})`,
   undecided: (why: string) => `${why}; it may still take over if this primary fails`,
   superseded: 'the witness names a newer primary',
@@ -51,6 +54,8 @@ export const REASON = {
     `this cluster lacks WAL entry ${index}, which the witness requires: it may have started from an old disk`,
   renewing: 'the primary still renews its write lease at the witness',
   byHand: (why: string) => `${why}. If the primary is lost, run "holdfast operator dr failover" here`,
+  withoutWitness: (why: string) =>
+    `${why}. To serve here, make sure that the primary is stopped, then run "holdfast operator dr failover -without-witness"`,
   voided:
     'the primary has disarmed at the witness since its last heartbeat: it may be serving, or an operator may have sealed it on purpose, and this cluster may lack writes',
   abandoned: (why: string) => `the promotion failed (${why})`,

@@ -15,7 +15,7 @@ export const ANSWER_MS_MAX: number = 5 * HEARTBEAT_MS;
 export const BRIEF_MS_MAX = 500;
 /** Each conflict is a renewal, and those are much further apart than a read and a swap. */
 export const SWAP_ATTEMPTS_MAX = 5;
-/** A witness that is restored from a backup is unavailable for at least this long, which is more than `pollMs`. */
+/** A witness that is restored from a backup is unavailable for at least this long, plus the timeout of a call. */
 export const RESTORE_MS_MIN = 3000;
 /** Between two advances of the required position. A secondary's disk image that lacks less than this passes for current. */
 export const ADVANCE_MS = 10_000;

@@ -9,7 +9,7 @@ import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
-import type { Link } from '../../dr/rows.ts';
+import { failoverIn, type Link } from '../../dr/rows.ts';
 import { loadAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { selfOf } from '../facts/peers.ts';
@@ -69,8 +69,9 @@ export class Candidate {
     if (failed === undefined) return 'its readiness has not been checked yet';
     const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
     if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
-    // The pair arms only after an agreement, which is stored.
-    if (agreed !== undefined || !follows(this.#dr)) return undefined;
+    // The pair arms only after an agreement, which is stored. An unfit primary may be unable to repeat it.
+    const isArmed = failoverIn(this.#dr.state.row())?.armedRevision !== undefined;
+    if (agreed !== undefined || isArmed || !follows(this.#dr)) return undefined;
     return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
   }
 
