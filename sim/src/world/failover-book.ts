@@ -31,11 +31,13 @@ export type Promotion = {
  *   one-loss     an armed pair loses only the witness, only a secondary or only a link
  *   maintenance  elections, restarts, switchovers and seals, without a fault
  *   site-loss    an armed pair loses its primary, and nothing else
+ *   outage       lasting faults strike an armed pair, one after the other
+ *   aftermath    those faults have stopped changing, and no client has written yet
  *   recovery     all faults have ended, and the pair is not whole yet
  *   faults       anything may happen
  */
 export type Episode = {
-  readonly kind: 'one-loss' | 'maintenance' | 'site-loss' | 'recovery' | 'faults';
+  readonly kind: 'one-loss' | 'maintenance' | 'site-loss' | 'outage' | 'aftermath' | 'recovery' | 'faults';
   readonly what: string;
   readonly begun: number;
   readonly primary: Machine;
