@@ -74,6 +74,9 @@ export async function compoundOutage(world: World, random: Random): Promise<void
   );
   await scheduler.sleep(TTL_MS);
   await (writing || writeUntilServed(world));
+  // A store that has failed a sync needs a restart.
+  for (const site of world.several)
+    for (const [name, { knobs }] of site.raft.disks) if (knobs.failChance > 0) site.kill(name);
   await recover(world);
 }
 
