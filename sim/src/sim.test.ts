@@ -78,6 +78,10 @@ test('an armed pair fails over in both directions, and the former primary follow
   assert.equal(faults['automatic failover'], 2);
 });
 
+test('a primary whose nodes cannot audit keeps yielding until its connected secondary serves', async () => {
+  await mustHold(scenarioOf(15, 'witness-outages'));
+});
+
 test('four clusters with both kinds of link forward writes and converge, standby nodes serve reads, and root keys rotate', async () => {
   for (const [profile, seed, event] of [
     ['performance-dr', 2, 'forwarded write'],

@@ -14,6 +14,7 @@ import {
   type FitnessReport,
   isFitter,
   isSameReport,
+  LOCAL_CAUSES,
 } from '../../model/ha/fitness.ts';
 import type { Echo, Member } from '../../model/ha/nodes.ts';
 import type { ClusterParts } from './election.ts';
@@ -35,6 +36,8 @@ export class Candidacy {
   readonly #state: () => ClusterState;
   /** `about` names the suspicions. A new one needs new answers. */
   #query: (FitnessQuery & { readonly about: readonly Cause[]; readonly at: number }) | undefined;
+  /** When a local cause last raised a query. */
+  #suspectedAt = Number.NEGATIVE_INFINITY;
   #reported: FitnessReport | undefined;
   #notBefore = Number.NEGATIVE_INFINITY;
   #isHandingOver = false;
@@ -69,7 +72,10 @@ export class Candidacy {
 
   /** On the active node: a fitter node is known, or may still answer. */
   mayHandOver(): boolean {
-    return this.#hasSuccessor() || (this.#isAwaitingAnswers() && this.#standbys().length > 0);
+    if (this.#hasSuccessor()) return true;
+    // An unfit primary gives up its grants, which raises a query about routes. Waiting for that would restart the failover delay.
+    const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < ANSWER_MS_MAX;
+    return isRecent && this.#isAwaitingAnswers() && this.#standbys().length > 0;
   }
 
   /** Whether this standby node leaves a free lease to a fitter one for now. */
@@ -143,6 +149,8 @@ export class Candidacy {
       about.length > 0 &&
       (this.#state().kind === 'active' ? this.#selfTests().needsRoutes() : last?.routes === true);
     const at = env.clock.monotonic();
+    if (about.some((cause) => LOCAL_CAUSES.includes(cause) && !last?.about.includes(cause)))
+      this.#suspectedAt = at;
     if (about.length === 0) this.#query = undefined;
     else if (
       last === undefined ||
