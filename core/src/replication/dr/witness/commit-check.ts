@@ -14,14 +14,19 @@ const STALL_MS = 5000;
 
 /**
  * Rejects unless this is the active node of a cluster whose stored mode is `mode`. It stores when the write lease ends, for the next
- * active node, and resolves with the last such Unix time in ms.
+ * active node, and resolves with the last such Unix time in ms. For `assuredMs` no other cluster can serve, even without a lease.
  */
-export function proveActive({ deps, guard }: WitnessParts, mode: Mode, signal: Signal): Promise<number> {
+export function proveActive(
+  { deps, guard }: WitnessParts,
+  mode: Mode,
+  signal: Signal,
+  assuredMs = 0,
+): Promise<number> {
   const committed = deps.barrier.transact(async (tx) => {
     if ((await readRole(tx)).mode !== mode) throw new Fault(`this cluster is no longer a ${mode}`);
     const before =
       mode === 'primary' ? await getJson<{ readonly leaseEnd?: number }>(tx, CHECK_KEY) : undefined;
-    const [time, leftMs] = [deps.env.clock.now(), guard.lease()?.remainingMs ?? 0];
+    const [time, leftMs] = [deps.env.clock.now(), Math.max(assuredMs, guard.lease()?.remainingMs ?? 0)];
     const leaseEnd = leftMs > 0 ? time + leftMs : (before?.leaseEnd ?? 0);
     putJson(tx, CHECK_KEY, { time, leaseEnd });
     return leaseEnd;
