@@ -89,6 +89,9 @@ export const RACES_OF_TWO: Races = {
     isolate(world, a);
     await holdSwap(world, b, 'reply');
     b.crash(true);
+    world.witness.calm();
+    // The primary finds the claim meanwhile.
+    await world.scheduler.sleep(TTL_MS / 2);
     await recover(world);
   },
   async 'a claim lands after it was abandoned'(world) {
