@@ -95,7 +95,9 @@ export class SecondarySide {
     const { permit, reason, recordId } = terms;
     const isNewPermit = permit !== this.#permit && permit !== this.#seen.stamp;
     if (isNewPermit || recordId !== this.#recordId) this.#polledAt = Number.NEGATIVE_INFINITY;
-    [this.#recordId, this.#permit, this.#reason] = [recordId, permit, reason];
+    [this.#recordId, this.#permit] = [recordId, permit];
+    // The first heartbeat of a connection still calls this cluster absent.
+    this.#reason = reason === REASON.absent ? REASON.disarmed : reason;
     this.#lastGrant = { time: deps.env.clock.now() };
     this.#silence.restart();
     this.#state = { kind: 'watching' };
