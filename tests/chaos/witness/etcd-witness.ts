@@ -1,4 +1,4 @@
-/** An etcd on a host of its own. The tests see when its data changes, and never what it says. */
+/** An etcd on a host of its own. Its record (docs/formats/witness.md) may time a fault, and is never evidence. */
 import { Daemon } from '../../acceptance/platforms/daemon.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
@@ -39,8 +39,8 @@ export class EtcdWitness {
     if (this.#daemon.pid !== undefined) process.kill(this.#daemon.pid, signal);
   }
 
-  /** Resolves at the next write of any key, about when its writer gets the response. */
-  async nextWrite(): Promise<void> {
+  /** Resolves at the next write of a record with a claim, about when its writer gets the response. */
+  async nextClaim(): Promise<void> {
     const everyKey = btoa('\0');
     const { body } = await fetch(`${this.#address}/v3/watch`, {
       method: 'POST',
@@ -50,7 +50,8 @@ export class EtcdWitness {
     let text = '';
     for await (const chunk of body ?? []) {
       text += Buffer.from(chunk).toString();
-      if (text.includes('"events"')) return;
+      for (const [, value = ''] of text.matchAll(/"value":\s*"([^"]*)"/g))
+        if (atob(value).includes('"claims":[{')) return;
     }
     throw new Error(`the witness ended the watch: ${text}`);
   }

@@ -5,7 +5,7 @@ import type { Answer } from '../../../tools/cluster/api.ts';
 import { outcomeOf } from '../load.ts';
 import type { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
-import type { Request } from './judge.ts';
+import { isStored, type Request } from './judge.ts';
 import { poll } from './poll.ts';
 
 /** The way of one client into the pair. */
@@ -51,6 +51,14 @@ export class Traffic {
     await poll(
       () => `${sites.join(' or ')} serves: ${views.map((since) => since().at(-1)?.answer)}`,
       async () => views.some((since) => isServed(since())),
+    );
+  }
+
+  /** Waits until `site` has acknowledged a key that is requested from now on. */
+  async keyCreatedBy(site: string): Promise<void> {
+    const since = this.#fromNow(site);
+    await poll(`${site} creates a key`, async () =>
+      since().some((one) => one.kind === 'key' && isStored(one)),
     );
   }
 
