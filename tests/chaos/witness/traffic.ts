@@ -17,6 +17,9 @@ export type Entrance = {
 };
 
 export const READ_PATH = 'secret/data/constant';
+export const APP_POLICY: string = ['secret/*', 'transit/encrypt/*']
+  .map((path) => `path "${path}" { capabilities = ["create", "update", "read"] }`)
+  .join('\n');
 export const ANSWER_MS_MAX = 30_000;
 const INTERVAL_MS = 200;
 /** No multiple of the number of nodes, so that each node gets every kind. */
@@ -26,12 +29,14 @@ export class Traffic {
   /** In the order of their responses. */
   readonly requests: Request[] = [];
   readonly #name: string;
+  readonly #kinds: readonly Request['kind'][];
   readonly #entrances: readonly Entrance[];
   readonly #pending: Promise<void>[] = [];
   readonly #stopSending: () => Promise<void>;
 
   /** `name` is part of every path. */
-  constructor(world: World, name: string, entrances: readonly Entrance[]) {
+  constructor(world: World, name: string, entrances: readonly Entrance[], hasKeys = true) {
+    this.#kinds = hasKeys ? KINDS : KINDS.filter((kind) => kind !== 'key');
     this.#name = name;
     this.#entrances = entrances;
     let turn = 0;
@@ -80,7 +85,7 @@ export class Traffic {
   }
 
   async #send({ wires, token, siteOf }: Entrance, turn: number): Promise<void> {
-    const kind = KINDS[turn % KINDS.length] ?? 'write';
+    const kind = this.#kinds[turn % this.#kinds.length] ?? 'write';
     const subject = `${this.#name}-${this.#pending.length}`;
     const { method, path, body } = {
       write: { method: 'POST', path: `secret/data/${subject}`, body: { data: { value: subject } } },
