@@ -5,10 +5,10 @@ import type { Env } from '@holdfast/core/base/env';
 import type { LocalVaultDeps } from '@holdfast/core/cluster/raft/local-vault';
 import { isolationFile } from './member/directory.ts';
 
-/** Replication, external systems and backups are cut off as in a drill. The seal and the audit devices stay. */
+/** Replication, the witness, hooks, external systems and backups are cut off as in a drill. The seal and the audit devices stay. */
 export function isolatedDeps(env: Env, deps: LocalVaultDeps): LocalVaultDeps {
   const { network, unwrapAtPrimary, outside } = isolationOf(env, () => undefined);
-  const { backupEdge: _backupEdge, prober: _prober, ...kept } = deps;
+  const { backupEdge: _backupEdge, prober: _prober, witness: _witness, hookEdge: _hookEdge, ...kept } = deps;
   return { ...kept, config: { ...deps.config, isIsolatedCopy: true }, network, unwrapAtPrimary, outside };
 }
 
