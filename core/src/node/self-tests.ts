@@ -66,6 +66,7 @@ export class SelfTests {
   #scope: Scope | undefined;
   #query: FitnessQuery | undefined;
   #isTestingRoutes = false;
+  #isAuditDue = false;
 
   constructor(deps: SelfTestDeps) {
     this.#deps = deps;
@@ -102,6 +103,11 @@ export class SelfTests {
     const isNew = query !== undefined && query.id !== this.#query?.id;
     this.#query = query;
     if (isNew) this.#startTests();
+  }
+
+  /** On a DR secondary. That prevents an automatic failover, which another node may be able to run. */
+  auditProbeFailed(): void {
+    this.#isAuditDue = this.#usesWitness();
   }
 
   /** The current query, and whether every test has run since. */
@@ -173,7 +179,8 @@ export class SelfTests {
     const { audit, replication } = core;
     if (replication.drMode() === 'bootstrapping') return { audit: 'skipped' };
     if (audit.isFailing()) fitness.suspectsAudit = true;
-    const isSuspect = fitness.suspectsAudit || fitness.isFailing('audit');
+    const isSuspect = fitness.suspectsAudit || fitness.isFailing('audit') || this.#isAuditDue;
+    this.#isAuditDue = false;
     if (!isSuspect && !(isWanted && (isStandby || audit.isStopped))) return {};
     const problem = await audit.test(fitness.suspectsAudit ? 'write' : 'open');
     if (problem === undefined) fitness.suspectsAudit = false;

@@ -147,6 +147,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     loadSourceReader: backupEdge && stream && (() => loadSourceReader(backupEdge, stream)),
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),
+    auditProbeFailed: () => selfTests.auditProbeFailed(),
     unfitCauses: () => fitness.causes(),
     whySiteUnfit: () => {
       const cause = selfTests.siteCause();

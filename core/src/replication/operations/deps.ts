@@ -46,6 +46,8 @@ export type OperationsDeps = {
   readonly auditDevices?: () => readonly DeviceState[];
   /** Whether performance replication has this server's cluster port open. */
   readonly performanceListens?: () => boolean;
+  /** No audit device without a filter could be opened on this secondary. */
+  readonly auditProbeFailed?: () => void;
   /** Why this node is unfit. */
   readonly unfitCauses?: () => readonly Cause[];
   /** Absent outside of a Raft cluster. */

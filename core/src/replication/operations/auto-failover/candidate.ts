@@ -3,7 +3,7 @@
  * before the failure: the readiness checks, and the agreement on the credentials with which that primary will rejoin.
  */
 
-import type { Check } from '@holdfast/api/failover';
+import type { Check, CheckName } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
@@ -20,6 +20,10 @@ import { follows } from '../workflows/steps.ts';
 import { prepareAgreement } from '../workflows/switchover.ts';
 import { readRecords } from './records.ts';
 
+/** The routine probe of the host would show the repair of these only after a minute. */
+const REPROBED: readonly CheckName[] = ['audit', 'disk', 'storage'];
+const REPROBE_MS = 3000;
+
 /** What is known since this role started. */
 type Knowledge = {
   failed?: readonly Check[] | undefined;
@@ -28,6 +32,8 @@ type Knowledge = {
   observed?: string;
   agreementError?: string;
   wasFollowing?: boolean;
+  /** Monotonic. */
+  reprobeAt?: number;
 };
 
 export class Candidate {
@@ -86,8 +92,12 @@ export class Candidate {
       if (!this.#isDesignated()) return;
       const { wasFollowing } = known;
       known.wasFollowing = follows(this.#dr);
+      const now = this.#dr.deps.env.clock.monotonic();
+      const isDue =
+        now >= (known.reprobeAt ?? now) && known.failed?.some(({ name }) => REPROBED.includes(name));
+      if (isDue) known.reprobeAt = now + REPROBE_MS;
       // A manual promotion probes the host first. Here the delay has time for that.
-      if (wasFollowing && !known.wasFollowing) await this.#readiness.host.probeNow();
+      if (isDue || (wasFollowing && !known.wasFollowing)) await this.#readiness.host.probeNow();
       ({ checks } = await this.#readiness.refreshed());
     } finally {
       known.failed = checks?.filter(({ state }) => state === 'stop');

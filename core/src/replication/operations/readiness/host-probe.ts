@@ -17,7 +17,7 @@ import type { Role } from '../../dr/role.ts';
 import type { RoleRow } from '../../dr/rows.ts';
 import type { HostFacts, OperationsDeps } from '../deps.ts';
 import { Tasks } from '../tasks.ts';
-import type { AuditProbe, ProbeResults } from './host-checks.ts';
+import { type AuditProbe, auditFailure, type ProbeResults } from './host-checks.ts';
 import { COMMIT_MS_MAX } from './readiness.ts';
 
 /** The time that this cluster spends in one mode. Results of one mode say nothing about the next. */
@@ -134,6 +134,7 @@ export class HostProbe {
       writes || before?.commit === 'failed' ? testWrite(deps) : before?.commit,
       serves || keyringOpensWithRootKey(deps).catch(() => true),
     ]);
+    if (auditFailure(audit.filter(({ hasFilter }) => !hasFilter))) this.#host.auditProbeFailed?.();
     period.results = { audit, host, commit, keyringOpens, time: deps.env.clock.now() };
     return period.results;
   }
