@@ -74,7 +74,12 @@ export type PeerResponses = {
   /** `refused` continues the name of the cluster that is called. */
   readonly rejoin: { readonly failover: LastFailover } | { readonly refused: string };
   readonly readmit:
-    | { readonly failover: LastFailover; readonly activation: string; readonly keyProofs: readonly string[] }
+    | {
+        readonly failover: LastFailover;
+        readonly activation: string;
+        readonly keyProofs: readonly string[];
+        readonly successorProofs: readonly string[];
+      }
     | { readonly refused: string };
   readonly observations: null;
   readonly 'lost-rekey': null;

@@ -15,7 +15,7 @@ import { orAborted, type Scope } from '../../base/scope.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { createSecondaryLeaf } from '../link/enroll/ca.ts';
-import { loadCertificate, storeCertificate } from '../link/enroll/credentials.ts';
+import { loadCertificate, type StoredKeyPair, storeCertificate } from '../link/enroll/credentials.ts';
 import { RETIRED_MAX } from '../link/primary-link.ts';
 import { buildOf } from '../link/program.ts';
 import { rotationOf } from '../link/rotation.ts';
@@ -23,6 +23,7 @@ import type { DrContext } from './context.ts';
 import { type KnownSecondary, listSecondaries } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
 import { failoverIn, type PrimaryRow, type SuccessorCertificate } from './rows.ts';
+import { keyFor, openKey, type SuccessionKey } from './succession-key.ts';
 import { TICK_MS } from './witness/timing.ts';
 
 export const ROSTER_KEY = 'local/replication/dr/roster';
@@ -42,9 +43,14 @@ type Roster = {
   readonly members: readonly Member[];
   /** One for each CA that a member may trust, newest first. */
   readonly certificates: readonly SuccessorCertificate[];
+  /** Absent from the revocation of its holder until the next one is published. */
+  readonly successionKey?: SuccessionKey | undefined;
 };
 
-export type Inheritance = Pick<Roster, 'certificates'> & { readonly secondaries: readonly KnownSecondary[] };
+export type Inheritance = Pick<Roster, 'certificates'> & {
+  readonly secondaries: readonly KnownSecondary[];
+  readonly keys: readonly StoredKeyPair[];
+};
 
 /** On a primary, until `scope` ends. A pair without a further secondary has no roster. */
 export function keepRoster(dr: DrParts, scope: Scope): void {
@@ -74,7 +80,13 @@ export async function removeFromRoster(tx: Tx, id: string): Promise<void> {
   if (roster === undefined) return;
   // Not only `id`: the roster may still name that cluster by an enrolment which this one has replaced.
   const members = membersOf(await listSecondaries(tx)).filter((member) => member.id !== id);
-  if (!sameJson(members, roster.members)) putJson(tx, ROSTER_KEY, { ...roster, members });
+  if (!sameJson(members, roster.members))
+    putJson(tx, ROSTER_KEY, { ...roster, members, successionKey: unrevokedKey(roster, members) });
+}
+
+/** On a secondary: the last one that its primary has replicated. */
+export async function readSuccessionKey(tx: ReadTx): Promise<SuccessionKey | undefined> {
+  return (await getJson<Roster>(tx, ROSTER_KEY))?.successionKey;
 }
 
 /** At an automatic promotion. `witnessed` are the secondaries in the claimed record, and `former` is the old primary. */
@@ -107,10 +119,13 @@ export async function inheritanceOf(
       rotation: rotationOf(barrier),
       inherited: { packageKeys },
     }));
-  return secondaries.length === 0 ? undefined : { secondaries, certificates: roster.certificates };
+  const row = state.row();
+  if (secondaries.length === 0 || row.mode !== 'secondary' || row.link === undefined) return undefined;
+  const keys = openKey(env.crypto, roster.successionKey, row.link.packageKey);
+  return keys.length === 0 ? undefined : { secondaries, certificates: roster.certificates, keys };
 }
 
-async function publish(dr: DrContext, row: PrimaryRow): Promise<void> {
+async function publish(dr: DrParts, row: PrimaryRow): Promise<void> {
   const { env, barrier } = dr.deps;
   const stored = await barrier.read((tx) => getJson<Roster>(tx, ROSTER_KEY));
   const isFurther = ({ clusterId }: Member) => clusterId !== row.autoFailover?.secondaryClusterId;
@@ -120,23 +135,51 @@ async function publish(dr: DrContext, row: PrimaryRow): Promise<void> {
     authority,
     identity: storeCertificate(await createSecondaryLeaf(env, loadCertificate(row.authority), 'successor')),
   };
-  const current = (tx: ReadTx) => rosterOf(dr, tx, [own, ...(row.successorCertificates ?? [])]);
-  if (sameJson(await barrier.read(current), stored)) return;
-  await barrier.transact(async (tx) => putJson(tx, ROSTER_KEY, await current(tx)));
+  const current = (tx: ReadTx) => rosterOf(dr, tx, row, [own, ...(row.successorCertificates ?? [])]);
+  if (sameJson((await barrier.read(current)).roster, stored)) return;
+  await barrier.transact(async (tx) => {
+    const { roster, successionKeys } = await current(tx);
+    putJson(tx, ROSTER_KEY, roster);
+    await dr.store.amendIn(tx, 'primary', (latest) => ({ ...latest, successionKeys }));
+  });
 }
 
 async function rosterOf(
   { deps }: DrContext,
   tx: ReadTx,
+  row: PrimaryRow,
   certificates: Roster['certificates'],
-): Promise<Roster> {
+): Promise<{ readonly roster: Roster; readonly successionKeys: readonly StoredKeyPair[] }> {
   const members = membersOf(await listSecondaries(tx));
-  return {
+  const holder = row.autoFailover?.secondaryClusterId ?? '';
+  const before = unrevokedKey(await getJson<Roster>(tx, ROSTER_KEY), members);
+  const { key, pairs } = keyFor(
+    deps.env.crypto,
+    holder,
+    packageKeysOf(holder, members),
+    before,
+    row.successionKeys ?? [],
+  );
+  const roster = {
     epochId: deps.barrier.ledger.head().epoch.id,
     software: buildOf(deps.config),
     members,
     certificates: certificates.slice(0, members.every(({ hasFollowed }) => hasFollowed) ? 1 : RETIRED_MAX),
+    successionKey: key,
   };
+  return { roster, successionKeys: pairs };
+}
+
+/** A key ends with any package key that could open it: by a revocation, or by the renewal after a root key rotation. */
+function unrevokedKey(roster: Roster | undefined, members: readonly Member[]): SuccessionKey | undefined {
+  const key = roster?.successionKey;
+  if (key === undefined) return undefined;
+  const enrolled = packageKeysOf(key.holder, members);
+  return Object.keys(key.sealed).every((to) => enrolled.includes(to)) ? key : undefined;
+}
+
+function packageKeysOf(clusterId: string, members: readonly Member[]): readonly string[] {
+  return members.flatMap((member) => (member.clusterId === clusterId ? member.packageKeys : []));
 }
 
 function membersOf(known: readonly KnownSecondary[]): readonly Member[] {

@@ -165,7 +165,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     ...primaryRow(was.setId, prepared.primaryClusterAddr, prepared.certificates),
     announceTo: untoldBy(was, contact?.sealed === true),
     formerly: was.link,
-    ...(inherited && { successorCertificates: inherited.certificates }),
+    ...(inherited && { successorCertificates: inherited.certificates, successionKeys: inherited.keys }),
     suspension: witnessed.isOverridden
       ? { reason: 'operator', time: env.clock.now(), ...(!suspension && { mounts: [] }) }
       : suspension,

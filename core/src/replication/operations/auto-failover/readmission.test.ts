@@ -190,3 +190,14 @@ test('after a manual promotion the third cluster waits for an operator', async (
   await shows(/^stopped: .* promoted by an operator/);
   assert.deepEqual(await b.status('known_secondaries'), []);
 });
+
+test('a secondary does not follow a successor that its primary has revoked', async () => {
+  const { sites, a, b, witness, cut, revoke, pass, shows } = await three();
+  witness.a.link = witness.b.link = 'down';
+  cut();
+  assert.equal(await revoke(a, 'b'), 204);
+  await pass(1000);
+  witness.b.link = 'up';
+  await sites.until('b takes over', () => isPrimary(b));
+  await shows(/^stopped: .* cannot prove that it was the designated secondary/);
+});

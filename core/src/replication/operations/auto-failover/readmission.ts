@@ -2,7 +2,8 @@
  * How a secondary of the former primary gets credentials from the new one, which has inherited it (`dr/roster.ts`).
  *
  * The activation token is encrypted to the package key under which that secondary was enrolled, and which no WAL entry or snapshot
- * holds. An old disk does hold it, so each side also proves that it has the other's present root key.
+ * holds. An old disk does hold it, so each side also proves that it has the other's present root key. A revoked cluster has
+ * that too, so the new primary also proves that it was designated (`dr/succession-key.ts`).
  */
 
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts';
@@ -14,7 +15,9 @@ import type { Dr } from '../../dr/dr.ts';
 import { findSecondary, saveSecondary } from '../../dr/known-secondaries.ts';
 import { ask, Declined, type PeerRequestOf, type PeerResponses, UNKNOWN_REQUEST } from '../../dr/peer-rpc.ts';
 import { withAddressesOf } from '../../dr/protocol/dial.ts';
+import { readSuccessionKey } from '../../dr/roster.ts';
 import type { Link, Peer } from '../../dr/rows.ts';
+import { provesSuccessor, successorProof } from '../../dr/succession-key.ts';
 import { linkOfPayload, openActivation } from '../../link/enroll/activation.ts';
 import { loadBytes, loadPair } from '../../link/enroll/credentials.ts';
 import { encodePublicKey } from '../../link/enroll/public-key.ts';
@@ -54,6 +57,11 @@ export async function requestReadmission(
   const payload = openActivation(crypto, pair, activation);
   if (payload === undefined || !hasRootKey(dr, `readmitted ${activation}`, response.keyProofs))
     return { primary, refused: 'lacks the root key of this cluster' };
+  if (!provesSuccessor(crypto, former.packageKey, await dr.deps.barrier.read(readSuccessionKey), response))
+    return {
+      primary,
+      refused: 'cannot prove that it was the designated secondary, so first check that you trust it',
+    };
   return { failover, link: withAddressesOf(linkOfPayload(crypto, payload, pair).link, primary) };
 }
 
@@ -82,7 +90,12 @@ export async function readmit(
         dr.log.write('info', 'enrolled a secondary of the former primary', { secondary: id }),
       );
     }
-    return { failover, activation, keyProofs: proofsOf(dr, `readmitted ${activation}`) };
+    const row = dr.state.row();
+    const keys = (row.mode === 'primary' && row.successionKeys) || [];
+    const successorProofs = keys.map((key) =>
+      successorProof(dr.deps.env.crypto, key, packageKey, activation),
+    );
+    return { failover, activation, keyProofs: proofsOf(dr, `readmitted ${activation}`), successorProofs };
   });
 }
 
