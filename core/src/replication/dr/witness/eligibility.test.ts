@@ -1,6 +1,7 @@
 /** The right to take over belongs to the secondary's data: what keeps it, and what ends it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryRaft } from '../../../cluster/testing/memory-raft.ts';
 import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 import type { MemoryWitness } from './testing/memory-witness.ts';
 import { REASON } from './texts.ts';
@@ -130,6 +131,25 @@ test('a lost witness is replaced while the primary serves', async () => {
   assert.equal(await write(a), 200);
   await configure({ mode: 'on' });
   await armed();
+  isolate();
+  await sites.until('promoted', () => isPrimary(b));
+});
+
+test('a Raft recovery disarms the secondary until its primary has seen its data', async () => {
+  const { sites, a, b, witness, isolate, armed, pass, write, restart } = await witnessedPair({
+    maxLossMs: 0,
+  });
+  const image = b.volume.crashed();
+  assert.equal(await write(a), 200);
+  isolate();
+  sites.raft = { ...new MemoryRaft().of('b'), lastRecovery: () => 1 };
+  await restart(b, image);
+  await pass(2 * DELAY_MS);
+  assert.equal(viewOf(b).reason, REASON.byHand(REASON.recovered));
+  witness.a.link = 'up';
+  sites.network.heal(a.address, b.address);
+  await sites.inSync(a, b);
+  for (const site of [a, b]) await armed(site);
   isolate();
   await sites.until('promoted', () => isPrimary(b));
 });

@@ -1,6 +1,17 @@
 /** What automatic failover adds to the heartbeats. An empty text stands for none. */
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
-import { flag, list, number, type Of, oneOf, shown, struct, text, whole } from '../../link/frames/fields.ts';
+import {
+  appended,
+  flag,
+  list,
+  number,
+  type Of,
+  oneOf,
+  shown,
+  struct,
+  text,
+  whole,
+} from '../../link/frames/fields.ts';
 import { FAILOVER_MODES } from './settings.ts';
 
 const REASON = shown(300);
@@ -35,6 +46,10 @@ export const FAILOVER_TERMS = struct({
   /** Why the pair is not armed. */
   reason: REASON,
   recordId: text,
+  /** The primary reads `isUnstored` in a grant. Any grant frees one of 0.3.0. */
+  takesUnstored: appended(flag, false),
+  /** For the status of the secondary, since that of the primary may not respond. */
+  isUnfit: appended(flag, false),
 });
 export type FailoverTerms = Of<typeof FAILOVER_TERMS>;
 

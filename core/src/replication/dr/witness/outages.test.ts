@@ -177,3 +177,28 @@ test('without the witness, a secondary whose disk hangs still grants, and its an
   disk.resolve();
   await sites.inSync(a, b);
 });
+
+test('without the witness, a secondary that cannot store its disarming grants reads, and frees nothing', async () => {
+  const { sites, a, b, witness, pass, write } = await witnessedPair({ maxLossMs: 0 });
+  const { ledger } = b.vault.core.barrier;
+  const [apply, commit] = [ledger.apply.bind(ledger), ledger.commit.bind(ledger)];
+  const disk = Promise.withResolvers<void>();
+  ledger.apply = (records) => disk.promise.then(() => apply(records));
+  ledger.commit = (...args) => disk.promise.then(() => commit(...args));
+  witness.a.link = witness.b.link = 'down';
+  assert.equal(await write(a), 504);
+  await pass(2 * TTL_MS);
+  assert.equal((await sites.settle(a.read('kv/data/x'))).status, 200);
+  assert.notEqual(await write(a), 200);
+  assert.match(viewOf(a).reason, /stores nothing.*safety -suspend/);
+  disk.resolve();
+  assert.equal(await write(a), 200);
+});
+
+test('a secondary without the witness says how to replace a primary that cannot serve', async () => {
+  const { a, b, witness, pass } = await witnessedPair();
+  witness.b.link = 'down';
+  a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
+  await pass(2 * DELAY_MS);
+  assert.match(viewOf(b).reason, /^the primary cannot serve clients.*-without-witness/);
+});

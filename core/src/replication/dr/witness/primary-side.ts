@@ -29,8 +29,8 @@ import { dropRivals, recoverSettings, updateSecondaryId } from './upkeep.ts';
 export type Asked = {
   readonly leaseMs: number | undefined;
   readonly failover?: FailoverTerms;
-  /** Called at the secondary's grant. */
-  readonly answered?: () => void;
+  /** Called at the secondary's grant, with whether it has stored what `permit` says. */
+  readonly answered?: (isStored: boolean) => void;
 };
 
 export class PrimarySide implements LeaseWitness {
@@ -129,6 +129,8 @@ export class PrimarySide implements LeaseWitness {
       permit: PERMITS.open,
       reason,
       recordId: this.renewer.record?.id ?? '',
+      takesUnstored: true,
+      isUnfit: this.#whyUnfit() !== undefined,
     };
     const unasked = { leaseMs: isOn ? undefined : configuredMs, failover: terms };
     if (!this.#isActive()) return unasked;
@@ -139,9 +141,9 @@ export class PrimarySide implements LeaseWitness {
     return {
       leaseMs: isOn ? settings.ttlMs : configuredMs,
       failover: { ...terms, isAsking: true, permit },
-      answered: () => {
+      answered: (isStored) => {
         this.#answers.set(clusterId, sent);
-        beat?.answered?.();
+        if (isStored) beat?.answered?.();
       },
     };
   }
@@ -238,7 +240,12 @@ export class PrimarySide implements LeaseWitness {
   whyNotArmed(): string | undefined {
     const { armedStamps, error } = this.renewer;
     const facts = this.#facts();
-    const cause = this.#whyHeld() ?? this.#whyUnfit() ?? this.#whyLapsed() ?? whyForbidden(facts);
+    const cause =
+      this.#whyHeld() ??
+      this.#whyUnfit() ??
+      this.#whyLapsed() ??
+      this.#whyGated(facts) ??
+      whyForbidden(facts);
     if (cause !== undefined) return cause;
     const obstacle = whyLeftBehind(facts) ?? whyNotArm(facts);
     if (armedStamps.length === 0) return error ?? obstacle ?? REASON.unconfirmed;
@@ -335,6 +342,13 @@ export class PrimarySide implements LeaseWitness {
     const { error } = this.renewer;
     if (error === undefined || this.isWorthWaiting()) return undefined;
     return this.client.view()?.state === 'ok' && error !== REASON.claimed ? error : REASON.lapsed(error);
+  }
+
+  #whyGated({ settings, isAwaited, lagMs }: ArmingFacts): string | undefined {
+    const { error } = this.renewer;
+    if (error === undefined || settings.mode !== 'on' || !isAwaited || lagMs < REGAIN_MS_MAX)
+      return undefined;
+    return this.#parts.guard.isWithinLoss(this.#awaited) ? undefined : REASON.gated(error);
   }
 
   #whyUnfit(): string | undefined {

@@ -2,18 +2,20 @@
  * Automatic failover on a secondary, from the start of its role to its stop (rules 6 and 7). Until it has settings it runs no task.
  *
  * Invariants
- *   -  What a heartbeat says of the arming is stored before the grant.
+ *   -  What a heartbeat says of the arming is stored before the grant, or else the grant says that it is not.
  *   -  A grant abandons a claim. None leaves while a claim is being written, or during the promotion.
  *   -  A commit precedes the first grant and every withdrawal. So neither comes from a deposed node, nor after a promotion whose
  *      commit only seemed to fail.
  */
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
+import { sameJson } from '../../../base/json.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { reasonOf } from '../../skeleton/words.ts';
+import type { Granted } from '../protocol/heartbeat.ts';
 import { failoverIn } from '../rows.ts';
 import type { Found, Reading, WitnessClient } from './client.ts';
 import { proveActive } from './commit-check.ts';
@@ -29,6 +31,9 @@ import type { Claim } from './view.ts';
 
 /** From a claim until the promotion stops this role. Nobody serves meanwhile. */
 const PROMOTION_MS_MAX = 60_000;
+/** How long a grant waits for the arming to be stored. */
+const STORE_MS_MAX = 500;
+const DISARMED = { armedRevision: undefined, armedRecovery: undefined } as const;
 
 type State =
   /** The claim of `attempt` may have landed. `time` is Unix time in ms. */
@@ -43,6 +48,8 @@ export class SecondarySide {
   readonly #silence: Silence;
   /** The write for a heartbeat may outlast its connection. */
   readonly #storing = new Mutex();
+  /** Such a write that changes only the arming is running. */
+  #isArming = false;
   #state: State = { kind: 'watching' };
   /** Unix time in ms, with what has been reported about the silence since then. Undefined if that silence is no outage. */
   #lastGrant: { readonly time: number; reported?: 'obstacle' | 'failover' } | undefined;
@@ -57,7 +64,8 @@ export class SecondarySide {
   #probed: { readonly recordId: string; readonly flaw: string } | undefined;
   #hasCommitted = false;
   #isRunning = false;
-  /** Monotonic. */
+  /** Both are monotonic. */
+  #primaryUnfitUntil = 0;
   #polledAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: WitnessParts, client: WitnessClient, scope: Scope, lastContact: number | undefined) {
@@ -85,12 +93,12 @@ export class SecondarySide {
   }
 
   /** For each pong. Resolves with whether this cluster may grant. */
-  async heard(terms: FailoverTerms | undefined): Promise<boolean> {
+  async heard(terms: FailoverTerms | undefined): Promise<Granted> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
-    if (!this.#isClaiming())
-      await this.#storing.run(() => this.#storeSettings(terms && this.#settingsUnder(terms)));
+    const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
+    this.#primaryUnfitUntil = terms?.isUnfit ? this.#now() + terms.settings.delayMs : 0;
     if (!terms?.isAsking) return true;
     const { permit, reason, recordId } = terms;
     const isNewPermit = permit !== this.#permit && permit !== this.#seen.stamp;
@@ -101,7 +109,7 @@ export class SecondarySide {
     this.#lastGrant = { time: deps.env.clock.now() };
     this.#silence.restart();
     this.#state = { kind: 'watching' };
-    return true;
+    return isStored || 'unstored';
   }
 
   /** The silence that follows is no outage. Undefined if there is nothing to store. */
@@ -118,8 +126,13 @@ export class SecondarySide {
   whyNotArmed(): string | undefined {
     if (this.#isClaiming()) return undefined;
     const reason = this.#whyNoClaim();
-    const isOutage = this.isDesignated() && this.#now() >= this.#silence.outageAt(this.#parts.settings());
-    if (!isOutage) return reason;
+    if (!this.isDesignated()) return reason;
+    if (this.#now() >= this.#silence.outageAt(this.#parts.settings())) return this.#withRemedy(reason);
+    const advice = this.#now() < this.#primaryUnfitUntil ? this.#withRemedy(reason) : undefined;
+    return advice === undefined ? reason : REASON.besideUnfit(advice);
+  }
+
+  #withRemedy(reason: string | undefined): string | undefined {
     const error = this.#parts.settings().mode === 'on' ? this.#client.view()?.error : undefined;
     if (error === undefined) return reason && REASON.byHand(reason);
     return REASON.withoutWitness(reason === undefined || reason === error ? error : `${reason}; ${error}`);
@@ -141,14 +154,23 @@ export class SecondarySide {
 
   #isArmed(): boolean {
     const { armedRevision, revision } = this.#parts.settings();
-    return armedRevision === revision;
+    return armedRevision === revision && !this.#wasRecovered();
+  }
+
+  #wasRecovered(): boolean {
+    const { armedRevision, armedRecovery } = this.#parts.settings();
+    return armedRevision !== undefined && armedRecovery !== this.#lastRecovery();
+  }
+
+  #lastRecovery(): number | undefined {
+    return this.#parts.deps.raft?.lastRecovery() || undefined;
   }
 
   #whyNoClaim(): string | undefined {
     const { deps, store, settings, clusterId } = this.#parts;
     const [reading, row, { ledger }] = [this.#reading, store.row(), deps.barrier];
     if (!this.isDesignated()) return REASON.notDesignated;
-    if (!this.#isArmed()) return this.#reason;
+    if (!this.#isArmed()) return this.#wasRecovered() ? REASON.recovered : this.#reason;
     if (reading?.kind !== 'ok') return reading?.error ?? (this.#seen.witnessError || REASON.unread);
     const claimant = {
       clusterId: clusterId(),
@@ -162,9 +184,12 @@ export class SecondarySide {
   }
 
   #settingsUnder({ settings, isAsking, permit }: FailoverTerms): FailoverSettings {
+    const { armedRevision, armedRecovery } = this.#parts.settings();
     if (permit === PERMITS.unchanged || (permit === PERMITS.open && !isAsking))
-      return { ...settings, armedRevision: this.#parts.settings().armedRevision };
-    return permit === PERMITS.open ? settings : { ...settings, armedRevision: settings.revision };
+      return { ...settings, armedRevision, armedRecovery };
+    return permit === PERMITS.open
+      ? settings
+      : { ...settings, armedRevision: settings.revision, armedRecovery: this.#lastRecovery() };
   }
 
   #storeDisarmed(reason: string): Promise<void> | undefined {
@@ -173,7 +198,7 @@ export class SecondarySide {
     return this.#parts.store.amend(
       'secondary',
       ({ autoFailover, ...row }) =>
-        autoFailover && { ...row, autoFailover: { ...autoFailover, armedRevision: undefined } },
+        autoFailover && { ...row, autoFailover: { ...autoFailover, ...DISARMED } },
     );
   }
 
@@ -181,6 +206,24 @@ export class SecondarySide {
     const { store, observer } = this.#parts;
     if (!this.isDesignated()) return REASON.notDesignated;
     return store.role() === 'secondary' ? observer.failoverObstacle() : REASON.notFollowing;
+  }
+
+  /** Resolves with whether `terms` are stored. The arming alone must not cost the primary its lease while the disks here hang or are full. */
+  async #store(terms: FailoverTerms | undefined): Promise<boolean> {
+    const { deps, settings } = this.#parts;
+    const store = () => this.#storing.run(() => this.#storeSettings(terms && this.#settingsUnder(terms)));
+    const mayDefer =
+      terms?.takesUnstored && this.#hasCommitted && sameJson(terms.settings, { ...settings(), ...DISARMED });
+    if (mayDefer && this.#isArming) return false;
+    if (!mayDefer || sameJson(this.#settingsUnder(terms), settings())) return store().then(() => true);
+    this.#isArming = true;
+    const stored = store().finally(() => {
+      this.#isArming = false;
+    });
+    return withDeadline(deps.env.timers, STORE_MS_MAX, 'timed out', () => stored).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #storeSettings(autoFailover: FailoverSettings | undefined): Promise<void> {

@@ -43,6 +43,8 @@ export type FailoverSettings = Chosen & {
    * heartbeat, so that answer frees the primary too.
    */
   readonly armedRevision?: number | undefined;
+  /** The last Raft recovery before that, if any. A later one may have taken the data back, and so disarms. */
+  readonly armedRecovery?: number | undefined;
 };
 
 const DURATION_MS_MAX = 30 * 24 * 3_600_000;
@@ -93,6 +95,7 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
     }),
     primaryClusterId: clusterId,
     armedRevision: undefined,
+    armedRecovery: undefined,
     revision: before.revision + 1,
   };
 }

@@ -28,6 +28,8 @@ export const REASON = {
   probation:
     'the write lease had lapsed, so the primary renews at the witness for one "ttl" before it serves',
   lapsed: (why: string) => `${why}, and the write lease has lapsed. ${SUSPEND}`,
+  gated: (why: string) =>
+    `${why}, and the designated secondary stores nothing, so writes beyond "max_loss" fail. ${SUSPEND}`,
   noLease: `the primary reaches neither the witness nor all of its secondaries. ${SUSPEND}`,
   unfit: (cause: string) => `no node of the primary can serve clients (${cause})`,
   undecided: (why: string) => `${why}; it may still take over if this primary fails`,
@@ -48,6 +50,9 @@ export const REASON = {
   notDesignated: 'this cluster is not the designated secondary',
   notFollowing: 'this cluster is syncing, or another one was promoted',
   disarmed: 'the primary had not armed this cluster at its last heartbeat, so this cluster may lack writes',
+  recovered:
+    'this cluster was recovered with peers.json after the primary had armed it, so it may lack writes',
+  besideUnfit: (why: string) => `the primary cannot serve clients, and ${why}`,
   unread: 'this node has not yet read the record in the witness',
   otherHolder: 'the witness names another primary than the one that this cluster follows',
   outdated: (index: number) =>
