@@ -153,3 +153,14 @@ test('a Raft recovery disarms the secondary until its primary has seen its data'
   isolate();
   await sites.until('promoted', () => isPrimary(b));
 });
+
+test('a copy of the secondary that reaches only the witness does not replace an idle primary', async () => {
+  const { sites, a, b, pass, write } = await witnessedPair();
+  const copy = await sites.add('c');
+  sites.network.cut(a.address, copy.address);
+  await sites.settle(copy.restart(b.volume.crashed()));
+  await sites.settle(copy.write('sys/unseal', { key: b.keys.unseal }));
+  await sites.until('claimed', () => viewOf(copy).witness?.claim !== undefined);
+  await pass(4 * DELAY_MS);
+  assert.deepEqual([isPrimary(copy), await write(a)], [false, 200]);
+});

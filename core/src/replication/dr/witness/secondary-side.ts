@@ -96,6 +96,7 @@ export class SecondarySide {
   async heard(terms: FailoverTerms | undefined): Promise<Granted> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
+    this.#silence.heard();
     const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
     this.#primaryUnfitUntil = terms?.isUnfit ? this.#now() + terms.settings.delayMs : 0;
@@ -326,6 +327,7 @@ export class SecondarySide {
       this.#state = { kind: 'claiming' };
       const result = await this.#client.swap(from, withClaim(record, clusterId(), attempt.id), this.signal);
       this.#state = { kind: 'watching', attempt };
+      this.#silence.claimed();
       // The next read shows who won. An unfit primary renews as often as this node polls, and must not win every time.
       if (result.kind === 'conflict') this.#polledAt = Number.NEGATIVE_INFINITY;
       if (result.kind !== 'ok') return;

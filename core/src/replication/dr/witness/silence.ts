@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/env.ts';
 import type { Reading } from './client.ts';
 import type { FailoverSettings } from './settings.ts';
 import { CALL_MS_MAX } from './store.ts';
-import { leaseMsMax, RESTORE_MS_MIN } from './timing.ts';
+import { leaseMsMax, objectionMs, RESTORE_MS_MIN } from './timing.ts';
 
 /** Times are monotonic. A new active node knows nothing of the time before it. */
 export class Silence {
@@ -15,6 +15,8 @@ export class Silence {
   /** Since then the record has been read without a gap, and nobody else has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
+  #mayBeCopy = true;
+  #claimedAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -36,6 +38,15 @@ export class Silence {
 
   restart(): void {
     this.#grantedAt = this.#clock.monotonic();
+  }
+
+  heard(): void {
+    this.#mayBeCopy = false;
+  }
+
+  /** A node that has never heard the primary may be a copy, to which an idle pair looks silent. Its original withdraws the claim. */
+  claimed(): void {
+    if (this.#mayBeCopy) this.#claimedAt = this.#clock.monotonic();
   }
 
   /** For each read, except those that show this node's claim, which proves that nobody has renewed. */
@@ -63,6 +74,10 @@ export class Silence {
 
   /** By then every grant and every renewal has ended. */
   promoteAt(settings: FailoverSettings): number {
-    return Math.max(this.outageAt(settings), this.#unchangedSince + leaseMsMax(settings));
+    return Math.max(
+      this.outageAt(settings),
+      this.#unchangedSince + leaseMsMax(settings),
+      this.#claimedAt + objectionMs(settings),
+    );
   }
 }

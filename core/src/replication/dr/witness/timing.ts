@@ -35,6 +35,11 @@ export function pollMs({ ttlMs }: FailoverSettings): number {
   return Math.min(2000, ttlMs / 4);
 }
 
+/** Within this time a running secondary withdraws a claim that a copy of it has made. */
+export function objectionMs(settings: FailoverSettings): number {
+  return pollMs(settings) + HEARTBEAT_MS;
+}
+
 /** After this long without a grant the primary renews. Half of the shortest lease would pass between any two heartbeats. */
 export function silenceMsMax({ ttlMs }: FailoverSettings): number {
   return Math.max(ttlMs / 2, 1.4 * HEARTBEAT_MS);
