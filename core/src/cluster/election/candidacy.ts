@@ -78,7 +78,7 @@ export class Candidacy {
     return isRecent && this.#isAwaitingAnswers() && this.#standbys().length > 0;
   }
 
-  /** Whether this standby node leaves a free lease to a fitter one for now. */
+  /** Whether this standby node leaves a free lease to a fitter one for now. One that has missed a heartbeat may be dead. */
   yields(): boolean {
     const { env, membership, consensus } = this.#parts;
     const headStartMs = HEAD_START_MS * (consensus?.multiplier ?? 1);
@@ -88,7 +88,7 @@ export class Candidacy {
     const query = this.#selfTests().query();
     return membership
       .otherNodes()
-      .filter(({ sealed }) => !sealed)
+      .filter(({ sealed, lastEchoAgoMs }) => !sealed && lastEchoAgoMs < 2 * NODE_ECHO_MS)
       .some(
         ({ fitness }) =>
           isFitter(fitness?.causes ?? [], causes, this.#isSecondary()) ||
