@@ -196,6 +196,8 @@ export const RACES_OF_TWO: Races = {
     await world.command('seal', a, 'sys/seal');
     b.crash(true);
     await b.boot();
+    // A node that has never heard its primary waits longer.
+    await world.scheduler.sleep(TTL_MS);
     await outlastDelay(world);
     await recover(world);
   },
