@@ -1,5 +1,5 @@
 /** One host of the production deployment, with its disks, and what can fail there. */
-import { existsSync, mkdirSync, readFileSync, symlinkSync, truncateSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Site } from '../../../tools/cluster/site.ts';
 import { Daemon } from '../../acceptance/platforms/daemon.ts';
@@ -12,8 +12,6 @@ export type Repair = () => unknown;
 
 /** Only what is used takes memory. */
 const DISK_MIB = 4096;
-/** strace also fails the sync of standard output, which under systemd is on no disk. koffi then hangs in the exit. */
-const HUNG_IN_EXIT = /Failed to sync '<stdout>'.*\n$/;
 
 export class Host {
   readonly name: string;
@@ -51,10 +49,7 @@ export class Host {
         .start(async () => tracer.output.includes(`${node.pid} attached`))
         .catch((error: unknown) => (node.running ? Promise.reject(error) : undefined));
     }
-    return async () => {
-      await tracer.kill();
-      if (HUNG_IN_EXIT.test(readFileSync(node.logFile, 'utf8'))) await server.stop('SIGKILL');
-    };
+    return () => tracer.kill();
   }
 }
 
