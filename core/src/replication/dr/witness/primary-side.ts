@@ -48,6 +48,7 @@ export class PrimarySide implements LeaseWitness {
   #proposed: FailoverSettings | undefined;
   #isRunning = false;
   #isPolling = false;
+  #hasPolled = false;
   #wasArmed = false;
   /** The designated secondary has found the position in the witness. */
   #isConfirmed = false;
@@ -165,6 +166,10 @@ export class PrimarySide implements LeaseWitness {
 
   isWorthWaiting(): boolean {
     return this.#lapsedSince === undefined || this.#now() - this.#lapsedSince < REGAIN_MS_MAX;
+  }
+
+  isOnProbation(): boolean {
+    return this.renewer.error === REASON.probation || !this.#hasPolled;
   }
 
   /** The clusters that could be promoted. Without any it is the designated one, so that the lease depends on the witness. */
@@ -415,6 +420,7 @@ export class PrimarySide implements LeaseWitness {
     this.#isPolling = true;
     await this.renewer.poll().finally(() => {
       this.#isPolling = false;
+      this.#hasPolled = true;
     });
     this.client.checkWritesIfDue(this.#scope);
     if (this.renewer.error === REASON.conflict) this.#pollAt = 0;
