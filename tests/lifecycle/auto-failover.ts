@@ -13,20 +13,6 @@ export function obstacleUnlessArmed({ isAutomatic, hasSecondary }: Situation): s
   return hasSecondary ? !isAutomatic && 'automatic failover is off' : 'there is no DR secondary';
 }
 
-/**
- * A primary whose role restarts may find its write lease lapsed. It logs that as an error, and serves at the next grant or `ttl` later.
- * Call this before a step, and the result after it.
- */
-export function explainLapse(deployment: Deployment): () => readonly RegExp[] {
-  const { primary, restores } = deployment;
-  const processes = () => primary.servers.map(({ node }) => node.pid).join();
-  const [before, isAlone] = [processes(), deployment.secondary === undefined];
-  return () =>
-    deployment.autoFailover && (isAlone || processes() !== before || deployment.restores !== restores)
-      ? [/\[ERROR\].* the write lease has lapsed/i]
-      : [];
-}
-
 export async function configure(
   deployment: Deployment,
   settings: Partial<AutoFailoverStatus>,

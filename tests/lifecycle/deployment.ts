@@ -50,7 +50,6 @@ export class Deployment {
   hasUnseenFilter = false;
   /** A restore has changed the key shares. That counts as a rekey, and a later restore can lose it. */
   hasRestoredKeys = false;
-  restores = 0;
   /** The namespaces in which the performance secondary has a local mount. */
   readonly localTenants: string[] = [];
   snapshot: Saved | undefined;
@@ -118,7 +117,6 @@ export class Deployment {
   }
 
   restored({ checkpoint, keys, movingPath }: Saved): void {
-    this.restores += 1;
     this.clients.model.rollBack(checkpoint);
     this.clients.movingPath = movingPath;
     this.hasRestoredKeys ||= `${keys}` !== `${this.primary.keys}`;

@@ -9,7 +9,7 @@ import { ROOT } from '../../tools/layers.ts';
 import { isRetryable } from '../../tools/retryable.ts';
 import { Random } from '../chaos/random.ts';
 import { World } from '../chaos/world.ts';
-import { checkArmed, explainLapse } from './auto-failover.ts';
+import { checkArmed } from './auto-failover.ts';
 import { checkChroot } from './chroot.ts';
 import type { Deployment } from './deployment.ts';
 import { eventCachesOf } from './event-caches.ts';
@@ -71,12 +71,11 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
       stage = name;
       const start = performance.now();
       appendFileSync(join(folder, 'steps.log'), `${new Date().toISOString()} ${name}\n`);
-      const lapse = explainLapse(deployment);
       const thrown = await action().then(
         () => [],
         (error: unknown) => [error],
       );
-      const errors = [...thrown.map(messageOf), ...unexplained(deployment, [...explains, ...lapse()])];
+      const errors = [...thrown.map(messageOf), ...unexplained(deployment, explains)];
       if (errors.length === 1 && isRetryable(thrown[0])) throw thrown[0];
       assert.ok(errors.length === 0, errors.slice(0, ERRORS_SHOWN_MAX).join('\n'));
       progress(`${name} (${((performance.now() - start) / 1000).toFixed(1)} s)`);

@@ -10,4 +10,6 @@ export interface LeaseWitness {
   noteAwaited(index: number): void;
   /** False once the lease has lapsed for so long that requests should fail rather than wait. */
   isWorthWaiting(): boolean;
+  /** The witness takes the renewals, which count after one `ttl`, or the first one is in flight. */
+  isOnProbation(): boolean;
 }

@@ -98,7 +98,7 @@ async function pausedLinks({ deps, state }: DrContext): Promise<readonly string[
 async function shortfallOf({ state, guard }: Pick<Dr, 'state' | 'guard'>): Promise<string | undefined> {
   if (state.role() !== 'primary') return undefined;
   const blockage = await guard.blockage();
-  if (blockage !== undefined) return SAFETY_TEXT.blocked(blockage);
+  if (blockage !== undefined) return guard.isOnProbation() ? blockage : SAFETY_TEXT.blocked(blockage);
   return guard.suspension()?.reason === 'promotion' ? SAFETY_TEXT.suspendedByPromotion : undefined;
 }
 
