@@ -129,6 +129,15 @@ test('a primary that cannot commit lets its secondary take over', async () => {
   assert.equal(a.vault.core.replication.guard.mayWrite(), false);
 });
 
+test('an unfit primary names the manual failover while the witness is down', async () => {
+  const { a, b, witness, pass } = await witnessedPair();
+  witness.a.link = witness.b.link = 'down';
+  a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
+  await pass(3 * DELAY_MS);
+  assert.equal(isPrimary(b), false);
+  assert.match(viewOf(a).reason, /cannot write .* dr failover.*-without-witness/);
+});
+
 test('an old disk that knows nothing of automatic failover is fenced by the witness', async () => {
   const { sites, a, b, witness, configure, armed, isolate, write, restart } = await witnessedPair({
     mode: 'off',

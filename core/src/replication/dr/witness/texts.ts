@@ -4,6 +4,8 @@ import { utc } from '../../skeleton/words.ts';
 const RECREATE = 'write "mode" again while the secondaries are connected';
 const SUSPEND =
   'To serve here, make sure that every other cluster is stopped, then run "holdfast operator dr safety -suspend"';
+const FAIL_OVER =
+  'If the secondary does not take over, stop the primary and run "holdfast operator dr failover" on the secondary, with -without-witness if the witness is down';
 
 /** Why the pair is not armed. */
 export const REASON = {
@@ -14,7 +16,7 @@ export const REASON = {
   suspended: 'the write lease is suspended',
   notPrimary: 'the primary is fenced or demoted',
   notRunning: 'replication is not running on this node',
-  cannotCommit: 'the primary cannot write to its storage',
+  cannotCommit: `the primary cannot write to its storage. ${FAIL_OVER}`,
   nodeSealing: 'a node of the primary was just sealed',
   copy: `this cluster is a restored copy of the primary: ${RECREATE}`,
 
@@ -31,7 +33,7 @@ export const REASON = {
   gated: (why: string) =>
     `${why}, and the designated secondary stores nothing, so writes beyond "max_loss" fail. ${SUSPEND}`,
   noLease: `the primary reaches neither the witness nor all of its secondaries. ${SUSPEND}`,
-  unfit: (cause: string) => `no node of the primary can serve clients (${cause})`,
+  unfit: (cause: string) => `no node of the primary can serve clients (${cause}). ${FAIL_OVER}`,
   undecided: (why: string) => `${why}; it may still take over if this primary fails`,
   superseded: 'the witness names a newer primary',
   claimed: 'a secondary has claimed the primary role at the witness',
