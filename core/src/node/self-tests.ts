@@ -225,24 +225,42 @@ export class SelfTests {
       witness !== 'passed' &&
       core.replication.drMode() === 'primary' &&
       (isAsked || fitness.isDistrusted('secondary'));
-    return { witness, secondary: needsGrant ? await this.#testSecondary() : 'skipped' };
+    const mustGrant =
+      typeof witness !== 'string' &&
+      core.replication.drMode() === 'secondary' &&
+      (isAsked || fitness.isDistrusted('primary'));
+    return {
+      witness,
+      secondary: needsGrant ? await this.#testPeer('secondary') : 'skipped',
+      primary: mustGrant ? await this.#testPeer('primary') : 'skipped',
+    };
   }
 
   async #testRoutesOfActive(): Promise<Outcomes> {
     const { core, ha, fitness } = this.#deps;
-    const skipped = { witness: 'skipped', secondary: 'skipped' } as const;
+    const skipped = { witness: 'skipped', secondary: 'skipped', primary: 'skipped' } as const;
     if (!this.#missesRoutes() || !ha.otherNodes?.().length) return skipped;
     const needsGrant =
       core.replication.guard.lease()?.state === 'lapsed' &&
       (!this.#usesWitness() || fitness.isFailing('witness'));
     this.#isTestingRoutes = this.#usesWitness();
-    const [witness, secondary] = await Promise.all([
+    const [witness, secondary, primary] = await Promise.all([
       this.#usesWitness() ? this.#testWitness(true) : skipped.witness,
-      needsGrant ? this.#testSecondary() : skipped.secondary,
+      needsGrant ? this.#testPeer('secondary') : skipped.secondary,
+      this.#testPrimaryOfActive(),
     ]).finally(() => {
       this.#isTestingRoutes = false;
     });
-    return this.#missesRoutes() && witness !== 'passed' ? { witness, secondary } : skipped;
+    return this.#missesRoutes() && witness !== 'passed' ? { witness, secondary, primary } : skipped;
+  }
+
+  /** Without the witness, a primary serves only on the grants of its secondary's active node. */
+  async #testPrimaryOfActive(): Promise<Outcome> {
+    const { core, fitness } = this.#deps;
+    if (core.replication.drMode() !== 'secondary' || !fitness.isFailing('witness')) return 'skipped';
+    const status = await core.replication.status();
+    const isConnected = 'connection_state' in status && status.connection_state === 'ready';
+    return isConnected ? 'skipped' : this.#testPeer('primary');
   }
 
   /** Whether the active node's real calls out of the site fail. A primary needs no witness while it gets grants. */
@@ -273,14 +291,15 @@ export class SelfTests {
     return this.#call((signal) => witness.swap(name, version, uuid(core.env.entropy), signal));
   }
 
-  /** A secondary dials only the active node, so its API stands in for the link. The request carries no secret. */
-  async #testSecondary(): Promise<Outcome> {
+  /** Only the active nodes have a link, so the peer's API stands in for it. The request carries no secret. */
+  async #testPeer(role: 'primary' | 'secondary'): Promise<Outcome> {
     const { core, outside } = this.#deps;
     const ask = (address: string) =>
       this.#call(async (signal) => {
         const url = `${address.replace(/\/+$/, '')}/v1/sys/health`;
         const { status } = await outside.http({ method: 'GET', url, unverified: true }, signal);
-        if (status !== DR_SECONDARY_STATUS) throw new Fault(`${url} responded with status ${status}`);
+        if ((status === DR_SECONDARY_STATUS) !== (role === 'secondary'))
+          throw new Fault(`${url} responded with status ${status}`);
       });
     const outcomes = await Promise.all((await core.replication.peerAddresses()).map(ask));
     return outcomes.includes('passed') ? 'passed' : (outcomes[0] ?? 'skipped');

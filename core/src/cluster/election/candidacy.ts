@@ -134,7 +134,9 @@ export class Candidacy {
       .doubts()
       .filter(
         (cause) =>
-          query?.routes !== false || !['witness', 'secondary'].includes(cause) || fitness.isDistrusted(cause),
+          query?.routes !== false ||
+          !['witness', 'secondary', 'primary'].includes(cause) ||
+          fitness.isDistrusted(cause),
       );
     const answers = query?.isAnswered && storage.whyNotLead() === undefined && consensus?.isVoter() !== false;
     return { causes, ...(answers && { answers: query.id }) };

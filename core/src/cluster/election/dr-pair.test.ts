@@ -46,8 +46,8 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
       outside: {
         ...nobodyOutside,
         http: async (request, signal) =>
-          prefix === 'a' && apis.areOpen && !unrouted.has(name)
-            ? { status: 472, headers: {}, body: new Uint8Array() }
+          apis.areOpen && !unrouted.has(name)
+            ? { status: prefix === 'a' ? 472 : 503, headers: {}, body: new Uint8Array() }
             : nobodyOutside.http(request, signal),
       },
     });
@@ -466,4 +466,20 @@ test('the active node of a DR secondary hands over when it alone has lost the wi
   await replaced(b, first);
   await armed();
   assert.deepEqual(first.vault.core.fitness?.causes(), ['witness']);
+});
+
+test('without the witness, the active node of a DR secondary hands over to one that reaches the primary', async () => {
+  const { a, b, witness, isolate, apis } = await routedPair();
+  const first = b.active() as Node;
+  witness.link = 'silent';
+  isolate(first);
+  await a.env.clock.advance(30_000);
+  assert.equal(b.active()?.name, first.name);
+  assert.deepEqual(first.vault.core.fitness?.causes(), ['witness', 'primary']);
+  apis.areOpen = true;
+  await replaced(b, first);
+  await a.until(
+    'the lease is held',
+    () => a.active()?.vault.core.replication.guard.lease()?.state === 'held',
+  );
 });

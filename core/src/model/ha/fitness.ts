@@ -26,6 +26,10 @@ export const CAUSES = {
     remedy: 'Free space on the disk or in the database, and check that it is writable.',
   },
   disk: { reason: 'the disk is nearly full', remedy: 'Free disk space, or move the data to a larger disk.' },
+  primary: {
+    reason: 'the DR primary is unreachable',
+    remedy: "Repair the DR primary, or this node's route to it.",
+  },
 } as const;
 
 export type Cause = keyof typeof CAUSES;
