@@ -38,7 +38,7 @@ const GROUPS: readonly Group[] = [
     sources: [
       `${DR}/witness/`,
       'core/src/replication/operations/auto-failover/',
-      ...['etcd', 'open', 'redact', 'witness'].map((name) => `server/src/witness/${name}.ts`),
+      'server/src/witness/',
       'tests/chaos/witness/',
     ],
   },

@@ -11,8 +11,6 @@ export type WireOptions = {
   readonly timeoutMs?: number;
   /** Further calls wait for a connection; 32 by default. */
   readonly socketsMax?: number;
-  /** True by default. */
-  readonly keepAlive?: boolean;
 };
 
 const ANSWER_MS_MAX = 120_000;
@@ -25,7 +23,7 @@ export class Wire {
     this.#options = options;
     this.#agent = new Agent({
       ca: readFileSync(options.caFile),
-      keepAlive: options.keepAlive ?? true,
+      keepAlive: true,
       maxSockets: options.socketsMax ?? 32,
     });
   }

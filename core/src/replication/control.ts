@@ -47,7 +47,7 @@ export interface ReplicationControl {
     readonly history: ClusterHistory;
   };
   readonly history: ClusterHistory;
-  readonly hooks: Pick<Hooks, 'status' | 'test' | 'reload'>;
+  readonly hooks: Pick<Hooks, 'status' | 'test'>;
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
   readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing' | 'disarmForSeal'>;

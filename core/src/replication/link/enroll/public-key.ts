@@ -19,17 +19,17 @@ export async function generateKeyPair(store: Store, key: string, crypto: Crypto)
   await store.transact(async (tx) => {
     putJson(tx, key, storeKeyPair(pair));
   });
-  return encodePublicKey(pair.publicKey);
+  return encoded(pair);
 }
 
 /** The stored public key, or a new one. */
 export async function publicKeyOf(store: Store, key: string, crypto: Crypto): Promise<string> {
   const pair = await store.read((tx) => loadKeyPair(tx, key));
-  return pair === undefined ? generateKeyPair(store, key, crypto) : encodePublicKey(pair.publicKey);
+  return pair === undefined ? generateKeyPair(store, key, crypto) : encoded(pair);
 }
 
-export function encodePublicKey(publicKey: Bytes): string {
-  return toBase64(concat(Uint8Array.of(VERSION), publicKey));
+function encoded(pair: KeyPair): string {
+  return toBase64(concat(Uint8Array.of(VERSION), pair.publicKey));
 }
 
 export async function loadKeyPair(tx: ReadTx, key: string): Promise<KeyPair | undefined> {

@@ -20,7 +20,6 @@ import {
   type PeerResponse,
   type RpcHandler,
   reply,
-  UNKNOWN_REQUEST,
 } from '../../dr/peer-rpc.ts';
 import { secondaryByPin } from '../../dr/primary/enrolment.ts';
 import { withAddressesOf } from '../../dr/protocol/dial.ts';
@@ -32,8 +31,8 @@ import { openRejoinToken } from '../../link/enroll/rejoin-token.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { Connection } from '../../link/network.ts';
 import { reasonOf } from '../../skeleton/words.ts';
-import { readmit } from '../auto-failover/readmission.ts';
-import { addObservations, currentFailover } from '../auto-failover/records.ts';
+import { addObservations, readRecords } from '../auto-failover/records.ts';
+import { lastPromotion } from '../facts/former-primary.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';
@@ -74,8 +73,6 @@ async function dispatch(
       return null;
     case 'rejoin':
       return rejoin(dr, from);
-    case 'readmit':
-      return readmit(dr, request);
     case 'observations':
       if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
       await addObservations(dr, request.observations);
@@ -86,7 +83,7 @@ async function dispatch(
     case 'carry-rekey':
       return carryRekey(dr, request, from);
     default:
-      throw badRequest(UNKNOWN_REQUEST);
+      throw badRequest('it does not know this request');
   }
 }
 
@@ -179,10 +176,12 @@ async function successorIn(
 }
 
 async function rejoin(dr: DrContext, from: Connection): Promise<PeerResponse> {
-  const failover = await currentFailover(dr);
-  if (failover === undefined) return { refused: 'was promoted by an operator' };
+  const { lastFailover } = await readRecords(dr);
+  const promotion = await dr.deps.barrier.read(lastPromotion);
+  if (lastFailover === null || lastFailover.epoch !== promotion?.epoch.counter)
+    return { refused: 'was promoted by an operator' };
   if ((await callerOf(dr, from)) === undefined) return { refused: 'has revoked this cluster' };
-  return { failover };
+  return { failover: lastFailover };
 }
 
 function callerOf({ deps }: DrContext, from: Connection) {
