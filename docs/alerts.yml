@@ -233,6 +233,12 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "The etcd or a request worker of {{ $labels.instance }} has crashed: see its log"
+      - alert: HoldfastNodeUnfit
+        expr: vault_core_unfit == 1
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} is unfit to serve clients: {{ $labels.cause }}"
       - alert: HoldfastAuditFailing
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: { severity: page }

@@ -20,11 +20,11 @@ export type AutoFailoverStatus = {
   readonly reason: string;
   /** Null when the configuration of this node has no `witness` block. */
   readonly witness: WitnessStatus | null;
-  /** The last automatic failover to or from this cluster. */
+  /** The last automatic failover to or from this cluster, or that it has followed. */
   readonly last_failover: LastFailover | null;
   /** What mode `observe` has recorded, newest first. */
   readonly observations: readonly Observation[];
-  /** Null unless this cluster was replaced, and does not follow the new primary yet. */
+  /** Null unless this cluster or its primary was replaced, and it does not follow the new primary yet. */
   readonly rejoin: RejoinStatus | null;
 };
 

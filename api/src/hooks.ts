@@ -29,6 +29,10 @@ export type HookEvent = {
   readonly set: string;
   /** Orders the events of all clusters of the replication set. */
   readonly epoch: number;
+  /** In `dr.promote` and `test`: when the epoch began, in ms since 1970. Always later than the epochs that it descends from. */
+  readonly epoch_time_ms?: number;
+  /** In `dr.promote` and `test`: this cluster began the epoch from a restored snapshot, so its number may have been used before. */
+  readonly restored?: boolean;
   /** Orders the events of one cluster; 0 in a test. */
   readonly sequence: number;
   /** A test claims no role, so that a receiver which looks only at this field moves no traffic. */

@@ -8,14 +8,17 @@
  * account needs "get" and "patch" on the Service. For another Kubernetes cluster, set KUBERNETES_SERVER and
  * KUBERNETES_ACCOUNT, a directory with "token" and "ca.crt".
  *
- * An annotation holds the epoch. The patch names the resourceVersion that was read, so an older epoch never replaces a newer one.
+ * Annotations hold the epoch, and when the newest epoch and the last restored one began. The patch names the resourceVersion
+ * that was read, so an older epoch never replaces a newer one.
+ *
+ * A test checks the stored epoch and sends the patch as a dry run. With "list" on pods, it checks that the selector matches one.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
 
-const [EPOCH, CLUSTER] = ['holdfast-epoch', 'holdfast-cluster-id'];
+const [EPOCH, CLUSTER, TIMES] = ['holdfast-epoch', 'holdfast-cluster-id', 'holdfast-times'];
 const [namespace, service, target] = process.argv.slice(2);
 const {
   KUBERNETES_SERVER: server = 'https://kubernetes.default.svc',
@@ -27,16 +30,31 @@ function fail(message) {
   process.exit(1);
 }
 
-async function call(method, query = '', body = undefined) {
-  const url = new URL(`/api/v1/namespaces/${namespace}/services/${service}${query}`, server);
+async function send(method, path, body = undefined) {
+  const url = new URL(`/api/v1/namespaces/${namespace}/${path}`, server);
   const headers = {
     authorization: `Bearer ${readFileSync(`${account}/token`, 'utf8').trim()}`,
     'content-type': 'application/merge-patch+json',
   };
   const sent = request(url, { method, headers, ca: readFileSync(`${account}/ca.crt`) });
   const [response] = await once(sent.end(JSON.stringify(body)), 'response');
-  const reply = await json(response);
-  return response.statusCode === 200 ? reply : fail(`${method}: ${response.statusCode} ${reply.message}`);
+  return { status: response.statusCode, reply: await json(response) };
+}
+
+async function call(method, query = '', body = undefined) {
+  const { status, reply } = await send(method, `services/${service}${query}`, body);
+  return status === 200 ? reply : fail(`${method}: ${status} ${reply.message}`);
+}
+
+async function checkPods(selector) {
+  const labels = Object.entries(selector)
+    // Service registration changes these with the role.
+    .filter(([name]) => !['vault-active', 'vault-perf-standby'].includes(name))
+    .map((pair) => pair.join('='))
+    .join();
+  const { status, reply } = await send('GET', `pods?labelSelector=${encodeURIComponent(labels)}`);
+  if (status !== 200) console.log(`warning: the pods were not checked: ${status} ${reply.message}`);
+  else if (reply.items?.length === 0) fail(`no pod matches the selector ${labels}`);
 }
 
 const event = await json(process.stdin);
@@ -50,11 +68,29 @@ const [label, value] = target.split('=');
 if ((spec.type === 'ExternalName') !== (value === undefined))
   fail(`"${target}" is no target for a Service of the type ${spec.type}`);
 const epoch = Number(annotations[EPOCH] ?? 0);
+const [newest, restored] = ((epoch > 0 && annotations[TIMES]) || '0 0').split(' ').map(Number);
+// Older servers send only the time of the event.
+const began = event.epoch_time_ms || Date.parse(event.timestamp);
+const isRestore = event.restored && began > newest;
 const isRepeat = epoch === event.epoch && annotations[CLUSTER] === event.cluster_id;
-if (epoch >= event.epoch && !isRepeat && !isTest)
-  fail(`rejected: cluster ${annotations[CLUSTER]} is the primary of epoch ${epoch}`);
+// A test asks whether the next promotion would be accepted.
+if (began < restored || !(event.epoch + Number(isTest) > epoch || isRestore || isRepeat))
+  fail(
+    `rejected: cluster ${annotations[CLUSTER]} is the primary of epoch ${epoch} (stored in the annotation ${EPOCH})`,
+  );
 
 await call('PATCH', isTest ? '?dryRun=All' : '', {
-  metadata: { resourceVersion, annotations: { [EPOCH]: String(event.epoch), [CLUSTER]: event.cluster_id } },
+  metadata: {
+    resourceVersion,
+    annotations: {
+      [EPOCH]: String(event.epoch),
+      [CLUSTER]: event.cluster_id,
+      [TIMES]: `${Math.max(newest, began)} ${isRestore ? began : restored}`,
+    },
+  },
   spec: value === undefined ? { externalName: target } : { selector: { [label]: value } },
 });
+if (isTest) {
+  if (value !== undefined) await checkPods({ ...spec.selector, [label]: value });
+  console.log(`The stored epoch is ${epoch}. A promotion points the Service ${service} at ${target}.`);
+}

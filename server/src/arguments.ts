@@ -210,7 +210,7 @@ export function helpPage(program: string): string {
   return `Usage: ${program} server [options]
 
   Runs a server until it receives SIGINT or SIGTERM. SIGHUP reloads
-  certificates, the log level, response headers and the list of
+  certificates, hooks, the log level, response headers and the list of
   unauthenticated endpoints. The server must be unsealed after each start:
 
       $ ${program} server -config=/etc/holdfast/config.hcl

@@ -42,6 +42,8 @@ const LOCAL_RECORD_FILE = 'dr-operations.log';
 export type Edges = VaultEdges & {
   /** Undefined with `disable_clustering`. */
   readonly clusterPort: ClusterPort | undefined;
+  /** Takes the hooks and `public_addr` of `next`. Throws ConfigError and changes nothing if a hook could not run. */
+  reloadHooks(next: ServerConfig): void;
 };
 
 /** `requests` takes what a former primary forwards. */
@@ -56,19 +58,29 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
   const port = config.disableClustering
     ? undefined
     : clusterPort(distinctSockets(binds), log, strangers, multiplierOf(config.storage));
+  const hooks = hookEdge(env, config);
+  const pathsAtStart = ownPaths(config);
+  const auditRules = { forbidden: pathsAtStart };
   return {
     clusterPort: port,
+    reloadHooks(next) {
+      const paths = [...(next.secretFiles ?? []), ...(next.hooks ?? []).flatMap(filesOfHook)].filter(
+        (path) => path !== undefined,
+      );
+      hooks.reload(next);
+      auditRules.forbidden = [...pathsAtStart, ...paths];
+    },
     network: port === undefined ? NO_CLUSTERING : tlsNetwork(port, requests),
     unwrapAtPrimary: unwrapOverHttp(log),
     prober: networkProber(),
-    hookEdge: hookEdge(env, config),
+    hookEdge: hooks,
     outside: {
       ...httpOutside,
       aws: awsOnDemand,
       databases: createDatabases(),
       directories: createDirectories(),
     },
-    openAuditDevice: auditDevices({ forbidden: ownPaths(config) }),
+    openAuditDevice: auditDevices(auditRules),
     backupEdge: backupEdge(env, storage),
     openLocalRecord:
       folder === undefined

@@ -326,14 +326,9 @@ test('SIGHUP takes the new certificate, log level and groups, and reports what i
   server.signal('SIGHUP');
   await server.says(/changing request_workers requires a restart/);
 
-  durable(
-    home,
-    port,
-    'public_addr = "https://127.0.0.1:1"\nhook "exec" { command = ["/bin/true"] }',
-    listener,
-  );
+  durable(home, port, 'hook "exec" { command = ["/nonexistent"] }', listener);
   server.signal('SIGHUP');
-  await server.says(/changing the hooks requires a restart.*changing public_addr requires a restart/s);
+  await server.says(/could not reload the hooks.*nonexistent/);
 
   durable(home, port, 'log_level = "loud"', listener);
   server.signal('SIGHUP');

@@ -25,6 +25,7 @@ import { startDev } from './dev/dev-start.ts';
 import { devText } from './dev/dev-text.ts';
 import { storeDevToken } from './dev/dev-token.ts';
 import { edges } from './edges.ts';
+import { exitDespiteFailedDisk } from './process/exit.ts';
 import { disableReports, restrictFileMode, startWarnings } from './process/hardening.ts';
 import { homeFolder } from './process/home-folder.ts';
 import { streamSink } from './process/log.ts';
@@ -40,6 +41,8 @@ import { type RunningServer, startServer } from './start-server.ts';
 const EXIT_MS_MAX = 1000;
 /** For closing the storage after the last request, times `performance_multiplier`, ms. */
 const CLOSE_MS_MAX = 15_000;
+/** For the whole stop after a storage failure, ms. Until it ends, the node's heartbeats hold off an election or a failover. */
+const FAILED_STOP_MS_MAX = 2000;
 
 /**
  * Runs a server until SIGINT or SIGTERM; gives the exit code: 0 after an orderly end, 1 when it could not
@@ -49,6 +52,7 @@ export async function runServer(args: readonly string[]): Promise<number> {
   const environment = withOwnNames(process.env);
   showProcessAs(programName(environment), ['server', ...args]);
   outliveReaders();
+  exitDespiteFailedDisk();
   try {
     const parsed = parseArguments(args, environment);
     if (parsed.help) {
@@ -113,6 +117,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   });
   let removePidFile: (() => void) | undefined;
   let code = 1;
+  let stopMsMax = SHUTDOWN_MS_MAX + CLOSE_MS_MAX * multiplierOf(config.storage);
   try {
     if (config.pidFile !== undefined) removePidFile = writePidFile(config.pidFile, process.pid);
     out.write(`${configurationBanner(bannerFacts(server, facts))}\n`);
@@ -134,12 +139,16 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
       log.write('error', 'the storage failed; the server is stopping and must be restarted', {
         reason: reason.text,
       });
+      stopMsMax = FAILED_STOP_MS_MAX;
     }
   } finally {
     supervisor.stopping();
     server.openLog();
     // Something that neither ends nor fails must not keep the process from ending.
-    setTimeout(() => process.exit(1), SHUTDOWN_MS_MAX + CLOSE_MS_MAX * multiplierOf(config.storage)).unref();
+    setTimeout(() => {
+      removePidFile?.();
+      process.exit(1);
+    }, stopMsMax).unref();
     await server.stop().catch((error: unknown) => {
       code = 1;
       log.write('error', 'could not stop cleanly', { error: String(error) });

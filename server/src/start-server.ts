@@ -17,6 +17,7 @@ import { commitVersions, VersionClient } from './cluster/commit-versions.ts';
 import type { Service } from './cluster/port.ts';
 import { type OpenVault, openVault } from './compose.ts';
 import type { RegistrationConfig } from './config/registration-stanza.ts';
+import { sanitizedState } from './config/sanitized.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { multiplierOf } from './config/storage-stanza.ts';
 import { nodeCrypto, threadsOf } from './crypto/node-crypto.ts';
@@ -145,6 +146,7 @@ export async function startServer(options: {
   const founding = createScope();
   let mayFound = false;
   let open: OpenVault | undefined;
+  let reloadHooks: Edges['reloadHooks'];
   let witness: Witness | undefined;
   let forwarded: ClusterListener | undefined;
   let registration: Registration | undefined;
@@ -196,11 +198,16 @@ export async function startServer(options: {
       const { pushMetrics } = await import('./process/statsd/push.ts');
       stopPushing = pushMetrics(config.telemetry, registry, env, () => handler && gaugeState(handler.core));
     }
-    const { clusterPort, ...edges } = options.edges(
+    const {
+      clusterPort,
+      reloadHooks: reloadHookEdge,
+      ...edges
+    } = options.edges(
       env,
       config,
       predecessorRequests(front, () => handler),
     );
+    reloadHooks = reloadHookEdge;
     if (config.witness !== undefined) {
       const { openWitness } = await import('./witness/open.ts');
       witness = await openWitness(config.witness, log.named('witness'));
@@ -280,7 +287,17 @@ export async function startServer(options: {
           if (!isDeepStrictEqual(of(next), of(config)))
             log.write('warn', `changing ${name} requires a restart`);
         }
-        config = { ...config, ...reloadable(next) };
+        try {
+          reloadHooks(next);
+          config = { ...config, hooks: next.hooks, publicAddr: next.publicAddr };
+        } catch (error) {
+          // A broken hook must not hold up a new certificate or seal.
+          log.write('error', 'could not reload the hooks; they and public_addr are unchanged', {
+            error: messageOf(error),
+          });
+        }
+        vault.core.replication.hooks.reload();
+        config = { ...config, ...reloadable(next, config) };
         seals.reload(next.seals);
         sealsConfig = next.seals;
         void vault.core.seal.checkNow();
@@ -297,17 +314,22 @@ export async function startServer(options: {
   };
 }
 
-/** A reload warns when one of these has changed. A hook that has only moved in its file is the same. */
+/** A reload warns when one of these has changed. */
 const NEEDS_RESTART: Readonly<Record<string, (config: ServerConfig) => unknown>> = {
   request_workers: ({ requestWorkers }) => requestWorkers,
   'the witness': ({ witness }) => witness,
-  'the hooks': ({ hooks = [] }) => hooks.map((hook) => ({ ...hook, place: undefined })),
-  public_addr: ({ publicAddr }) => publicAddr,
 };
 
-/** What SIGHUP may change; all else stays as it was at the start. */
-function reloadable(next: ServerConfig): Pick<ServerConfig, 'log' | 'unauthenticatedAccess' | 'sanitized'> {
-  return { log: next.log, unauthenticatedAccess: next.unauthenticatedAccess, sanitized: next.sanitized };
+/** What SIGHUP may change besides the hooks; all else stays as it was at the start. */
+function reloadable(
+  next: ServerConfig,
+  { hooks, publicAddr }: ServerConfig,
+): Pick<ServerConfig, 'log' | 'unauthenticatedAccess' | 'sanitized'> {
+  return {
+    log: next.log,
+    unauthenticatedAccess: next.unauthenticatedAccess,
+    sanitized: sanitizedState({ ...next, hooks, publicAddr }),
+  };
 }
 
 function reloadListeners(listeners: readonly Listener[], next: ServerConfig, log: ServerLog): void {

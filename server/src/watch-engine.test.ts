@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { FencedError, type StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { partOf } from '@holdfast/core/requests/workers/worker-core';
+import { DamagedData, FencedError, NoRoom, type StorageEngine } from '@holdfast/core/storage/engine/engine';
 import { memoryEngine } from '@holdfast/core/storage/engine/memory';
+import type { GenerationFolders } from '@holdfast/core/storage/engine/volume';
 import { watchEngine } from './watch-engine.ts';
 
 /** A memory engine whose commits fail with `errors`, one after the other. */
@@ -56,4 +58,19 @@ test('a compaction reaches the engine, which removes filtered entries from its f
   };
   await watchEngine(Object.assign(memoryEngine(), { compact }), assert.fail).compact?.();
   assert.equal(compactions, 1);
+});
+
+test('a failed sync of a Raft member is told without a commit, but no full disk, damage or dropped generation', async () => {
+  for (const call of ['sync', 'checkRoom'] as const) {
+    const errors = [new Fault('closed'), new NoRoom('full'), new DamagedData('checksum'), new Fault('EIO')];
+    const folders = partOf<GenerationFolders>({
+      isOpen: (generation) => generation > 0,
+      [call]: (generation: number) => Promise.reject(errors[generation]),
+    });
+    const told: string[] = [];
+    const engine = watchEngine({ ...failing([]), folders }, (reason) => told.push(reason));
+    for (const [generation, error] of errors.entries())
+      await assert.rejects(async () => engine.folders?.[call](generation, 0, 'urgent'), error);
+    assert.deepEqual(told, ['EIO']);
+  }
 });

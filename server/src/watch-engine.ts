@@ -1,14 +1,30 @@
 /** Notices when the disk fails: then the process must end, because only a new start knows what is on it. */
 import { Fault } from '@holdfast/core/base/refusal';
-import type { StorageEngine } from '@holdfast/core/storage/engine/engine';
+import { DamagedData, type StorageEngine } from '@holdfast/core/storage/engine/engine';
 
-/** The same engine; the first commit that failed for the disk (not for an old fence) is told to `failed`. */
+/** The same engine; the first commit or sync that failed for the disk (not for an old fence) is told to `failed`. */
 export function watchEngine(engine: StorageEngine, failed: (reason: string) => void): StorageEngine {
   let told = false;
+  const note = (error: unknown) => {
+    if (!(error instanceof Fault) || told) return;
+    told = true;
+    failed(error.message);
+  };
+  const { folders } = engine;
+  /** A Raft member meets a failed disk here, and then never gets as far as a commit. It repairs damage without a restart. */
+  const watched = (generation: number, work: Promise<void>) =>
+    work.catch((error: unknown) => {
+      if (folders?.isOpen(generation) && !(error instanceof DamagedData)) note(error);
+      throw error;
+    });
   return {
     type: engine.type,
     limits: engine.limits,
-    folders: engine.folders,
+    folders: folders && {
+      ...folders,
+      sync: (generation) => watched(generation, folders.sync(generation)),
+      checkRoom: (generation, bytes, need) => watched(generation, folders.checkRoom(generation, bytes, need)),
+    },
     get: (key) => engine.get(key),
     range: (range) => engine.range(range),
     acquire: () => engine.acquire(),
@@ -18,10 +34,7 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
       try {
         await engine.commit(...asked);
       } catch (error) {
-        if (error instanceof Fault && !told) {
-          told = true;
-          failed(error.message);
-        }
+        note(error);
         throw error;
       }
     },

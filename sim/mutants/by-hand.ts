@@ -151,9 +151,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'an-answer-takes-back-the-end',
     file: 'replication/dr/secondary/wal-receiver.ts',
-    find: '    this.#primaryDemoted = true;\n    this.#noteContact(head);',
-    replace:
-      '    this.#primaryDemoted = true;\n    this.#noteContact(head);\n    this.#primaryDemoted = false;',
+    find: 'this.#noteContact(head);\n    await saveContact();',
+    replace: 'this.#noteContact(head);\n    this.#primaryDemoted = false;\n    await saveContact();',
     breaks: 'a planned failover is reported as possibly lossy',
     profile: 'three-clusters',
   },

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
+import { OUTAGES } from './checkers/r56-whoever-may-serve-does.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
 import { KILL_SEEDS_MAX, killAll, killAnywhere } from './mutants/kill.ts';
@@ -157,6 +158,7 @@ async function main(): Promise<void> {
   const begun = performance.now();
   const total = { worlds: 0, failed: 0, events: 0, virtualMs: 0, acknowledged: 0, commands: 0 };
   const show = values.seed === undefined ? undefined : (line: string) => console.log(line);
+  const outages = { all: 0, unserved: 0 };
   const failed: Result[] = [];
   const take = (result: Result): boolean => {
     total.worlds += 1;
@@ -164,6 +166,7 @@ async function main(): Promise<void> {
     total.virtualMs += result.virtualMs;
     total.acknowledged += result.acknowledged;
     total.commands += result.commands;
+    for (const kind of ['all', 'unserved'] as const) outages[kind] += result.faults[OUTAGES[kind]] ?? 0;
     if (result.violations.length > 0) {
       total.failed += 1;
       failed.push(result);
@@ -187,6 +190,8 @@ async function main(): Promise<void> {
       `${(total.virtualMs / 3_600_000).toFixed(2)} virtual hours, ${total.acknowledged} acknowledged calls, ` +
       `${total.commands} orders of operators, ${seconds.toFixed(1)} s (${(total.worlds / seconds).toFixed(1)} worlds/s)`,
   );
+  if (outages.all > 0)
+    console.log(`${outages.all} outages; nobody was allowed to serve in ${outages.unserved}`);
   if (total.failed > 0) process.exitCode = 1;
 }
 

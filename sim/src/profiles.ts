@@ -10,6 +10,7 @@ import {
   SITE_LOSSES,
   UNARMED_LOSSES,
 } from './actors/auto-failover/episodes.ts';
+import { compoundOutage } from './actors/auto-failover/outages.ts';
 import { RACES_OF_THREE, RACES_OF_TWO, race } from './actors/auto-failover/races.ts';
 import { storm, stormWithOldDisk } from './actors/auto-failover/storm.ts';
 import { interruptedCatchUp } from './actors/backlog.ts';
@@ -1317,6 +1318,11 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     scenario: { ...WITNESSED_NODES, store: 'raft', clients: 0 },
     worlds: FEW_WORLDS,
     story: everyElection,
+  },
+  'witness-outages': {
+    about: 'two to four lasting faults strike two Raft sites, seconds apart, and whoever may serve must',
+    scenario: { ...WITNESSED_NODES, store: 'raft', audit: true, clients: 0 },
+    story: compoundOutage,
   },
   'witness-races': racesAtWitness(RACES_OF_TWO, 2),
   'witness-races-three': racesAtWitness(RACES_OF_THREE, 3),

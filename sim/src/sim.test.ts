@@ -78,6 +78,10 @@ test('an armed pair fails over in both directions, and the former primary follow
   assert.equal(faults['automatic failover'], 2);
 });
 
+test('a primary whose nodes cannot audit keeps yielding until its connected secondary serves', async () => {
+  await mustHold(scenarioOf(15, 'witness-outages'));
+});
+
 test('four clusters with both kinds of link forward writes and converge, standby nodes serve reads, and root keys rotate', async () => {
   for (const [profile, seed, event] of [
     ['performance-dr', 2, 'forwarded write'],
@@ -90,9 +94,9 @@ test('four clusters with both kinds of link forward writes and converge, standby
   }
 });
 
-test('every invariant from R1 to R55 is watched', () => {
+test('every invariant from R1 to R56 is watched', () => {
   const watched = ALL_INVARIANTS.map(({ id }) => id);
-  const expected = Array.from({ length: 55 }, (_, i) => `R${i + 1}`);
+  const expected = Array.from({ length: 56 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched.sort(), expected.sort());
 });
 

@@ -79,13 +79,15 @@ export class Lan {
     this.#nft(to, `add rule inet chaos in ip saddr ${this.address(from)} drop`);
   }
 
-  /** Host `name` drops all packets from and to `others`, from one moment on. Gives the end of that. */
-  part(name: string, others: readonly string[]): () => void {
+  /** Host `name` drops the packets from and to `others`, or those of one direction, from one moment on. Gives the end of that. */
+  part(name: string, others: readonly string[], drops: 'inbound' | 'outbound' | 'all' = 'all'): () => void {
     const far = others.filter((other) => other !== name).map((other) => this.address(other));
     const chain = (hook: string, side: string) =>
       `chain ${side}s { type filter hook ${hook} priority 0; ip ${side} { ${far} } drop; }`;
     const table = `table inet parted${++this.#partitions}`;
-    this.#nft(name, `${table} {\n${chain('input', 'saddr')}\n${chain('postrouting', 'daddr')}\n}`);
+    const inbound = drops === 'outbound' ? '' : chain('input', 'saddr');
+    const outbound = drops === 'inbound' ? '' : chain('postrouting', 'daddr');
+    this.#nft(name, `${table} {\n${inbound}\n${outbound}\n}`);
     return () => this.#nft(name, `delete ${table}`);
   }
 

@@ -23,6 +23,7 @@ import {
 import { hostsScenario } from './scenarios/hosts.ts';
 import { killScenario } from './scenarios/kill.ts';
 import { nodesScenario, raftDebianScenario, raftPowerScenario, raftScenario } from './scenarios/nodes.ts';
+import { outagesScenario, overloadScenario } from './scenarios/outages.ts';
 import {
   clientPartitionScenario,
   partitionScenario,
@@ -46,6 +47,8 @@ export const SCENARIOS: readonly Scenario[] = [
   witnessRaftScenario,
   siteLossScenario,
   linkCutScenario,
+  outagesScenario,
+  overloadScenario,
   killScenario,
   switchoverScenario,
   failoverScenario,

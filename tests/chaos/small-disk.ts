@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
 import type { Cleanup, Site } from '../acceptance/site.ts';
 
+const MARGIN_BYTES = 2 * 1024 * 1024;
+
 /** Mounts `mib` MiB until the end of `t`, and returns the path of a data directory on it. */
 export function smallDisk(t: Cleanup, name: string, mib: number): string {
   needRoot('a small file system is mounted for the data');
@@ -23,21 +25,40 @@ const ballast = ({ node }: Site): string => join(node.dataFolder, '..', 'ballast
 /** Leaves `leave` bytes free on the small disk of `site`. */
 export function fill(site: Site, leave: number): void {
   const { bavail, bsize } = statfsSync(join(site.node.dataFolder, '..'));
-  try {
-    appendFileSync(ballast(site), Buffer.alloc(Math.max(0, bavail * bsize - leave)));
-  } catch (error) {
-    // The server took some of the room meanwhile.
-    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-  }
+  appendUntilFull(ballast(site), Math.max(0, bavail * bsize - leave));
 }
 
 /** The same by a change of the disk's size. It writes nothing, and so does not stall the relays of this process. */
 export function resize(site: Site, leave: number): void {
-  const path = join(site.node.dataFolder, '..');
-  const { blocks, bavail, bsize } = statfsSync(path);
-  must('mount', ['-o', `remount,size=${(blocks - bavail) * bsize + leave}`, path]);
+  shrink(join(site.node.dataFolder, '..'), leave);
+}
+
+/** Leaves no room on the disk that is mounted at `path`, until the returned function is called. */
+export function exhaust(path: string): () => void {
+  const { blocks, bsize } = statfsSync(path);
+  const file = join(path, 'exhausted');
+  // A disk cannot shrink below what is used, and that may grow meanwhile.
+  shrink(path, MARGIN_BYTES);
+  appendUntilFull(file, 2 * MARGIN_BYTES);
+  return () => {
+    rmSync(file, { force: true });
+    must('mount', ['-o', `remount,size=${blocks * bsize}`, path]);
+  };
 }
 
 export function empty(site: Site): void {
   rmSync(ballast(site), { force: true });
+}
+
+function shrink(path: string, leave: number): void {
+  const { blocks, bavail, bsize } = statfsSync(path);
+  must('mount', ['-o', `remount,size=${(blocks - bavail) * bsize + leave}`, path]);
+}
+
+function appendUntilFull(file: string, bytes: number): void {
+  try {
+    appendFileSync(file, Buffer.alloc(bytes));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+  }
 }

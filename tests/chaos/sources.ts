@@ -38,7 +38,7 @@ const GROUPS: readonly Group[] = [
     sources: [
       `${DR}/witness/`,
       'core/src/replication/operations/auto-failover/',
-      'server/src/witness/',
+      ...['etcd', 'open', 'redact', 'witness'].map((name) => `server/src/witness/${name}.ts`),
       'tests/chaos/witness/',
     ],
   },

@@ -11,6 +11,8 @@ export type WireOptions = {
   readonly timeoutMs?: number;
   /** Further calls wait for a connection; 32 by default. */
   readonly socketsMax?: number;
+  /** True by default. */
+  readonly keepAlive?: boolean;
 };
 
 const ANSWER_MS_MAX = 120_000;
@@ -23,7 +25,7 @@ export class Wire {
     this.#options = options;
     this.#agent = new Agent({
       ca: readFileSync(options.caFile),
-      keepAlive: true,
+      keepAlive: options.keepAlive ?? true,
       maxSockets: options.socketsMax ?? 32,
     });
   }

@@ -1,7 +1,7 @@
 /**
  * The production shape: two sites of three hosts, from `deploy generate` and `deploy up`. The servers run from the content of the
  * release archive, as a user who is not root, on the generated files unchanged. HAProxy is in front, and no root token exists.
- * Each host has a loopback address, so that the test process and a browser reach it.
+ * By default each host has a loopback address, so that the test process and a browser reach it.
  */
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
@@ -30,13 +30,23 @@ export type ProductionOptions = {
   /** `frankfurt` and `dublin` by default. */
   readonly names?: readonly [string, string];
   /** `static` by default. */
-  readonly seal?: 'static' | 'shamir';
+  readonly seal?: 'static' | 'shamir' | { readonly stanza: string };
   /** Whether the description names a witness, which is a real etcd. */
   readonly witness?: boolean;
   /** `bin/holdfast` of another checkout, whose release the servers run. The CLI is always this tree's. */
   readonly program?: string;
   /** Lines added to the description. */
   readonly description?: string;
+  readonly network?: Network;
+};
+
+export type Network = {
+  /** The addresses of each site. */
+  readonly hosts: readonly (readonly string[])[];
+  /** The address from which HAProxy connects. */
+  readonly balancer: string;
+  /** Called before the directories of `host` are created below `root`. Returns the command prefix that enters its network. */
+  prepare(host: string, root: string): readonly string[];
 };
 
 export type CommandOptions = {
@@ -51,6 +61,12 @@ const CLIENT_TIMEOUT = '180s';
 const LOG_LINES_MAX = 15;
 const BALANCER_HOST = '127.10.0.1';
 const WITNESS_HOST = '127.10.3.1';
+const LOOPBACK: Network = {
+  hosts: [1, 2].map((site) => [1, 2, 3].map((node) => `127.10.${site}.${node}`)),
+  // Every connection on loopback comes from there.
+  balancer: '127.0.0.1',
+  prepare: () => [],
+};
 
 /** A replicating pair behind its load balancer. */
 export async function startProduction(t: Cleanup, options: ProductionOptions = {}): Promise<Deployment> {
@@ -73,6 +89,7 @@ export class Deployment {
   readonly #root: string;
   readonly #ports: Ports;
   readonly #options: ProductionOptions;
+  readonly #network: Network;
   readonly #ends: End[] = [];
 
   private constructor(ports: Ports, options: ProductionOptions) {
@@ -81,6 +98,7 @@ export class Deployment {
     this.#root = mkdtempSync(join(tmpdir(), 'holdfast-production-'));
     this.#ports = ports;
     this.#options = options;
+    this.#network = options.network ?? LOOPBACK;
     this.folder = join(this.#root, 'deployment');
     this.backupDirectory = join(this.#root, 'backups');
     this.caFile = join(this.folder, LAYOUT.ca);
@@ -210,7 +228,7 @@ export class Deployment {
     await this.deploy('generate');
     for (const [at, site] of this.sites.entries()) {
       site.isHardened = true;
-      site.servers = hostsOf(at).map((host) => new Site(this.#createNode(host)));
+      site.servers = (this.#network.hosts[at] ?? []).map((host) => new Site(this.#createNode(host)));
       for (const server of site.servers) this.ship(server);
     }
   }
@@ -219,13 +237,12 @@ export class Deployment {
     const { seal = 'static', description = '' } = this.#options;
     const { api, cluster, metrics } = this.#ports;
     const sites = this.sites.map(
-      ({ name }, at) => `site "${name}" { hosts = ${JSON.stringify(hostsOf(at))} }`,
+      ({ name }, at) => `site "${name}" { hosts = ${JSON.stringify(this.#network.hosts[at])} }`,
     );
-    // Every connection on loopback comes from 127.0.0.1, also those of HAProxy.
     return `public_addr    = "${this.publicAddress}"
-load_balancers = ["127.0.0.1"]
+load_balancers = ["${this.#network.balancer}"]
 ports { api = ${api}, cluster = ${cluster}, metrics = ${metrics} }
-seal "${seal}" {}
+${typeof seal === 'string' ? `seal "${seal}" {}` : seal.stanza}
 ${sites.join('\n')}
 backup { to = "${this.backupDirectory}" }
 ${witness}
@@ -261,7 +278,7 @@ ${description}
         },
       },
       launch: {
-        prefix: createHost(folder),
+        prefix: [...this.#network.prepare(host, folder), ...createHost(folder)],
         program: program === undefined ? this.program : install(resolve(program, '../..')),
         // The server has to find the etcd of its installation.
         env: { ...environmentOf(this.#read(join(LAYOUT.node(host), NODE_FILES.unit))), HOLDFAST_ETCD: '' },
@@ -288,10 +305,6 @@ ${description}
     await Promise.all(this.#ends.map((end) => end()));
     removeFolder(this.#root);
   }
-}
-
-function hostsOf(site: number): readonly string[] {
-  return [1, 2, 3].map((node) => `127.10.${site + 1}.${node}`);
 }
 
 /** The etcd of a killed server may write for another moment. */

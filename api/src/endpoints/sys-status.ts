@@ -32,6 +32,10 @@ from the Raft cluster. Query parameters replace each status. The body also has t
       description: 'Status of a Raft standby node that has lost the active node.',
     },
     removedcode: { ...HEALTH_CODE, description: 'Status of a node that was removed from its Raft cluster.' },
+    unfitcode: {
+      ...HEALTH_CODE,
+      description: 'Status of a node that cannot write or audit, in place of activecode.',
+    },
     fencedcode: {
       ...HEALTH_CODE,
       description: 'Status of a fenced former primary. The default is drsecondarycode, then sealedcode.',

@@ -105,6 +105,9 @@ function rows({
     all.push(['Unsealed With Recovery Keys', 'true: a restart needs them again, until a seal works']);
   const problem = textOf(seal.get('storage_problem'));
   if (problem !== '') all.push(['Storage Problem', problem]);
+  const unfit = seal.get('unfit');
+  if (unfit instanceof Map)
+    all.push(['Unfit', `${textOf(unfit.get('reason'))}. ${textOf(unfit.get('remedy'))}`]);
   if (seal.get('storage_damaged') === true) all.push(['Storage Damaged', 'true']);
   if (seal.get('isolated_copy') === true) all.push(['Isolated Copy', 'true: no replication and no backups']);
   if (isClosed) all.push(['Replication', 'unknown: this listener needs a valid token in VAULT_TOKEN']);

@@ -14,7 +14,14 @@ const KEY_BYTES = 32;
 const TAG_BYTES = 16;
 const NONCE: Bytes = new Uint8Array(12);
 
-export type BoxUse = 'renewal' | 'activation' | 'bootstrap' | 'root key' | 'key shares' | 'key handover';
+export type BoxUse =
+  | 'renewal'
+  | 'activation'
+  | 'bootstrap'
+  | 'root key'
+  | 'key shares'
+  | 'key handover'
+  | 'succession';
 
 export function sealTo(crypto: Crypto, publicKey: Bytes, use: BoxUse, plaintext: Bytes): Bytes {
   const ephemeral = crypto.x25519Generate();

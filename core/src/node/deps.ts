@@ -39,6 +39,8 @@ export type VaultDeps = SealDeps & {
   readonly backupEdge?: BackupEdge;
   /** Absent in the isolated copy of a drill or restore test, which runs no hook. */
   readonly hookEdge?: ReplicationDeps['hookEdge'];
+  /** The isolated copy of a drill or restore test, which says nothing about the fitness of its node. */
+  readonly isCopy?: boolean;
   readonly mustLog?: MustLog;
   /** Absent where log levels cannot be changed. */
   readonly loggers?: Loggers;

@@ -2,7 +2,9 @@
 
 import type { Bytes } from '../base/bytes.ts';
 import { RAFT_LEASE_MS } from '../base/limits.ts';
+import type { Fitness } from '../model/ha/fitness.ts';
 import type { Member } from '../model/ha/nodes.ts';
+import type { RaftRoom } from '../model/ha/raft.ts';
 import { SingleNode, type SingleNodeDeps } from '../model/ha/single-node.ts';
 import type { Follower, HaState } from '../model/ha/state.ts';
 import type { ReplicationDeps } from '../replication/dr/deps.ts';
@@ -22,6 +24,14 @@ export interface HaMode extends HaState {
   readonly announceSeal?: () => Promise<boolean>;
   /** The root key that the entry HANDOVER_KEY holds for this node. Wipe it after use. Absent where there can be no other node. */
   readonly handedRootKey?: (stored: Bytes) => Bytes | undefined;
+  /** Present where the node replaces its vault. */
+  readonly fitness?: Fitness | undefined;
+  /** Undefined outside of a Raft cluster. */
+  raftRoom?(): RaftRoom | undefined;
+  /** On the active node: a fitter node is known, or may still answer. */
+  mayHandOver?(): boolean;
+  /** A self-test has ended. */
+  tested?(): void;
   /** Whether this node has given up or lost its leadership, so that it is about to be retired. */
   isSteppingDown(): boolean;
   /** Stores the TLS material for traffic between nodes, if they need any. */

@@ -30,6 +30,7 @@ import type { Conversions } from './conversions.ts';
 import type { HaMode } from './ha-mode.ts';
 import { handedKey } from './handed-key.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
+import type { SelfTests } from './self-tests.ts';
 import { assertTransition, type State } from './state.ts';
 
 export type NodeDeps = RoleDeps & {
@@ -38,6 +39,7 @@ export type NodeDeps = RoleDeps & {
   readonly handlers: HandlerTable;
   readonly replication: ReplicationLifecycle;
   readonly conversions: Conversions | undefined;
+  readonly selfTests?: SelfTests | undefined;
   readonly workers?: RequestWorkers | undefined;
 };
 
@@ -190,6 +192,7 @@ export class Node {
         start: () => this.#start(false),
         standBy: () => this.#standBy(),
       });
+      this.#deps.selfTests?.start();
     } catch (failure) {
       this.#become({ kind: 'sealed' });
       throw failure;
@@ -199,7 +202,8 @@ export class Node {
   /** Waits for the requests in flight and for a role change in progress, then stops everything. */
   async sealing(next: 'sealed' | 'retired'): Promise<void> {
     const stopped = stopwatch(this.#core.env, 'vault.core.pre_seal');
-    const { conversions } = this.#deps;
+    const { conversions, selfTests } = this.#deps;
+    selfTests?.stop(next);
     try {
       if (conversions !== undefined) await conversions.stop();
       await this.#deps.gate.exclusively(async () => {
@@ -299,6 +303,7 @@ export class Node {
   }
 
   #noteOtherKeys(advice: string): void {
+    this.#deps.selfTests?.stop('sealed');
     if (this.#core.seal.health().kind === 'auto') {
       this.#log.write(
         'info',
@@ -419,6 +424,12 @@ export class Node {
   /** Whether this node answers for its cluster. A role change only delays requests. */
   isServing(): boolean {
     return 'since' in this.#state && !this.#ha.isSteppingDown();
+  }
+
+  /** Undefined during every transition. */
+  position(): 'active' | 'standby' | undefined {
+    if (this.#state.kind === 'standby') return 'standby';
+    return this.#state.kind === 'serving' && this.isServing() ? 'active' : undefined;
   }
 
   writeAccess(): WriteAccess {

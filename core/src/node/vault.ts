@@ -10,6 +10,7 @@ import type { Env } from '../base/env.ts';
 import { Memory } from '../base/memory.ts';
 import { steadyClock } from '../base/steady-clock.ts';
 import { createAuditBroker } from '../model/audit/devices.ts';
+import { CAUSES, Fitness } from '../model/ha/fitness.ts';
 import type { Route } from '../model/logical/context.ts';
 import { pathHelp } from '../model/logical/path-help.ts';
 import { createRootToken } from '../model/tokens/create.ts';
@@ -45,6 +46,7 @@ import { Node } from './node.ts';
 import { PendingRestore } from './pending-restore.ts';
 import { performanceHooks } from './performance-hooks.ts';
 import { sealHooks } from './seal-hooks.ts';
+import { SelfTests } from './self-tests.ts';
 import { standInState } from './state.ts';
 
 export type { VaultDeps };
@@ -60,6 +62,7 @@ export interface Vault extends RequestHandler {
 /** A vault as its owner sees it: a cluster node, a drill or a restore test. */
 export interface NodeVault extends Vault {
   readonly node: Node;
+  readonly selfTests: SelfTests;
   /** Bypasses the rate limits, which are meant for clients. */
   readonly handleUnlimited: Vault['handle'];
   /** What this node does with the request while it is a standby. */
@@ -83,6 +86,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const rateLimits = new RateLimits(env.clock);
   const barrier = createBarrier(ledger, env);
   const initialized = await barrier.initialized();
+  const { fitness = new Fitness(env) } = ha;
   const identity = () => node.cluster()?.identity;
 
   const audit = createAuditBroker({
@@ -143,6 +147,12 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     loadSourceReader: backupEdge && stream && (() => loadSourceReader(backupEdge, stream)),
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),
+    auditProbeFailed: () => selfTests.auditProbeFailed(),
+    unfitCauses: () => fitness.causes(),
+    whySiteUnfit: () => {
+      const cause = selfTests.siteCause();
+      return cause && CAUSES[cause].reason;
+    },
     relay: createRelay({ env, audit }, (request) => handleUnlimited(request)),
     performanceHooks: performanceHooks(
       () => core,
@@ -173,7 +183,14 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     edge: deps.backupEdge,
     otherNodes: () => ha.otherNodes?.() ?? [],
     createCopy: (copy, isolation) =>
-      createVault({ ...isolation, ledger: copy, config, handlers: deps.handlers, loadRegex: deps.loadRegex }),
+      createVault({
+        ...isolation,
+        ledger: copy,
+        isCopy: true,
+        config,
+        handlers: deps.handlers,
+        loadRegex: deps.loadRegex,
+      }),
   };
   const backups: Backups = new Backups(backupDeps);
   const drills = new Drills(backupDeps);
@@ -216,6 +233,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     conversions,
     audit,
     ha,
+    fitness,
     ...(raft && { raft }),
     ...(autopilot && { autopilot }),
     ...(deps.raftLifecycle && { raftLifecycle: deps.raftLifecycle }),
@@ -249,9 +267,23 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     stepDown: () => node.stepDown(),
   };
 
+  const position = () => node.position();
+  const selfTests: SelfTests = new SelfTests({ core, ha, fitness, outside, witness: deps.witness, position });
   const runsBackups = deps.backupEdge !== undefined;
   const node: Node = new Node(
-    { core, gate, ha, handlers, replication, rateLimits, outside, runsBackups, conversions, workers },
+    {
+      core,
+      gate,
+      ha,
+      handlers,
+      replication,
+      rateLimits,
+      outside,
+      runsBackups,
+      conversions,
+      workers,
+      selfTests: deps.isCopy ? undefined : selfTests,
+    },
     initialized,
   );
 
@@ -271,6 +303,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   return {
     core,
     node,
+    selfTests,
     handle: afterLoading(handlers, createPipeline({ ...pipeline, serving })),
     handleUnlimited,
     routeHead: (head) => routeHead(handlers, head, node.servesReads()),

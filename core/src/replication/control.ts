@@ -47,7 +47,7 @@ export interface ReplicationControl {
     readonly history: ClusterHistory;
   };
   readonly history: ClusterHistory;
-  readonly hooks: Pick<Hooks, 'status' | 'test'>;
+  readonly hooks: Pick<Hooks, 'status' | 'test' | 'reload'>;
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
   readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing' | 'disarmForSeal'>;

@@ -122,6 +122,8 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
     response: async () => undefined,
     localRecord: async () => undefined,
     devices: () => [],
+    isFailing: () => false,
+    test: async () => undefined,
     takesAtOnce: () => false,
     writeRelayed: async () => false,
   };

@@ -4,6 +4,8 @@ import { HOOK_EVENT_TYPES, type HookEvent } from '@holdfast/api/hooks';
 import { utf8 } from '../base/bytes.ts';
 import { orAborted } from '../base/scope.ts';
 import type { Hook } from '../replication/operations/hooks/edge.ts';
+import { snapshotOf } from '../replication/testing/snapshot.ts';
+import { restore } from '../testing/performance/steps.ts';
 import { Regions } from '../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../testing/sites.ts';
 
@@ -13,6 +15,8 @@ const TOKEN = 'hvs.an-operation-token';
 class HookedSites extends Regions {
   readonly faults = new Map<string, 'fails' | 'hangs'>();
   readonly attempts: (HookEvent & { to: string; ok: boolean; at: number })[] = [];
+  readonly #edges = new Map<string, { hooks: readonly Hook[] }>();
+  startsWithHooks = true;
   publicSite: Site | undefined;
 
   constructor() {
@@ -22,10 +26,22 @@ class HookedSites extends Regions {
         Promise.reject(new Error('no route')));
       return { status, body: utf8(JSON.stringify(json)) };
     };
-    this.hookEdgeOf = (site) => ({
-      hooks: [this.#hook(site, 'all', HOOK_EVENT_TYPES), this.#hook(site, 'dns', ['dr.promote'])],
-      publicAddress: { url: 'https://vault.test', readHealth },
-    });
+    this.hookEdgeOf = (site) => {
+      const hooks = [this.#hook(site, 'all', HOOK_EVENT_TYPES), this.#hook(site, 'dns', ['dr.promote'])];
+      const edge = {
+        hooks: this.startsWithHooks ? hooks : [],
+        publicAddress: { url: 'https://vault.test', readHealth },
+      };
+      this.#edges.set(site, edge);
+      return edge;
+    };
+  }
+
+  /** Leaves the site only the hook `dns`, known here as `target/dns`, or none. */
+  reload(site: Site, target?: string): void {
+    const edge = this.#edges.get(site.name) ?? assert.fail('no such site');
+    edge.hooks = target === undefined ? [] : [this.#hook(target, 'dns', ['dr.promote'])];
+    site.vault.core.replication.hooks.reload();
   }
 
   #hook(site: string, name: string, events: Hook['events']): Hook {
@@ -193,6 +209,79 @@ test('a primary that hears from its secondary repeats its claim', async () => {
   sites.faults.clear();
   await sites.restart(a);
   assert.equal(await sites.received('a/all'), 'dr.enable 1');
+});
+
+test('a pending event outlasts the removal of its hook, and goes to the reloaded one', async () => {
+  const { sites, b } = await pair('b/dns');
+  await sites.settle(b.operate('promote'));
+  await sites.received('b/dns');
+  sites.reload(b);
+  sites.faults.clear();
+  assert.equal(await sites.received('b/dns'), '');
+  assert.ok(
+    !sites.env.metrics.measurements.some(({ name, value }) => name.endsWith('hook.failing') && value),
+  );
+  sites.reload(b, 'new');
+  sites.reload(b, 'new');
+  assert.equal(await sites.received('new/dns'), 'dr.promote 2');
+});
+
+test('a reload ends a backoff, and lets a running attempt go on', async () => {
+  const { sites, b } = await pair('b/dns');
+  await sites.settle(b.operate('promote'));
+  await sites.received('b/dns', 8000);
+  sites.faults.set('slow/dns', 'hangs');
+  for (const target of ['slow', 'next']) {
+    sites.reload(b, target);
+    await sites.received('b/dns', 500);
+    assert.equal(sites.attempts.at(-1)?.to, 'slow/dns');
+  }
+});
+
+test('the first hook of a running node gets the next role change', async () => {
+  const { sites, b } = await pair();
+  sites.startsWithHooks = false;
+  await sites.restart(b);
+  sites.reload(b, 'new');
+  await sites.settle(b.operate('promote', { force: true }));
+  assert.equal(await sites.received('new/dns'), 'dr.promote 2');
+});
+
+for (const source of ['primary', 'secondary']) {
+  test(`a cluster restored from a ${source}'s snapshot says so, once clients reach no other primary`, async () => {
+    const { sites, a, b } = await pair();
+    const snapshot = await sites.settle(snapshotOf((source === 'primary' ? a : b).vault.core));
+    await sites.settle(a.vault.close());
+    await sites.settle(b.operate('promote'));
+    await sites.received('b/dns');
+    sites.publicSite = b;
+    const c = await sites.add('c');
+    sites.network.cut(b.address, c.address);
+    await restore(sites, c, snapshot, true);
+    await sites.settle(c.write('sys/unseal', { key: a.keys.unseal }));
+    if (source === 'secondary') await sites.run(c, 'secondary/promote', { force: true });
+    assert.equal(await sites.received('c/dns', 5000), '');
+    assert.match(String(await deliveries(c, 'error')), /reaches another primary/);
+    sites.publicSite = undefined;
+    assert.equal(await sites.received('c/dns', 10_000), 'dr.promote 2');
+    const [lost, restored] = sites.attempts.filter(({ to }) => to.endsWith('/dns'));
+    assert.deepEqual([lost?.restored, restored?.restored], [false, true]);
+    assert.ok(Number(restored?.epoch_time_ms) > Number(lost?.epoch_time_ms));
+  });
+}
+
+test('a restored primary that gets its first hook later announces itself', async () => {
+  const sites = new HookedSites();
+  sites.startsWithHooks = false;
+  const [a, c] = [await sites.add('a'), await sites.add('c')];
+  await a.write(`${DR}/primary/enable`);
+  const snapshot = await sites.settle(snapshotOf(a.vault.core));
+  await sites.settle(a.vault.close());
+  await restore(sites, c, snapshot, true);
+  await sites.settle(c.write('sys/unseal', { key: a.keys.unseal }));
+  await sites.received('c/dns');
+  sites.reload(c, 'c');
+  assert.equal(await sites.received('c/dns'), 'dr.promote 2');
 });
 
 test('the journal keeps the last 64 events, also through an initial sync', async () => {

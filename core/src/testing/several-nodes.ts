@@ -26,7 +26,7 @@ import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
 import type { HttpAnswer } from '../requests/kernel/answer.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
-import { FencedError, type FencingToken, type RowEngine } from '../storage/engine/engine.ts';
+import { FencedError, type FencingToken, type Need, type RowEngine } from '../storage/engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
 import type { SealSettings } from '../storage/seal/key-wrapper.ts';
 import { configOf } from './stage.ts';
@@ -57,6 +57,9 @@ export class Node {
   readonly metrics: TestEnv['metrics'];
   /** The lines that its audit devices took, as `TYPE PATH`. Undefined makes every device fail to open. */
   audited: string[] | undefined;
+  /** Why its audit devices refuse a line, or its storage a commit. */
+  auditError: (line: string) => Error | undefined = () => undefined;
+  commitError: (need: Need | undefined) => Error | undefined = () => undefined;
   /** Without it the node still reads the storage, but not linearizably. */
   hasQuorum = true;
   /** Without it the node cannot ask the active node for its commit version. */
@@ -99,6 +102,8 @@ export class Node {
   async openAuditDevice(): Promise<AuditDevice> {
     if (this.audited === undefined) throw new Fault('there is no audit device');
     const write = async (line: string) => {
+      const error = this.auditError(line);
+      if (error !== undefined) throw error;
       const { type, request } = JSON.parse(line);
       this.audited?.push(`${type} ${request.path}`);
     };
@@ -122,7 +127,11 @@ export class SeveralNodes {
   workers: WorkersOptions | undefined;
   backupEdge: BackupEdge | undefined;
   witness: WitnessStore | undefined;
-  edgesOf: (name: string) => Pick<VaultDeps, 'prober' | 'hookEdge' | 'nodeFacts' | 'witness' | 'backupEdge'> =
+  /** The names of the nodes whose calls to the witness get no response. */
+  unrouted: Set<string> = new Set();
+  edgesOf: (
+    name: string,
+  ) => Partial<Pick<VaultDeps, 'prober' | 'hookEdge' | 'nodeFacts' | 'witness' | 'backupEdge' | 'outside'>> =
     () => ({});
   readonly #prefix: string;
   readonly #network: (address: string) => ReplicationNetwork;
@@ -193,6 +202,10 @@ export class SeveralNodes {
     const leaser = this.#leaserOf(name);
     const seals = this.#seals;
     const { witness } = this;
+    const routed = <A extends unknown[], T>(call: (...asked: A) => Promise<T>) =>
+      node.through((...asked: A) =>
+        this.unrouted.has(name) ? new Promise<T>(() => undefined) : call(...asked),
+      );
     const config = { ...configOf(name), haEnabled: true, ...this.#config };
     const info: NodeInfo = {
       id: name,
@@ -234,8 +247,8 @@ export class SeveralNodes {
         witness: witness && {
           type: witness.type,
           location: witness.location,
-          read: node.through(witness.read.bind(witness)),
-          swap: node.through(witness.swap.bind(witness)),
+          read: routed(witness.read.bind(witness)),
+          swap: routed(witness.swap.bind(witness)),
         },
         outside: nobodyOutside,
         openAuditDevice: () => node.openAuditDevice(),
@@ -371,7 +384,9 @@ export class SeveralNodes {
         madeOn.set(fence, this.disk);
         return fence;
       }),
-      commit: node.through(async (writes, fence) => {
+      commit: node.through(async (writes, fence, need) => {
+        const error = node.commitError(need);
+        if (error !== undefined) throw error;
         const engine = current();
         if (madeOn.get(fence) !== this.disk) throw new FencedError('the storage lacks the last commits');
         await engine.commit(writes, fence);

@@ -1,13 +1,13 @@
 /** A file that grows by one line at a time. Nothing that can be run, and nothing that has a second name. */
 
 import { writeFile } from 'node:fs';
-import { constants, type FileHandle, lstat, open } from 'node:fs/promises';
+import { constants, type FileHandle, lstat, open, statfs } from 'node:fs/promises';
 import { getSystemErrorMessage } from 'node:util';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
-import type { AuditDevice } from '@holdfast/core/model/audit/device';
+import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { findPlace, type Rules } from './place.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
@@ -58,12 +58,20 @@ class FileDevice implements AuditDevice {
 
   write(line: string): Promise<void> {
     if (this.#waiting.length >= AUDIT_LINES_WAITING_MAX) {
-      return Promise.reject(new Fault('audit file is too slow'));
+      return Promise.reject(new Congested('audit file is too slow'));
     }
     return new Promise((resolveLine, reject) => {
       this.#waiting.push({ line, resolve: resolveLine, reject });
       if (this.#waiting.length === 1) void this.#work.run(() => this.#flush());
     });
+  }
+
+  async checkRoom(): Promise<void> {
+    const { place = '/dev/null' } = this;
+    const disk = place === '/dev/null' ? undefined : await statfs(place).catch(() => undefined);
+    // Some file systems tell nothing. Root may use the reserved blocks.
+    if (disk?.blocks && (process.geteuid?.() === 0 ? disk.bfree : disk.bavail) === 0)
+      throw new Fault(`could not write to ${this.#path}: no space left on device`);
   }
 
   reopen(): Promise<void> {

@@ -5,7 +5,7 @@ import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
-import type { AuditDevice } from '@holdfast/core/model/audit/device';
+import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 
 /** How long a reader may take for one line before it counts as away, ms. */
 const READER_MS_MAX = 1000;
@@ -32,7 +32,7 @@ class StreamDevice implements AuditDevice {
 
   write(line: string): Promise<void> {
     if (this.#away || this.#waiting >= AUDIT_LINES_WAITING_MAX) {
-      return Promise.reject(new Fault(`nobody reads ${this.place}`));
+      return Promise.reject(new (this.#away ? Fault : Congested)(`nobody reads ${this.place}`));
     }
     this.#waiting += 1;
     return new Promise((resolve, reject) => {

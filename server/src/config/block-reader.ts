@@ -20,7 +20,7 @@ import { type References, resolveReference } from './references.ts';
 export type Secret = Placed<string> & { readonly file?: string | undefined };
 
 /** Stands for a secret that cannot be read. The reference itself is public, and an empty text would select default credentials. */
-const UNRESOLVED = `unresolved-${randomUUID()}`;
+export const UNRESOLVED: string = `unresolved-${randomUUID()}`;
 
 const SIZE_UNIT: Readonly<Record<string, number>> = {
   '': 1,

@@ -39,9 +39,9 @@ export type ServerConfig = {
   /** `https://host:8201`, '' when none. */
   readonly clusterAddr: string;
   /** The URL at which clients reach whichever cluster is the DR primary. */
-  readonly publicAddr?: string;
+  readonly publicAddr?: string | undefined;
   /** Absent when there are none. */
-  readonly hooks?: readonly HookConfig[];
+  readonly hooks?: readonly HookConfig[] | undefined;
   /** The requests of all `initialize` stanzas. Absent when there are none. */
   readonly initialize?: readonly Step[];
   readonly clusterName: string | undefined;

@@ -5,6 +5,7 @@ import type { Env } from '@holdfast/core/base/env';
 import { HTTP_REPLY_BYTES_MAX } from '@holdfast/core/base/outside';
 import { createScope } from '@holdfast/core/base/scope';
 import type { Hook, HookEdge, PublicAddress } from '@holdfast/core/replication/operations/hooks/edge';
+import { UNRESOLVED } from '../config/block-reader.ts';
 import type { HookConfig } from '../config/hook-stanza.ts';
 import { ConfigError, placeText } from '../config/place.ts';
 import type { ServerConfig } from '../config/server-config.ts';
@@ -15,16 +16,28 @@ import { postEvent, readCredentials } from './webhook.ts';
 
 const HEALTH_MS_MAX = 2000;
 
+type Occasion = 'start' | 'reload';
+type HookSettings = Pick<ServerConfig, 'hooks' | 'publicAddr'>;
+
+export type ReloadableHookEdge = HookEdge & {
+  /** Throws ConfigError and changes nothing if a hook of `next` could not run. */
+  reload(next: HookSettings): void;
+};
+
 /** Throws ConfigError for a secret or a TLS file that cannot be used. */
-export function hookEdge(
-  env: Env,
-  { hooks = [], publicAddr }: Pick<ServerConfig, 'hooks' | 'publicAddr'>,
-): HookEdge {
-  for (const config of hooks) checkFiles(env, config);
-  return {
-    hooks: hooks.map((config) => hookOf(env, config)),
-    publicAddress: publicAddr === undefined ? undefined : publicAddressAt(publicAddr),
+export function hookEdge(env: Env, settings: HookSettings): ReloadableHookEdge {
+  const build = ({ hooks = [], publicAddr }: HookSettings, occasion: Occasion): HookEdge => {
+    for (const config of hooks) checkUsable(env, config, occasion);
+    return {
+      hooks: hooks.map((config) => hookOf(env, config)),
+      publicAddress: publicAddr === undefined ? undefined : publicAddressAt(publicAddr),
+    };
   };
+  const edge: ReloadableHookEdge = {
+    ...build(settings, 'start'),
+    reload: (next) => void Object.assign(edge, build(next, 'reload')),
+  };
+  return edge;
 }
 
 /** Whoever could write to one of these through the API could change what the hook does. A script may be an argument. */
@@ -38,13 +51,23 @@ function isFile(path: string): boolean {
   return existsSync(path) && statSync(path).isFile();
 }
 
-function checkFiles({ log }: Env, config: HookConfig): void {
+function hasUnresolvedReference(config: HookConfig): boolean {
+  return (
+    config.type === 'http' &&
+    [...Object.values(config.secret), ...Object.values(config.headers)].includes(UNRESOLVED)
+  );
+}
+
+/** A reload is stricter than a start, because it has working hooks to lose. */
+function checkUsable({ log }: Env, config: HookConfig, occasion: Occasion): void {
   try {
+    if (occasion === 'reload' && hasUnresolvedReference(config))
+      throw new Error('a secret reference cannot be resolved');
     if (config.type === 'http') readCredentials(config);
     else if (config.program.includes('/')) accessSync(config.program, constants.X_OK);
   } catch (error) {
     const problem = `${placeText(config.place)}: hook "${config.name}": ${messageOf(error)}`;
-    if (config.type === 'http') throw new ConfigError([problem]);
+    if (config.type === 'http' || occasion === 'reload') throw new ConfigError([problem]);
     // A program belongs to another package, whose removal must not keep the server down.
     log.named('replication').write('warn', 'the program of a hook cannot be run', { problem });
   }
@@ -65,7 +88,7 @@ function hookOf({ clock, timers }: Env, config: HookConfig): Hook {
   return { name, type, events, run };
 }
 
-/** TLS is not verified: the request carries no secret, and its result is only shown. */
+/** TLS is not verified: the request carries no secret, and its result can at most delay a hook. */
 function publicAddressAt(address: string): PublicAddress {
   let lookup: Promise<readonly string[]> | undefined;
   // The usual resolver falls back on its last answer. A lookup that hangs holds a thread, so only one runs.

@@ -1,5 +1,10 @@
-/** A witness in an S3 bucket: one object for each record, whose version is its ETag. Every request has a connection of its own. */
-import { hash } from 'node:crypto';
+/**
+ * A witness in an S3 bucket: one object for each record, whose version is its ETag. Every request has a connection of its own.
+ *
+ * Some stores return a quoted ETag and compare If-Match with the bare one. Each process detects that when the current version is
+ * refused. A store may ignore a condition that it cannot parse, so the other form is used only after it has passed a test.
+ */
+import { hash, randomUUID } from 'node:crypto';
 import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { folderOf, type Settings } from '@holdfast/core/backup/settings';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -7,6 +12,11 @@ import { encryptionOf, endpointOf, reasonOf, s3Client, statusOf } from '../backu
 import { forgetServerCredentials } from '../backup/s3/credentials.ts';
 import { isInTheClear } from '../outside/aws/on-demand.ts';
 import type { Session } from './witness.ts';
+
+type EtagForm = 'as-returned' | 'bare';
+
+/** For all requests of the test of a form. It outlasts the call that began it, so that a slow link costs only that call. */
+const FORM_TEST_MS_MAX = 10_000;
 
 /** Throws Fault when the server's own credentials would cross the network in the clear. */
 export function s3Sessions(settings: Settings): () => Session {
@@ -30,42 +40,79 @@ export function s3Sessions(settings: Settings): () => Session {
     throw new Fault(reasonOf(error));
   };
 
-  return () => {
-    const closing = new AbortController();
-    const sending = { abortSignal: closing.signal };
-    const read: Session['read'] = (name) =>
-      client.send(new GetObjectCommand(objectOf(name)), sending).then(
+  const requestsUntil = (abortSignal: AbortSignal) => ({
+    read: (name: string) =>
+      client.send(new GetObjectCommand(objectOf(name)), { abortSignal }).then(
         async (found) => ({
           value: (await found.Body?.transformToString()) ?? '',
           version: versionOf(found),
         }),
         (error: unknown) => (isMissing(error) ? undefined : fail(error)),
-      );
+      ),
+    put(name: string, expected: string | undefined, value: string, form: EtagForm) {
+      const command = new PutObjectCommand({
+        ...objectOf(name),
+        ...encryptionOf(settings),
+        ...(expected === undefined
+          ? { IfNoneMatch: '*' }
+          : { IfMatch: form === 'bare' ? expected.replace(/^"(.+)"$/, '$1') : expected }),
+        Body: value,
+        ContentMD5: hash('md5', value, 'base64'),
+        CacheControl: 'no-store',
+      });
+      // A 409 is no certain conflict: the concurrent request that it reports may fail as well.
+      return client
+        .send(command, { abortSignal })
+        .then(versionOf, (error: unknown) =>
+          statusOf(error) === 412 || isMissing(error) ? undefined : fail(error),
+        );
+    },
+    async remove(name: string) {
+      await client.send(new DeleteObjectCommand(objectOf(name)), { abortSignal }).catch(fail);
+    },
+  });
+
+  let form: EtagForm = 'as-returned';
+  let testing: Promise<void> | undefined;
+  const testOtherForm = async () => {
+    const { put, remove } = requestsUntil(AbortSignal.timeout(FORM_TEST_MS_MAX));
+    const other = form === 'bare' ? 'as-returned' : 'bare';
+    const name = `probe-${randomUUID()}`;
+    const write = (expected?: string) => put(name, expected, randomUUID(), other);
+    try {
+      const first = await write();
+      // A version must be good for exactly one write.
+      if (first && (await write(first)) && !(await write(first))) form = other;
+    } finally {
+      testing = undefined;
+      // The right to delete is optional.
+      void remove(name).catch(() => undefined);
+    }
+  };
+
+  return () => {
+    const closing = new AbortController();
+    const { read, put, remove } = requestsUntil(closing.signal);
     return {
       read,
       async swap(name, expected, value, signal) {
+        const write = () =>
+          signal.aborted ? Promise.reject(signal.reason) : put(name, expected, value, form);
+        if (expected === undefined) return write();
         // Older versions of MinIO ignore If-Match for a missing object (minio/minio#21526), and would recreate the record.
-        // The ETag is not compared here: that would hide from the probe whether the store does it.
-        if (expected !== undefined && (await read(name)) === undefined) return undefined;
-        if (signal.aborted) throw signal.reason;
-        const command = new PutObjectCommand({
-          ...objectOf(name),
-          ...encryptionOf(settings),
-          ...(expected === undefined ? { IfNoneMatch: '*' } : { IfMatch: expected }),
-          Body: value,
-          ContentMD5: hash('md5', value, 'base64'),
-          CacheControl: 'no-store',
-        });
-        // A 409 is no certain conflict: the concurrent request that it reports may fail as well.
-        return client
-          .send(command, sending)
-          .then(versionOf, (error: unknown) =>
-            statusOf(error) === 412 || isMissing(error) ? undefined : fail(error),
-          );
+        // An outdated version is still sent: otherwise the probe could not see whether the store compares it.
+        const found = await read(name);
+        if (found === undefined) return undefined;
+        const sent = form;
+        const version = await write();
+        if (version !== undefined || found.version !== expected) return version;
+        // Either another writer was faster, or the store has refused the current version.
+        if ((await read(name))?.version !== expected) return undefined;
+        if (form === sent) testing ??= testOtherForm();
+        await testing;
+        return form === sent ? undefined : write();
       },
-      async remove(name) {
-        await client.send(new DeleteObjectCommand(objectOf(name)), sending).catch(fail);
-      },
+      remove,
       close: () => closing.abort(),
     };
   };

@@ -13,10 +13,43 @@ import { Witness } from './witness.ts';
 const { signal } = new AbortController();
 const memory = new MemoryWitness();
 const shared = await WitnessBucket.start();
+const bare = await WitnessBucket.start();
+const matchesBare = (header: string, etag: string) => `"${header}"` === etag;
+bare.matches = matchesBare;
 after(() => shared[Symbol.dispose]());
+after(() => bare[Symbol.dispose]());
 
 testContract('memory', async () => memory.client());
 testServer('s3', shared.port, (port) => bucketStanza(`http://127.0.0.1:${port}`));
+
+testContract('s3 with bare ETags', (t) => witnessOf(t, bare.stanza));
+
+test('the form of the ETag is remembered, and follows an upgrade of the store', async (t) => {
+  using bucket = await WitnessBucket.start();
+  const store = await witnessOf(t, bucket.stanza);
+  let version = await store.swap('set', undefined, 'first', signal);
+  for (const matches of [matchesBare, bucket.matches]) {
+    const compared = t.mock.fn(matches);
+    bucket.matches = compared;
+    version = await store.swap('set', version, `after ${version}`, signal);
+    compared.mock.resetCalls();
+    version = await store.swap('set', version, `after ${version}`, signal);
+    assert.ok(version);
+    assert.equal(compared.mock.callCount(), 1);
+  }
+});
+
+for (const acceptsBare of [true, false]) {
+  test(`a bucket that refuses quoted ETags and accepts ${acceptsBare ? 'any' : 'no'} bare one changes no record`, async (t) => {
+    using bucket = await WitnessBucket.start();
+    bucket.matches = (header) => acceptsBare && !header.startsWith('"');
+    const store = await witnessOf(t, bucket.stanza);
+    const version = await store.swap('set', undefined, 'first', signal);
+    assert.equal(await store.swap('set', version, 'claim', signal), undefined);
+    assert.equal((await store.read('set', signal))?.value, 'first');
+    assert.match((await probeWitness(store, systemEntropy(), signal)) ?? '', /does not work/);
+  });
+}
 
 for (const condition of ['if-match', 'if-none-match'] as const) {
   test(`a bucket that ignores ${condition} is refused`, async (t) => {
@@ -32,6 +65,7 @@ test('of the errors of S3, only a failed condition and a missing object are conf
   using bucket = await WitnessBucket.start();
   const store = await witnessOf(t, bucket.stanza);
   const version = await store.swap('set', undefined, 'first', signal);
+  await store.swap('set', version, 'second', signal);
   for (const [status, code, isConflict] of [
     [412, 'PreconditionFailed', true],
     [404, 'NoSuchKey', true],

@@ -102,7 +102,8 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
     if (active !== undefined || !database.serves) alone = now;
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {
-      if (!node.isOpen || database.cut.has(node.name)) able.delete(node.id);
+      const isFull = world.scenario.store === 'raft' && cluster.raft.diskOf(node.name).knobs.full;
+      if (!node.isOpen || isFull || database.cut.has(node.name)) able.delete(node.id);
       else if (!able.has(node.id)) able.set(node.id, now);
     }
     const since = Math.max(alone, Math.min(...able.values()));

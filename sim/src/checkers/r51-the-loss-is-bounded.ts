@@ -3,11 +3,16 @@ import type { Promotion } from '../world/failover-book.ts';
 import type { Fact } from '../world/history.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
+import { frameIn } from './frames.ts';
 import { watchKeys } from './key-facts.ts';
 
 /** A response that told a client of a WAL entry: its own write, or the key that it has used. */
 type Promised = { readonly fact: Fact; readonly answered: number; readonly isKey: boolean };
 
+/** The manual's "about 10 s": the advance of the position, a poll of the witness, and the start from the image. */
+const OLD_DISK_MS_MAX = 13_000;
+
+/** The manual excepts two rollbacks that the primary has not noticed: of the secondary to a recent image, and of the witness. */
 export const R51: Invariant = {
   id: 'R51',
   sentence:
@@ -16,12 +21,28 @@ export const R51: Invariant = {
     const { failovers } = world;
     const keys = watchKeys(world);
     const promised: Promised[] = [];
+    /** When each cluster started from an old disk. Undefined once it has confirmed WAL entries, and then granted the lease. */
+    const rollbacks = new Map<string, { readonly time: number; hasConfirmed?: true } | undefined>();
+    const check = (promotion: Promotion) => {
+      const { name } = promotion.to;
+      if (!world.witness.misled.has(name)) checkLoss(world, promotion, promised, rollbacks.get(name)?.time);
+    };
     return {
+      booted({ name }) {
+        if (world.rolledBack.has(name) && !rollbacks.has(name)) rollbacks.set(name, { time: world.now });
+      },
+      sent(from, _to, _connection, bytes) {
+        const rollback = rollbacks.get(from);
+        if (rollback === undefined) return;
+        const kind = frameIn(bytes)?.kind;
+        if (kind === 'ack') rollback.hasConfirmed = true;
+        if (kind === 'grant' && rollback.hasConfirmed) rollbacks.set(from, undefined);
+      },
       sealed: keys.sealed,
       committed(commit) {
         keys.committed(commit);
         const promotion = failovers.automaticIn(commit.fresh);
-        if (promotion !== undefined) checkLoss(world, promotion, promised);
+        if (promotion !== undefined) check(promotion);
       },
       answered(machine, request, reply) {
         if (!succeeded(reply)) return;
@@ -30,7 +51,7 @@ export const R51: Invariant = {
         if (fact === undefined) return;
         promised.push({ fact, answered: world.now, isKey: key !== undefined });
         const last = failovers.promotions.at(-1);
-        if (last?.isAutomatic && last.from === machine) checkLoss(world, last, promised);
+        if (last?.isAutomatic && last.from === machine) check(last);
       },
     };
   },
@@ -40,6 +61,7 @@ function checkLoss(
   world: World,
   { fact: opening, from, to }: Promotion,
   promised: readonly Promised[],
+  rolledBackAt: number | undefined,
 ): void {
   const { history, failovers } = world;
   const head = history.standing(from.name)?.head;
@@ -50,6 +72,8 @@ function checkLoss(
   const [first] = lost;
   if (first === undefined) return;
   world.count('automatic failover with a loss');
+  const imageAgeMs = (rolledBackAt ?? 0) - first.fact.time;
+  if (imageAgeMs > 0 && imageAgeMs < OLD_DISK_MS_MAX) return;
   for (const { fact, answered, isKey } of lost) {
     const boundMs = isKey ? 0 : Math.max(...failovers.possible('maxLossMs', fact.time, answered));
     const spanMs = Math.max(0, fact.time - first.answered);

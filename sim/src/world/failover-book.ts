@@ -31,11 +31,13 @@ export type Promotion = {
  *   one-loss     an armed pair loses only the witness, only a secondary or only a link
  *   maintenance  elections, restarts, switchovers and seals, without a fault
  *   site-loss    an armed pair loses its primary, and nothing else
+ *   outage       lasting faults strike an armed pair, one after the other
+ *   aftermath    those faults have stopped changing, and no client has written yet
  *   recovery     all faults have ended, and the pair is not whole yet
  *   faults       anything may happen
  */
 export type Episode = {
-  readonly kind: 'one-loss' | 'maintenance' | 'site-loss' | 'recovery' | 'faults';
+  readonly kind: 'one-loss' | 'maintenance' | 'site-loss' | 'outage' | 'aftermath' | 'recovery' | 'faults';
   readonly what: string;
   readonly begun: number;
   readonly primary: Machine;
@@ -110,6 +112,6 @@ export class FailoverBook {
     // The checkers derive each cluster's possible roles from the orders.
     Object.assign(world.order('auto-failover', to), { ended: world.now, acknowledged: true });
     Object.assign(world.order('follow', from), { ended: world.now, reply: { kind: 'lost' } });
-    for (const { name } of [from, to]) world.links.delete(name);
+    for (const { name } of world.machines) world.links.delete(name);
   }
 }

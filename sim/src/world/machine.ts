@@ -79,6 +79,8 @@ export class Machine {
   /** The last attempt to start found its data unusable. */
   broken: string | undefined;
   auditFails = false;
+  /** The nodes on which only their own audit device fails. */
+  readonly auditFailsOn: Set<string> = new Set();
   #process: Process | undefined;
   #vault: Vault | undefined;
   #workers: SimulatedWorkers | undefined;
@@ -209,6 +211,7 @@ export class Machine {
     knobs.full = false;
     this.clock.thaw();
     this.auditFails = false;
+    this.auditFailsOn.clear();
     if (this.process?.paused === true) this.process.resume();
   }
 
@@ -274,8 +277,11 @@ export class Machine {
       openAuditDevice: async () => {
         await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));
         return {
+          checkRoom: async () => {
+            if (this.auditFailsOn.has(host)) throw new Fault('the audit disk is full');
+          },
           write: async (line) => {
-            if (this.auditFails) throw new Fault('the audit disk is full');
+            if (this.auditFails || this.auditFailsOn.has(host)) throw new Fault('the audit disk is full');
             watch.audited(this, line);
           },
           reopen: async () => undefined,

@@ -40,6 +40,8 @@ export class AccountServer {
       http: ({ url, body = '{}' }, signal) =>
         new Promise((resolve, reject) => {
           const late = () => reject(new Fault('accounts.test does not answer'));
+          // The health check of another cluster is no order.
+          if (url.endsWith('/v1/sys/health')) return late();
           signal.addEventListener('abort', late, { once: true });
           const { user } = JSON.parse(body) as { readonly user: string };
           this.#scheduler.after(this.#way(), () => {

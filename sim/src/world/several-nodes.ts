@@ -72,10 +72,11 @@ export class SeveralNodes extends Machine {
   readonly database: SimDatabase | SimEtcd | SimRaft;
   readonly names: readonly string[];
   readonly nodes: Map<string, Node> = new Map();
+  /** Nobody unseals a node until `calm`. */
+  staysSealed = false;
   protected readonly random: Random;
   readonly #standbyReads: boolean;
   #runs = 0;
-  #staysSealed = false;
 
   constructor(
     options: MachineOptions,
@@ -145,7 +146,7 @@ export class SeveralNodes extends Machine {
   override calm(): void {
     super.calm();
     this.database.calm();
-    this.#staysSealed = false;
+    this.staysSealed = false;
     for (const node of this.nodes.values()) if (node.process.paused) node.process.resume();
     if (this.up) for (const name of this.names) this.startNode(name);
   }
@@ -183,7 +184,7 @@ export class SeveralNodes extends Machine {
   async sealAll(): Promise<void> {
     const { scheduler } = this.options;
     const open = () => [...this.nodes.values()].filter(({ isOpen }) => isOpen);
-    this.#staysSealed = true;
+    this.staysSealed = true;
     for (; open().length > 0; await scheduler.sleep(this.random.pick([50, 4000]))) {
       const request = apiRequest(`seal-${scheduler.now}`, 'update', 'sys/seal', {
         token: this.rootTokens[0],
@@ -254,7 +255,7 @@ export class SeveralNodes extends Machine {
   /** Somebody unseals what is sealed, as long as the cluster is to run. */
   async #unsealAll(run: number): Promise<void> {
     while (run === this.#runs) {
-      for (const { vault, process } of this.#staysSealed ? [] : [...this.nodes.values()]) {
+      for (const { vault, process } of this.staysSealed ? [] : [...this.nodes.values()]) {
         if (vault === undefined || process.paused || vault.core.nodeState() !== 'sealed') continue;
         await Promise.race([
           this.unseal(vault).catch(() => undefined),

@@ -20,16 +20,25 @@ export type Leg = {
 export type Obstacle = () => Promise<unknown>;
 
 export const LOST: Obstacle = () => new Promise(() => undefined);
+export const REFUSED: Obstacle = () => Promise.reject(new Error('no route'));
+
+/** How long the protocol assumes a restore to take. */
+export const RESTORE_MS = 6000;
 
 type Rule = { readonly legs: Partial<Leg>; readonly obstacle: Obstacle };
 
 const ONE_WAY_MS_MAX = 10;
+const OPEN = '"required":"open"';
 
 export class SimWitness {
+  /** The sites that had not read of a disarming when a restore undid it. */
+  readonly misled: Set<string> = new Set();
   readonly #environment: Environment;
   readonly #random: Random;
   readonly #records = new Map<string, Versioned>();
   readonly #rules = new Set<Rule>();
+  /** By site: whether the record was open in the last response that reached it. */
+  readonly #sawOpen = new Map<string, boolean>();
   #swaps = 0;
 
   constructor(environment: Environment, random: Random) {
@@ -48,6 +57,25 @@ export class SimWitness {
     this.#records.clear();
   }
 
+  /** The result restores the backup. */
+  backUp(): () => void {
+    const backup = [...this.#records];
+    return () => {
+      this.#environment.note('fault', 'the witness is restored from a backup');
+      for (const [site, sawOpen] of this.#sawOpen) if (this.#has(OPEN) && !sawOpen) this.misled.add(site);
+      this.wipe();
+      for (const [name, stored] of backup) this.#records.set(name, stored);
+    };
+  }
+
+  get isClaimed(): boolean {
+    return this.#has('"attempt"');
+  }
+
+  isReachable(site: string, node: string): boolean {
+    return ![...this.#rules].some(({ legs }) => (legs.site ?? site) === site && (legs.node ?? node) === node);
+  }
+
   calm(): void {
     this.#rules.clear();
   }
@@ -58,12 +86,20 @@ export class SimWitness {
     return {
       type: 's3',
       location: 'witness.sim',
-      read: (name, signal) => call('read', signal, () => this.#records.get(name)),
+      read: async (name, signal) => {
+        const stored = await call('read', signal, () => this.#records.get(name));
+        if (stored?.value.includes('"required"')) this.#sawOpen.set(site, stored.value.includes(OPEN));
+        return stored;
+      },
       swap: (name, expected, value, signal) =>
         call(name.startsWith('check-') ? 'check' : 'swap', signal, () =>
           this.#swap(process.name, name, expected, value),
         ),
     };
+  }
+
+  #has(text: string): boolean {
+    return [...this.#records.values()].some(({ value }) => value.includes(text));
   }
 
   /** A version is a hash of the content, as on S3: the weakest kind, since it repeats when the content does. */

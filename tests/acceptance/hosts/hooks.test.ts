@@ -19,7 +19,7 @@ test('a failover moves HAProxy to the new primary, and the report says so', asyn
   t.after(() => rmSync(folder, { recursive: true }));
   const front = `127.0.0.1:${await freePort()}`;
   const stanzaOf = (site: string, socket = 'admin') =>
-    execStanza(['python3', example('haproxy.py'), join(folder, socket), site === 'a' ? '1' : '2']);
+    execStanza(['python3', example('haproxy.py'), join(folder, socket), String('abc'.indexOf(site) + 1)]);
   const start = (name: string) =>
     startSite(t, name, { extraConfig: `public_addr = "http://${front}"\n${stanzaOf(name)}` });
   const [a, b] = await Promise.all([start('a'), start('b')]);
@@ -52,6 +52,8 @@ frontend holdfast
   bind ${front}
   use_backend site-%[var(proc.holdfast),mod(100)]
   default_backend site-1
+backend site-3
+  server off ${front} disabled
 ${backends.join('')}`,
   );
   const leadsTo = async () => (await fetch(`http://${front}/site`)).text();
@@ -59,6 +61,7 @@ ${backends.join('')}`,
   const passed = await dr('hooks', 'test', token);
   assert.deepEqual([passed.status, await leadsTo()], [0, 'a'], passed.stdout);
   assert.match((await runHook(stanzaOf('b', 'user'), { type: 'test' })).output, /Permission denied/);
+  assert.match((await runHook(stanzaOf('c'), { type: 'test' })).output, /can use no server/);
 
   await a.node.stop('SIGKILL');
   assert.match((await dr('failover', '-yes', token)).stdout, /Public name.*Hooks\n/s);
@@ -69,7 +72,7 @@ ${backends.join('')}`,
   await followsTheHighestEpoch(stanzaOf, leadsTo);
 });
 
-test('a Route 53 record follows the highest epoch', async (t) => {
+test('a Route 53 record follows the highest epoch, also if it was an alias', async (t) => {
   const { endpoint } = await startMoto(t);
   const route53 = async (path: string, init = {}) => {
     const headers = {
@@ -88,12 +91,14 @@ test('a Route 53 record follows the highest epoch', async (t) => {
     AWS_ACCESS_KEY_ID: 'test',
     AWS_SECRET_ACCESS_KEY: 'test',
   };
+  const stanzaOf = (...words: string[]) =>
+    execStanza(['python3', example('route53.py'), zone, ...words], env);
+  const alias = stanzaOf('vault.example.test', 'ALIAS', 'Z1', 'site-c.test');
+  assert.match((await runHook(alias, { type: 'test' })).output, /has no A, AAAA or CNAME record/);
+  assert.equal((await runHook(alias)).error, null);
+  assert.match((await runHook(alias, { type: 'test' })).output, /The stored epoch is 2/);
   await followsTheHighestEpoch(
-    (site) =>
-      execStanza(
-        ['python3', example('route53.py'), zone, 'vault.example.test', 'CNAME', `site-${site}.test`],
-        env,
-      ),
+    (site) => stanzaOf('vault.example.test', 'CNAME', `site-${site}.test`),
     async () => String((await route53(`/${zone}/rrset`)).match(/(?<=site-)\w/g)),
   );
 });

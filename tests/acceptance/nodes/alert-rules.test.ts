@@ -19,6 +19,7 @@ const CASES = [
   ['AutoFailover', 'vault_replication_dr_seconds_since_auto_failover', '-1 -1 4 64', [2], [1]],
   ['AutoFailoverNotArmed', 'vault_replication_dr_auto_failover_armed', '-1x14 0x14 1', [25], [14, 24, 30]],
   ['WitnessUnreachable', 'vault_replication_dr_witness_reachable', '-1x4 0 1 0 0 0 1', [9], [4, 5, 8, 10]],
+  ['NodeUnfit', 'vault_core_unfit', '0 1 1 0', [2], [1, 3]],
   ['HookFailing', 'vault_replication_hook_failing', '_ 1 1 0', [2], [1, 3]],
   ['BackupWindowShrunk', 'holdfast_backup_window_shrunk', '0 1x6 0', [6], [5, 8]],
   ['BackupNotShared', 'holdfast_backup_window_nodes_without_access', '0 2x16 0', [16], [15, 18]],

@@ -177,7 +177,7 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
 
   await t.test('full disks', async () => {
     for (const site of raft.sites) resize(site, 20 * MIB);
-    await prometheus.fires(...onEach('DiskFilling'), ...onEach('DiskFull'));
+    await prometheus.fires(...onEach('DiskFilling'), ...onEach('DiskFull'), ...onEach('NodeUnfit'));
     await until('writes are refused', async () => (await put(a, 'no-room', 1)).status === 500);
     await prometheus.fires('StorageReadOnly a-', 'RequestsFailing a-');
     for (const site of raft.sites) resize(site, 400 * MIB);

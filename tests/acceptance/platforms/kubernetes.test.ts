@@ -186,7 +186,8 @@ test('the example hook moves a Service to the highest epoch, and its test needs 
   await grant('get');
   await until('only the patch is refused', async () => /PATCH: 403/.test((await tested()).output));
   await grant('patch');
-  await until('the test passes', async () => (await tested()).error === null);
+  await until('only a pod is missing', async () => /no pod matches/.test((await tested()).output));
+  await kubernetes.addPod({ name: 'of-site-a', labels: { site: 'a' } });
   await followsTheHighestEpoch(
     (site) => stanzaOf('pods', `site=${site}`),
     async () => (await specOf('pods')).selector.site,

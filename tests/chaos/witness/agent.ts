@@ -11,7 +11,7 @@ import { authoritiesOf } from '../../acceptance/switchover-load.ts';
 import { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
 import type { Pair } from './pair.ts';
-import { ANSWER_MS_MAX, type Entrance } from './traffic.ts';
+import { ANSWER_MS_MAX, APP_POLICY, type Entrance } from './traffic.ts';
 
 export type Agent = {
   /** Its clients send no token. */
@@ -95,10 +95,7 @@ listener "tcp" {
 /** The token's period is short enough for a long run to depend on its renewals. */
 async function createRole(pair: Pair) {
   const role = 'auth/approle/role/app';
-  const policy = ['secret/*', 'transit/encrypt/*']
-    .map((path) => `path "${path}" { capabilities = ["create", "update", "read"] }`)
-    .join('\n');
-  await pair.ask('PUT', 'sys/policies/acl/app', { policy });
+  await pair.ask('PUT', 'sys/policies/acl/app', { policy: APP_POLICY });
   await pair.ask('POST', 'sys/auth/approle', { type: 'approle' });
   await pair.ask('POST', role, { token_policies: 'app', token_period: '5m' });
   return {

@@ -20,6 +20,8 @@ const RESTART = { delay: 25 };
 const NO_LOSS = { max_loss: 0 };
 /** Two of them make A disarm with `NO_LOSS`. Beyond 1 s a Raft cluster may not commit at all (docs/high-availability.md). */
 const SLOW_SYNC_MS = 700;
+/** After such a lapse, A renews at the witness for `ttl` before it serves. */
+const LONG_LAPSE_MS = 3500;
 
 export const CASES: readonly Case[] = [
   { name: 'a-killed', ending: 'failover', play: killA },
@@ -27,6 +29,7 @@ export const CASES: readonly Case[] = [
   { name: 'a-isolated-no-loss', ending: 'failover', settings: NO_LOSS, play: isolateA },
   { name: 'a-paused', ending: 'failover', play: pauseA },
   { name: 'a-and-witness-down', ending: 'failover', play: killAAndWitness },
+  { name: 'both-restart', ending: 'failover', play: restartBoth },
   { name: 'manual-failover', ending: 'manual failover', play: failOverByCommand },
   { name: 'claim-races-renewal', ending: 'either', play: race },
   { name: 'b-claims-and-dies', ending: 'no failover', play: killClaimant },
@@ -40,7 +43,6 @@ export const CASES: readonly Case[] = [
   { name: 'witness-returns-first', ending: 'no failover', play: (run) => leaveAAlone(run, 'witness') },
   { name: 'b-returns-first', ending: 'no failover', play: (run) => leaveAAlone(run, 'b') },
   { name: 'a-disarms-and-dies', ending: 'no failover', play: killDisarmedA },
-  { name: 'both-restart', ending: 'no failover', play: restartBoth },
   { name: 'b-old-disk', ending: 'no failover', play: rollBackB },
   { name: 'election', ending: 'no failover', settings: RESTART, play: killActiveNode },
   { name: 'a-restarts', ending: 'no failover', settings: RESTART, play: restartA },
@@ -96,7 +98,7 @@ async function killAAndWitness(run: Episode): Promise<void> {
 /** A still serves on renewals, and only the witness can stop it. */
 async function failOverByCommand(run: Episode): Promise<void> {
   run.pair.cut(run.b, run.a);
-  await run.pair.witness.nextWrite();
+  await disarmed(run);
   await command(run, run.b, 'failover');
   await run.takeover();
   run.pair.heal();
@@ -122,7 +124,7 @@ async function race(run: Episode): Promise<void> {
 /** A slow disk holds B between its claim and its promotion. When it returns, it withdraws the claim. */
 async function killClaimant(run: Episode, whileDown?: () => Promise<void>): Promise<void> {
   run.pair.isolatePrimary();
-  const [repair] = await Promise.all([run.b.slowDisks(SLOW_SYNC_MS), run.pair.witness.nextWrite()]);
+  const [repair] = await Promise.all([run.b.slowDisks(SLOW_SYNC_MS), run.pair.witness.nextClaim()]);
   await run.b.kill();
   await repair();
   run.pair.heal();
@@ -189,45 +191,59 @@ async function leaveAAlone(run: Episode, returning: 'witness' | 'b'): Promise<vo
   const [first, second] = returning === 'b' ? [run.b, run.pair.witness] : [run.pair.witness, run.b];
   await Promise.all([first.kill(), second.kill()]);
   await run.outlastLease();
-  await run.expect([run.a], 'none', async () => {
-    await run.traffic.refusedBy(run.a.name);
-    await sleep(1000);
-  });
-  await first.start();
+  await run.expect([run.a], 'none', () =>
+    Promise.all([run.traffic.refusedBy(run.a.name), sleep(LONG_LAPSE_MS)]),
+  );
+  await Promise.all([
+    first.start(),
+    returning === 'witness' && run.expect([run.a], 'none', () => run.outlastLease()),
+  ]);
   await run.traffic.servedBy(run.a.name);
   await second.start();
 }
 
+/** While B is out of reach, A acknowledges a new key only after it has disarmed. */
+function disarmed(run: Episode): Promise<void> {
+  return run.traffic.keyCreatedBy(run.a.name);
+}
+
 async function killDisarmedA(run: Episode): Promise<void> {
   run.pair.cut(run.b, run.a);
-  await run.pair.witness.nextWrite();
-  await run.traffic.servedBy(run.a.name);
+  await disarmed(run);
   await run.a.kill();
   run.pair.heal();
   await leaveBAlone(run);
 }
 
-async function restartBoth(run: Episode, whileDown?: () => void): Promise<void> {
+async function restartBoth(run: Episode): Promise<void> {
   await Promise.all([run.a.kill(), run.b.kill()]);
-  whileDown?.();
+  await run.b.start();
+  await run.takeover();
+  await run.a.start();
+}
+
+/** The copy is that of an armed secondary. The pair then arms again, at a position that the copy lacks. */
+async function rollBackB(run: Episode): Promise<void> {
+  await run.b.kill();
+  const rollBack = run.b.copyDisks();
+  await disarmed(run);
+  await run.b.start();
+  await run.pair.armed();
+  await Promise.all([run.a.kill(), run.b.kill()]);
+  rollBack();
   await run.b.start();
   await leaveBAlone(run);
 }
 
-/** The copy is that of an armed secondary. */
-async function rollBackB(run: Episode): Promise<void> {
-  await run.b.kill();
-  const rollBack = run.b.copyDisks();
-  await run.b.start();
-  await run.pair.armed();
-  await restartBoth(run, rollBack);
-}
-
-/** A is down. B must say why it does not take over. */
+/** A is down. B must say why it does not take over, and name the command that would. */
 async function leaveBAlone(run: Episode): Promise<void> {
   await run.outlastDelay();
-  await run.b.reports('why it is not armed', ({ armed, reason }) => !armed && reason !== '');
+  await run.b.reports(
+    'why it is not armed',
+    ({ armed, reason }) => !armed && /.+\. .*operator dr failover/.test(reason),
+  );
   await run.a.start();
+  await run.traffic.servedBy(run.a.name);
 }
 
 /** A single node elects itself after its restart. */
@@ -287,7 +303,9 @@ async function cutClients(run: Episode): Promise<void> {
 async function killObservedA(run: Episode): Promise<void> {
   await run.pair.ask('POST', `${DR}/auto-failover`, { mode: 'observe' });
   const [before] = (await run.b.reports('the new mode', ({ mode }) => mode === 'observe')).observations;
-  await run.a.reports('that it would be armed', ({ reason }) => reason.includes('would only be recorded'));
+  const observing = () =>
+    run.a.reports('that it would be armed', ({ reason }) => reason.includes('would only be recorded'));
+  await observing();
   await run.a.kill();
   await run.outlastDelay();
   await run.b.reports(
@@ -295,6 +313,7 @@ async function killObservedA(run: Episode): Promise<void> {
     ({ observations: [last] }) => last?.would_fail_over && last.time !== before?.time,
   );
   await run.a.start();
+  await observing();
   await run.pair.arm(run.settings);
 }
 

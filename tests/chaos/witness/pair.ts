@@ -6,7 +6,7 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { needBundledEtcd, needEtcd } from '../../../tools/need.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import { activationToken, staticSeal } from '../../acceptance/site.ts';
+import { activationToken, type Site, staticSeal } from '../../acceptance/site.ts';
 import { DR } from '../../acceptance/switchover-load.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
@@ -27,8 +27,22 @@ const SHORT_FORWARDING = 'replication {\n  switchover_forwarding = "20s"\n}';
 export function preparePair(nodes: number): readonly string[] {
   needEtcd();
   needBundledEtcd();
-  const hostsOf = (site: string) => Array.from({ length: nodes }, (_, at) => `${site}-${at}`);
-  return [...hostsOf('east'), ...hostsOf('west'), WITNESS_HOST];
+  return [...hostsOf('east', nodes), ...hostsOf('west', nodes), WITNESS_HOST];
+}
+
+export function hostsOf(site: string, nodes: number): readonly string[] {
+  return Array.from({ length: nodes }, (_, at) => `${site}-${at}`);
+}
+
+/** Returns a folder that outlasts the run, with `history` and the logs of all nodes. */
+export function keepEvidence(nodes: readonly Site[], history: object): string {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-broken-'));
+  writeFileSync(
+    join(folder, 'history.json'),
+    JSON.stringify({ originMs: performance.timeOrigin, ...history }),
+  );
+  for (const { node } of nodes) copyFileSync(node.logFile, join(folder, `${node.name}.log`));
+  return folder;
 }
 
 export class Pair {
@@ -109,16 +123,8 @@ export class Pair {
     for (const repair of this.#repairs.splice(0)) repair();
   }
 
-  /** Returns a folder that outlasts the run, with `history` and the logs of all nodes. */
   keepEvidence(history: object): string {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-broken-'));
-    writeFileSync(
-      join(folder, 'history.json'),
-      JSON.stringify({ originMs: performance.timeOrigin, ...history }),
-    );
-    for (const { node } of [...this.primary.nodes, ...this.secondary.nodes])
-      copyFileSync(node.logFile, join(folder, `${node.name}.log`));
-    return folder;
+    return keepEvidence([...this.primary.nodes, ...this.secondary.nodes], history);
   }
 
   async #replicate(): Promise<void> {

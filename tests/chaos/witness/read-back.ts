@@ -6,9 +6,11 @@ import { wireTo } from '../wire.ts';
 import { type Evidence, isStored, lostOf, type Request } from './judge.ts';
 import type { Pair } from './pair.ts';
 
+type Readable = Pick<Pair, 'ask'> & { readonly primary: Pick<Pair['primary'], 'active'> };
+
 /** Puts back the lost writes, which shows that the former primary has kept their values. */
 export async function readBack(
-  pair: Pair,
+  pair: Readable,
   requests: readonly Request[],
 ): Promise<Pick<Evidence, 'present' | 'recovered'>> {
   const present = await presentOf(pair, requests);
@@ -33,7 +35,7 @@ export function eventsOf(requests: readonly Request[]): readonly Event[] {
 }
 
 /** A key is present if it decrypts what it has encrypted. */
-async function presentOf(pair: Pair, requests: readonly Request[]): Promise<ReadonlySet<string>> {
+async function presentOf(pair: Readable, requests: readonly Request[]): Promise<ReadonlySet<string>> {
   const active = await pair.primary.active();
   const present = new Set((await holdingsOf(active, eventsOf(requests))).present);
   const wire = wireTo(active.node);

@@ -5,7 +5,7 @@ import type { Answer } from '../../../tools/cluster/api.ts';
 import { outcomeOf } from '../load.ts';
 import type { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
-import type { Request } from './judge.ts';
+import { isStored, type Request } from './judge.ts';
 import { poll } from './poll.ts';
 
 /** The way of one client into the pair. */
@@ -17,6 +17,9 @@ export type Entrance = {
 };
 
 export const READ_PATH = 'secret/data/constant';
+export const APP_POLICY: string = ['secret/*', 'transit/encrypt/*']
+  .map((path) => `path "${path}" { capabilities = ["create", "update", "read"] }`)
+  .join('\n');
 export const ANSWER_MS_MAX = 30_000;
 const INTERVAL_MS = 200;
 /** No multiple of the number of nodes, so that each node gets every kind. */
@@ -26,12 +29,14 @@ export class Traffic {
   /** In the order of their responses. */
   readonly requests: Request[] = [];
   readonly #name: string;
+  readonly #kinds: readonly Request['kind'][];
   readonly #entrances: readonly Entrance[];
   readonly #pending: Promise<void>[] = [];
   readonly #stopSending: () => Promise<void>;
 
   /** `name` is part of every path. */
-  constructor(world: World, name: string, entrances: readonly Entrance[]) {
+  constructor(world: World, name: string, entrances: readonly Entrance[], hasKeys = true) {
+    this.#kinds = hasKeys ? KINDS : KINDS.filter((kind) => kind !== 'key');
     this.#name = name;
     this.#entrances = entrances;
     let turn = 0;
@@ -54,6 +59,14 @@ export class Traffic {
     );
   }
 
+  /** Waits until `site` has acknowledged a key that is requested from now on. */
+  async keyCreatedBy(site: string): Promise<void> {
+    const since = this.#fromNow(site);
+    await poll(`${site} creates a key`, async () =>
+      since().some((one) => one.kind === 'key' && isStored(one)),
+    );
+  }
+
   async refusedBy(site: string): Promise<void> {
     const since = this.#fromNow(site);
     await poll(`${site} refuses a request`, async () => since().some(({ outcome }) => outcome === 'refused'));
@@ -72,7 +85,7 @@ export class Traffic {
   }
 
   async #send({ wires, token, siteOf }: Entrance, turn: number): Promise<void> {
-    const kind = KINDS[turn % KINDS.length] ?? 'write';
+    const kind = this.#kinds[turn % this.#kinds.length] ?? 'write';
     const subject = `${this.#name}-${this.#pending.length}`;
     const { method, path, body } = {
       write: { method: 'POST', path: `secret/data/${subject}`, body: { data: { value: subject } } },

@@ -3,6 +3,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import { NotActive } from '../../base/refusal.ts';
 import type { Member, NodeInfo } from '../../model/ha/nodes.ts';
+import type { RaftRoom } from '../../model/ha/raft.ts';
 import type { HaMode } from '../../node/ha-mode.ts';
 import { ensureMaterial, type NodeMaterial } from '../../replication/link/enroll/node-material.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
@@ -15,6 +16,7 @@ export class ClusterMode implements HaMode {
   readonly database: HaMode['database'];
   readonly follower: HaMode['follower'];
   readonly multiplier: HaMode['multiplier'];
+  readonly fitness: HaMode['fitness'];
   readonly #parts: ClusterParts;
   readonly #election: Election;
   readonly #clusterState: () => ClusterState;
@@ -34,6 +36,7 @@ export class ClusterMode implements HaMode {
         : undefined;
     this.database = parts.database;
     this.multiplier = parts.consensus?.multiplier;
+    this.fitness = parts.fitness;
     this.#parts = parts;
     this.#election = election;
     this.#clusterState = clusterState;
@@ -56,6 +59,14 @@ export class ClusterMode implements HaMode {
   otherNodes = (): readonly Member[] => this.#parts.membership.otherNodes();
 
   announceSeal = (): Promise<boolean> => this.#parts.membership.announceSeal();
+
+  raftRoom = (): RaftRoom | undefined => this.#parts.consensus?.room?.();
+
+  mayHandOver = (): boolean => this.#parts.candidacy.mayHandOver();
+
+  tested(): void {
+    if (this.#state()?.kind === 'standby' && this.#parts.candidacy.hasNews()) this.#parts.timer.wake();
+  }
 
   /** A standby needs no lease: it answers about itself, or has caught up with the storage. */
   confirmLease(): Promise<void> | undefined {

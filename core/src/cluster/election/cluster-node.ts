@@ -2,6 +2,7 @@
 
 import type { Env, Signal } from '../../base/env.ts';
 import { createScope } from '../../base/scope.ts';
+import { Fitness } from '../../model/ha/fitness.ts';
 import type { NodeInfo } from '../../model/ha/nodes.ts';
 import { createVault, type Vault, type VaultDeps } from '../../node/vault.ts';
 import { leasedNetwork } from '../../replication/link/leased-network.ts';
@@ -10,6 +11,7 @@ import { KeyProofs } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
 import { Autopilot } from '../autopilot/autopilot.ts';
 import type { Leaser } from '../lease/lease.ts';
+import { Candidacy } from './candidacy.ts';
 import { ClusterMode } from './cluster-mode.ts';
 import { type AskVersion, commitVersionOf } from './commit-version.ts';
 import type { Consensus } from './consensus.ts';
@@ -59,18 +61,27 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
     barrier: () => vault().core.barrier,
     members: () => leaser.members(),
   });
-  const parts: ClusterParts = {
+  const common: Omit<ClusterParts, 'candidacy'> = {
     env,
     storage,
     leaser,
     database,
     consensus,
     handover,
-    membership: new Membership(env, leaser, deps.info, handover, () => vault().core.backups.access()),
+    membership: new Membership(
+      env,
+      leaser,
+      deps.info,
+      handover,
+      () => vault().core.backups.access(),
+      () => parts.candidacy.fields(),
+    ),
+    fitness: new Fitness(env),
     exclusiveUse: deps.alone ? new ExclusiveUse(env.clock, env.log.named('core')) : undefined,
     failures: new FailureLog(env, database),
     timer: new PollTimer(env),
   };
+  const parts: ClusterParts = { ...common, candidacy: new Candidacy(common, () => loop.state) };
   const election = new Election(parts);
   const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
 

@@ -1,3 +1,5 @@
+import type { RaftRoom } from '../../model/ha/raft.ts';
+
 /** What the leader election knows of a storage that the nodes replicate among themselves. Such a storage loses no commit. */
 export interface Consensus {
   /** `performance_multiplier`. */
@@ -6,8 +8,9 @@ export interface Consensus {
   confirmQuorum(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
-  /** Why another node, which is able to, should be active instead of this one. */
-  whyHandOver?(): string | undefined;
+  room?(): RaftRoom;
+  /** Whether that voter has intact data, room on its disk and contact with the leader of the consensus. */
+  canTakeOver?(nodeId: string): boolean;
   /** Tells the consensus where its leader should be. */
   setActive(active: boolean): void;
 }

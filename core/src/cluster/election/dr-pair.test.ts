@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '../../base/testing/env.ts';
+import { nobodyOutside } from '../../base/testing/outside.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { MemoryWitness } from '../../replication/dr/witness/testing/memory-witness.ts';
 import { UnwrapRefused } from '../../replication/link/enroll/unwrap.ts';
@@ -20,6 +21,9 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
   const env = testEnv();
   const network = new MemoryNetwork(env.timers);
   const clusters: SeveralNodes[] = [];
+  /** The nodes without a route out of their site. */
+  const unrouted = new Set<string>();
+  const apis = { areOpen: false };
   const make = (prefix: string) => {
     const settings = sealsOf(new TestKeyService(env).wrapper());
     const made = new SeveralNodes({
@@ -37,6 +41,16 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
       },
     });
     made.witness = witness;
+    made.unrouted = unrouted;
+    made.edgesOf = (name) => ({
+      outside: {
+        ...nobodyOutside,
+        http: async (request, signal) =>
+          apis.areOpen && !unrouted.has(name)
+            ? { status: prefix === 'a' ? 472 : 503, headers: {}, body: new Uint8Array() }
+            : nobodyOutside.http(request, signal),
+      },
+    });
     clusters.push(made);
     return made;
   };
@@ -44,7 +58,12 @@ async function pair({ autoSeals = false, witness }: { autoSeals?: boolean; witne
   const b = make('b');
   await a.begin();
   await b.begin();
-  return { a, b, network };
+  const isolate = ({ name }: Node) => {
+    unrouted.add(name);
+    for (const other of (name.startsWith('a') ? b : a).nodes)
+      network.hold(`${name}.test:8201`, `${other.name}.test:8201`);
+  };
+  return { a, b, network, apis, isolate };
 }
 
 /** The nodes of `cluster` that stand by, or all of them when none is active. */
@@ -243,7 +262,7 @@ test('every node unseals itself after the forced restore of another cluster with
 
 async function armedPair() {
   const witness = new MemoryWitness();
-  const { a, b, network } = await pair({ autoSeals: true, witness });
+  const { a, b, network, ...routes } = await pair({ autoSeals: true, witness });
   await order(a, 'primary/enable');
   await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
   await inSync(a, b);
@@ -261,7 +280,7 @@ async function armedPair() {
     assert.equal(b.active()?.state, 'dr-secondary');
   };
   await armed();
-  return { a, b, network, witness, armed, staysSecondary };
+  return { a, b, network, witness, armed, staysSecondary, ...routes };
 }
 
 async function replaceActive(cluster: SeveralNodes): Promise<Node> {
@@ -385,4 +404,82 @@ test('a node passes standbyok through a step-down and an unseal only in the prim
   assert.deepEqual([...seen], [503, 472]);
   await a.close();
   await b.close();
+});
+
+async function routedPair() {
+  const made = await armedPair();
+  const { a, b } = made;
+  await order(a, 'auto-failover', { ttl: '10s', delay: '30s' });
+  await b.until('all are unsealed', () => b.nodes.every(({ state }) => state !== 'sealed'));
+  await a.env.clock.advance(3000);
+  await made.armed();
+  return { ...made, first: a.active() as Node };
+}
+
+const replaced = (cluster: SeveralNodes, node: Node) =>
+  cluster.until('another node is active', () => ![node, undefined].includes(cluster.active()));
+
+test('an active node without routes out of its site hands over to the node that has them, within its write lease', async () => {
+  const { a, b, first, isolate } = await routedPair();
+  const second = standby(a);
+  const writes: Promise<{ readonly status: number }>[] = [];
+  for (const node of [first, second]) isolate(node);
+  const ms = await a.until('another node is active', () => {
+    if (a.env.clock.monotonic() % 500 < 50 && a.active() === first)
+      writes.push(a.ask(first, 'update', 'cubbyhole/k', { value: 'waits' }));
+    return ![first, undefined].includes(a.active());
+  });
+  assert.ok(ms < 10_000, `${ms} ms on the manual clock`);
+  assert.notEqual(a.active(), second);
+  assert.deepEqual(
+    new Set((await a.settle(Promise.all(writes))).map(({ status }) => status)),
+    new Set([502]),
+  );
+  await inSync(a, b);
+  await put(a, 'k', '1');
+  assert.equal(b.active()?.state, 'dr-secondary');
+});
+
+test('a witness that no node reaches moves no role, unless a standby node reaches the DR secondary', async () => {
+  const { a, b, witness, first, isolate, apis } = await routedPair();
+  const ofB = b.active() as Node;
+  witness.link = 'silent';
+  isolate(first);
+  await a.env.clock.advance(20_000);
+  assert.deepEqual([a.active()?.name, b.active()?.name], [first.name, ofB.name]);
+  assert.deepEqual(first.vault.core.fitness?.causes(), ['witness', 'secondary']);
+  apis.areOpen = true;
+  await replaced(a, first);
+  await a.until(
+    'the lease is held',
+    () => a.active()?.vault.core.replication.guard.lease()?.state === 'held',
+  );
+  witness.link = 'up';
+  await a.env.clock.advance(10_000);
+  assert.equal(b.active()?.name, ofB.name);
+});
+
+test('the active node of a DR secondary hands over when it alone has lost the witness', async () => {
+  const { b, armed } = await routedPair();
+  const first = b.active() as Node;
+  b.unrouted.add(first.name);
+  await replaced(b, first);
+  await armed();
+  assert.deepEqual(first.vault.core.fitness?.causes(), ['witness']);
+});
+
+test('without the witness, the active node of a DR secondary hands over to one that reaches the primary', async () => {
+  const { a, b, witness, isolate, apis } = await routedPair();
+  const first = b.active() as Node;
+  witness.link = 'silent';
+  isolate(first);
+  await a.env.clock.advance(30_000);
+  assert.equal(b.active()?.name, first.name);
+  assert.deepEqual(first.vault.core.fitness?.causes(), ['witness', 'primary']);
+  apis.areOpen = true;
+  await replaced(b, first);
+  await a.until(
+    'the lease is held',
+    () => a.active()?.vault.core.replication.guard.lease()?.state === 'held',
+  );
 });

@@ -3,9 +3,11 @@ import type { Env, Signal } from '../../base/env.ts';
 import { NODE_ECHO_MS, STEP_DOWN_MS } from '../../base/limits.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
+import type { Fitness } from '../../model/ha/fitness.ts';
 import type { Node } from '../../node/node.ts';
 import type { Lease, Leaser } from '../lease/lease.ts';
 import { Precedence } from '../lease/precedence.ts';
+import type { Candidacy } from './candidacy.ts';
 import type { Consensus } from './consensus.ts';
 import type { DatabaseMonitor } from './database-monitor.ts';
 import type { ExclusiveUse } from './exclusive-use.ts';
@@ -25,6 +27,8 @@ export type ClusterParts = {
   readonly leaser: Leaser;
   readonly membership: Membership;
   readonly handover: KeyHandover;
+  readonly fitness: Fitness;
+  readonly candidacy: Candidacy;
   readonly database: DatabaseMonitor;
   /** Present on a node without `ha_enabled`. */
   readonly exclusiveUse: ExclusiveUse | undefined;
@@ -59,12 +63,13 @@ export class Election {
   }
 
   async campaign(instance: Instance, signal: Signal): Promise<Won> {
-    const { env, storage, membership, handover, consensus, failures, timer } = this.#parts;
+    const { env, storage, membership, handover, candidacy, consensus, failures, timer } = this.#parts;
     const { node } = instance.vault;
     const precedence = new Precedence(env.clock);
     let wasSealed = isSealed(node);
     // Autopilot counts a node as failed until its heartbeat reports the unseal. Nor would it get a new root key.
-    const hasNews = () => isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket());
+    const hasNews = () =>
+      isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket()) || candidacy.hasNews();
     const pause = () => timer.wait(signal, hasNews() ? 0 : this.#quietMs());
     for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
       try {
@@ -76,6 +81,7 @@ export class Election {
           const isServing = node.standbyReads()?.isServing();
           const reads = isServing === undefined ? undefined : ({ kind: 'asking', isServing } as const);
           await orAborted(membership.heartbeat(wasSealed, reads), signal);
+          candidacy.heard();
           await orAborted(node.refresh(), signal);
         }
         // A database may lose its last commits, which only a standby that has seen them can put back. Raft loses none.
@@ -124,7 +130,7 @@ export class Election {
   }
 
   async #poll(node: Node, precedence: Precedence): Promise<Won | undefined> {
-    const { env, leaser, membership, database, exclusiveUse, consensus } = this.#parts;
+    const { env, storage, leaser, membership, candidacy, database, exclusiveUse, consensus } = this.#parts;
     await membership.readLeader();
     if (consensus === undefined) database.answered();
     const leader = membership.otherLeader();
@@ -142,8 +148,8 @@ export class Election {
       node.reportedState() === 'standby' &&
       env.clock.monotonic() >= this.#notBefore &&
       !this.#succession.yields();
-    if (init === undefined && !(isCandidate && mayTry)) return undefined;
-    if (whyNotLead(this.#parts) !== undefined) return undefined;
+    if (init === undefined && !(isCandidate && mayTry && !candidacy.yields())) return undefined;
+    if (storage.whyNotLead() !== undefined) return undefined;
     const lease = await leaser.acquire(membership.self);
     if (lease === undefined) return undefined;
     if (init !== undefined) this.#init = undefined;
@@ -160,10 +166,6 @@ export class Election {
     init.refuse(badRequest(ALREADY_INITIALIZED));
     return undefined;
   }
-}
-
-export function whyNotLead({ storage, consensus }: ClusterParts): string | undefined {
-  return storage.whyNotLead() ?? consensus?.whyHandOver?.();
 }
 
 export function isSealed(node: Node): boolean {

@@ -8,13 +8,12 @@ import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Log, Signal } from '../../base/env.ts';
-import { NODE_ECHO_MS } from '../../base/limits.ts';
 import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
 import type { OwnMemory } from '../../storage/ledger/commit/own-memory.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 import type { Lease } from '../lease/lease.ts';
-import { type ClusterParts, type Election, isSealed, whyNotLead } from './election.ts';
+import { type ClusterParts, type Election, isSealed } from './election.ts';
 import type { InitRequest } from './init-request.ts';
 import { Leadership } from './leadership.ts';
 import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
@@ -36,6 +35,8 @@ type Term = {
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
 /** How long a Raft node keeps the lease while it reopens its storage, times `performance_multiplier`, ms. */
 const REOPEN_MS_MAX = 5000;
+/** The same for an unfit node, whose requests may be waiting for what has failed, ms. */
+const UNFIT_DRAIN_MS_MAX = 500;
 
 const SHUTTING_DOWN = 'this node is shutting down';
 const REOPENING = 'this node is reopening its storage';
@@ -180,9 +181,10 @@ export class LeaderLoop {
     const continues = membership.servedUntilNow();
     const lost = await instance.ledger.write(await storage.acquire(), own);
     // This wait ends only when the ledger can no longer write.
-    instance.ledger
-      .advanced(Number.MAX_SAFE_INTEGER, signal)
-      .catch((error: unknown) => leadership.end('restarting', messageOf(error)));
+    instance.ledger.advanced(Number.MAX_SAFE_INTEGER, signal).catch((error: unknown) => {
+      if (leadership.status === 'held') this.#deps.fitness.suspectsCommits = true;
+      leadership.end('restarting', messageOf(error));
+    });
     if (!(await instance.vault.node.takeOver({ continues, lost })))
       return leadership.end('resigning', 'sealed');
     this.#become({ kind: 'active', ...leading });
@@ -195,7 +197,7 @@ export class LeaderLoop {
   }
 
   async #stepDown(leading: Leading, signal: Signal): Promise<void> {
-    const { storage, membership } = this.#deps;
+    const { storage, membership, candidacy, consensus } = this.#deps;
     const { leadership } = leading;
     assert(leadership.status !== 'held', 'a node steps down only after its leadership has ended');
     this.#become({ kind: 'stepping-down', ...leading });
@@ -204,20 +206,21 @@ export class LeaderLoop {
       leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
     if (!isOrderly) storage.retreat();
     const reopening = createScope(signal);
+    if (candidacy.isHandingOver()) this.#releaseAfter(UNFIT_DRAIN_MS_MAX, leadership, reopening);
     await this.#replaceVault(signal, async () => {
-      if (leadership.status === 'restarting') this.#releaseIfLate(leadership, reopening);
-      else await this.#release(leadership);
+      if (leadership.status !== 'restarting') await this.#release(leadership);
+      // Each Raft node has its own store, so another one may serve while this one cannot open its data.
+      else if (consensus !== undefined) this.#releaseAfter(REOPEN_MS_MAX, leadership, reopening);
       membership.forgetLeader();
     }).finally(() => reopening.end());
   }
 
-  /** Each Raft node has its own store, so another one may serve while this one cannot open its data. */
-  #releaseIfLate(leadership: Leadership, reopening: Scope): void {
+  /** Requests that are still in flight then end as after a lost lease. */
+  #releaseAfter(ms: number, leadership: Leadership, reopening: Scope): void {
     const { env, consensus, failures } = this.#deps;
-    if (consensus === undefined) return;
     reopening.run(
       async (signal) => {
-        await env.timers.sleep(REOPEN_MS_MAX * (consensus.multiplier ?? 1), signal);
+        await env.timers.sleep(ms * (consensus?.multiplier ?? 1), signal);
         await leadership.release();
       },
       (error) => failures.failed(error),
@@ -256,7 +259,7 @@ export class LeaderLoop {
   /** Another node may have taken the lease during the restart, and only the storage knows. */
   async #keepsLease(leadership: Leadership): Promise<boolean> {
     if (leadership.status !== 'restarting') return false;
-    const mayLead = whyNotLead(this.#deps) === undefined;
+    const mayLead = this.#deps.candidacy.whyResign() === undefined;
     if (mayLead && (await leadership.lease.renew().catch(() => false))) return true;
     await this.#release(leadership);
     return false;
@@ -273,7 +276,7 @@ export class LeaderLoop {
     const scope = createScope(parent);
     const renewed = () => {
       if (this.#state.kind === 'active') membership.noteServing();
-      const unfit = whyNotLead(this.#deps);
+      const unfit = leadership.status === 'held' ? this.#deps.candidacy.whyResign() : undefined;
       if (unfit !== undefined) leadership.end('resigning', unfit);
     };
     scope.run(
@@ -290,7 +293,7 @@ export class LeaderLoop {
   async #sendHeartbeats(signal: Signal): Promise<void> {
     const { env, membership, failures } = this.#deps;
     for (;;) {
-      await env.timers.sleep(NODE_ECHO_MS, signal);
+      await env.timers.sleep(this.#deps.candidacy.echoMs(), signal);
       const { node, core } = this.#state.instance.vault;
       node.renewTls()?.catch((error: unknown) => failures.failed(error));
       const disarm = () => core.replication.witness.disarmForSeal();

@@ -2,7 +2,7 @@
 
 import type { Clock, Env, Log } from '../../base/env.ts';
 import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
-import type { BackupAccess, Member, NodeInfo } from '../../model/ha/nodes.ts';
+import type { BackupAccess, Echo, Member, NodeInfo } from '../../model/ha/nodes.ts';
 import { FEATURES } from '../../storage/ledger/features.ts';
 import type { Leaser } from '../lease/lease.ts';
 import type { KeyHandover } from './key-handover.ts';
@@ -18,6 +18,7 @@ export class Membership {
   readonly #sealNotices: SealNotices;
   readonly #handover: KeyHandover;
   readonly #backupAccess: () => BackupAccess | undefined;
+  readonly #fitness: () => Pick<Echo, 'fitness' | 'fitnessQuery'>;
   /** As of this node's last heartbeat, and as of the last read for any purpose. */
   #members: readonly Member[] = [];
   #lastRead: readonly Member[] = [];
@@ -33,7 +34,9 @@ export class Membership {
     self: NodeInfo,
     handover: KeyHandover,
     backupAccess: () => BackupAccess | undefined,
+    fitness: () => Pick<Echo, 'fitness' | 'fitnessQuery'>,
   ) {
+    this.#fitness = fitness;
     this.#backupAccess = backupAccess;
     this.#handover = handover;
     this.self = self;
@@ -53,6 +56,7 @@ export class Membership {
       ...this.self,
       sealed,
       features: FEATURES,
+      ...this.#fitness(),
       ...(keyTicket !== undefined && { keyTicket }),
       ...(backups !== undefined && { backups }),
       ...this.#readGrants.fields(reads, this.#members),

@@ -11,7 +11,7 @@ import type { Echo, Member } from '../../model/ha/nodes.ts';
 const CONFIRMATION_MS_MAX = 10 * NODE_ECHO_MS;
 const POLL_MS = 100;
 
-/** Keeps the pair disarmed for the length of an election. Returns whether the secondary is known to have no permit. */
+/** Keeps the pair disarmed for the length of an election. Returns whether a takeover is ruled out. */
 export type Disarm = () => boolean;
 
 export class SealNotices {

@@ -7,6 +7,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Env } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import {
+  Backpressure,
   FencedError,
   type FencingToken,
   type Need,
@@ -193,7 +194,7 @@ export class Writer {
     const deadline = env.clock.monotonic() + FULL_LOG_MS_MAX * multiplier;
     while (isLogFull(this.#state(), limits)) {
       if (env.clock.monotonic() >= deadline)
-        throw new NoRoom('the Raft log is full', 'a majority of the voters has applied it');
+        throw new Backpressure('the Raft log is full', 'a majority of the voters has applied it');
       await this.poll(FULL_LOG_POLL_MS);
     }
   }

@@ -62,6 +62,7 @@ export class MemoryRaft {
     return {
       nodeId,
       lastForcedRecovery: () => 0,
+      lastRecovery: () => 0,
       nodeIds: () => this.ids(),
       servers: async () =>
         [...this.#servers.values()].map((server) =>

@@ -48,6 +48,10 @@ export interface AuditBroker {
   readonly isStopped: boolean;
   /** The devices in use. */
   devices(): readonly DeviceState[];
+  /** Whether each general device has failed its last line. Those are the devices that get a request to the root namespace. */
+  isFailing(): boolean;
+  /** Why no general device works, or undefined. `write` sends a test line. It also works while the broker is stopped. */
+  test(how: 'open' | 'write'): Promise<string | undefined>;
   /** Whether every device works, and gets this line within the call of `request`: no later line can overtake it then. */
   takesAtOnce(record: AuditRecord): boolean;
   /** Writes the request line to every device that wants it; throws when none of them took it (fail closed). */

@@ -8,6 +8,8 @@ export interface AuditDevice {
   readonly takesBlocks?: boolean;
   /** Takes one line (without its line break). Resolves when the operating system has it; rejects otherwise. */
   write(line: string): Promise<void>;
+  /** Rejects if its disk is full. It writes nothing. */
+  checkRoom?(): Promise<void>;
   /** Closes and opens again, so that log rotation can move a file away. */
   reopen(): Promise<void>;
   close(): Promise<void>;
@@ -21,3 +23,6 @@ export type OpenDevice = (type: string, options: Readonly<Record<string, string>
  * the broker closes it, and opens another one later.
  */
 export class Unreachable extends Fault {}
+
+/** The device works, and too many lines are waiting for it. */
+export class Congested extends Fault {}

@@ -24,7 +24,7 @@ import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { Reloader } from '../../base/reloader.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import type { AuditBroker, AuditRecord, DeviceState, Relayed } from './broker.ts';
-import { type AuditDevice, type OpenDevice, Unreachable } from './device.ts';
+import { type AuditDevice, Congested, type OpenDevice, Unreachable } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
 import {
   type AuditedHeaders,
@@ -34,8 +34,10 @@ import {
 } from './headers.ts';
 import { type Hashing, hashingOf } from './hmac.ts';
 import { boolOption, lineOptions } from './options.ts';
+import { probeDevice } from './probe.ts';
 import {
   EVERYTHING,
+  type FilterInput,
   filterInput,
   parseSelection,
   type Selection,
@@ -95,6 +97,7 @@ type Opened = {
   problem: unknown;
   /** From its first failure until it works again. */
   failing: Failing | undefined;
+  hasWritten: boolean;
 };
 
 /** How often a device has failed; the monotonic ms at which the log said so last, and whether it named the effect. */
@@ -152,6 +155,58 @@ class Broker implements AuditBroker {
 
   devices(): readonly DeviceState[] {
     return [...this.#opened].map(([path, { failing }]) => ({ path, isFailing: failing !== undefined }));
+  }
+
+  isFailing(): boolean {
+    const general = selected([...this.#opened.values()], TEST_INPUT);
+    return general.length > 0 && general.every(({ failing }) => failing !== undefined);
+  }
+
+  async test(how: 'open' | 'write'): Promise<string | undefined> {
+    const all = this.isStopped ? await this.#storedDevices() : [...this.#opened.values()];
+    const general = selected(all, TEST_INPUT);
+    if (general.length === 0) return undefined;
+    const problems: string[] = [];
+    const tests = general.map((opened) =>
+      this.#testDevice(opened, how).catch((error: unknown) => {
+        if (error instanceof Congested) return;
+        problems.push(`${opened.entry.path}: ${messageOf(error)}`);
+        throw error;
+      }),
+    );
+    return Promise.any(tests).then(
+      () => undefined,
+      () => problems.join('; '),
+    );
+  }
+
+  async #storedDevices(): Promise<readonly Opened[]> {
+    const { store, loadRegex } = this.#deps;
+    const devices = (await store.read(listAuditEntries)).map(async (entry) =>
+      this.#closedDevice(entry, await parseSelection(entry.options, loadRegex).catch(() => EVERYTHING)),
+    );
+    return Promise.all(devices);
+  }
+
+  /** A device in use is tested itself: a new connection would not show that the collector has stopped reading. */
+  async #testDevice(opened: Opened, how: 'open' | 'write'): Promise<void> {
+    const { openDevice } = this.#deps;
+    if (how === 'open') return probeDevice(openDevice, opened.entry);
+    const line = this.#testLine(opened.selection);
+    if (this.#opened.get(opened.entry.path) !== opened) return probeDevice(openDevice, opened.entry, line);
+    const device = await this.#open(opened);
+    // Requests have got their lines through meanwhile.
+    if (opened.failing === undefined && opened.hasWritten) return;
+    await device.write(line).catch((error: unknown) => {
+      this.#dropUnreachable(opened, device, error);
+      throw error;
+    });
+    this.#noteSuccess(opened);
+  }
+
+  #testLine(selection: Selection): string {
+    const { entropy, clock } = this.#deps.env;
+    return atOnce(withoutExcluded(testLine(uuid(entropy), clock.now()), selection));
   }
 
   takesAtOnce(record: AuditRecord): boolean {
@@ -323,7 +378,6 @@ class Broker implements AuditBroker {
   }
 
   async prepare(entry: AuditEntry): Promise<void> {
-    const { env } = this.#deps;
     const selection = await parseSelection(entry.options, this.#deps.loadRegex);
     const skipsTest = entry.options['skip_test'] !== '' && boolOption(entry.options, 'skip_test', false);
     const opened = this.#closedDevice(entry, selection);
@@ -335,7 +389,7 @@ class Broker implements AuditBroker {
       const device = await this.#open(opened);
       this.#refuseSecond(opened);
       if (!skipsTest && (selection.filter?.(TEST_INPUT) ?? true))
-        await device.write(atOnce(withoutExcluded(testLine(uuid(env.entropy), env.clock.now()), selection)));
+        await device.write(this.#testLine(selection));
     } catch (error) {
       if (skipsTest && error instanceof Unreachable) return;
       this.#prepared.delete(entry.path);
@@ -364,15 +418,10 @@ class Broker implements AuditBroker {
     }
   }
 
-  /** The devices that want the lines of `record`, or else the fallback device. */
   #devicesFor(record: AuditRecord): readonly Opened[] {
     const all = [...this.#opened.values()];
     if (all.every(({ selection }) => selection === EVERYTHING)) return all;
-    const input = filterInput(record);
-    const wanting = all.filter(
-      ({ selection }) => !selection.isFallback && (selection.filter?.(input) ?? true),
-    );
-    return wanting.length > 0 ? wanting : all.filter(({ selection }) => selection.isFallback);
+    return selected(all, filterInput(record));
   }
 
   async #writeAll(type: 'request' | 'response', record: AuditRecord, rebuilds = 0): Promise<void> {
@@ -447,6 +496,7 @@ class Broker implements AuditBroker {
       nextTry: 0,
       problem: undefined,
       failing: undefined,
+      hasWritten: false,
     };
   }
 
@@ -523,11 +573,18 @@ class Broker implements AuditBroker {
   }
 
   #noteSuccess(opened: Opened): void {
+    opened.hasWritten = true;
     if (opened.failing === undefined) return;
     const { times } = opened.failing;
     opened.failing = undefined;
     this.#log.write('info', 'audit device recovered', { path: opened.entry.path, failed: times });
   }
+}
+
+/** The devices that want the lines of a request, or else the fallback device. */
+function selected(all: readonly Opened[], input: FilterInput): readonly Opened[] {
+  const wanting = all.filter(({ selection }) => !selection.isFallback && (selection.filter?.(input) ?? true));
+  return wanting.length > 0 ? wanting : all.filter(({ selection }) => selection.isFallback);
 }
 
 function relayedDevice(deviceUuid: string, relay: Relay): AuditDevice {

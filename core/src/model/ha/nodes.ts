@@ -1,5 +1,6 @@
 /** What the nodes of an HA cluster tell each other. */
 import type { NodeAccess } from '@holdfast/api/backup';
+import type { FitnessQuery, FitnessReport } from './fitness.ts';
 
 /** What a node advertises to the other nodes. */
 export type NodeInfo = {
@@ -27,6 +28,9 @@ export type Echo = NodeInfo & {
   /** Of an unsealed node: asks for the next root key (`cluster/election/key-handover.ts`). */
   readonly keyTicket?: string;
   readonly backups?: BackupAccess;
+  /** `cluster/election/candidacy.ts`. Only the active node sends a query. */
+  readonly fitness?: FitnessReport;
+  readonly fitnessQuery?: FitnessQuery;
   readonly servesReads?: true;
   /** Of a performance standby: its process, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
   readonly readsAsked?: { readonly id: string; readonly time: number };

@@ -44,6 +44,8 @@ export interface RaftCluster {
   readonly nodeId: string;
   /** Rises with each recovery by fewer nodes than a quorum, which may lose commits; 0 before the first. */
   lastForcedRecovery(): number;
+  /** The same for every recovery with `peers.json`, which is also how disk images start at other addresses. */
+  lastRecovery(): number;
   /** The IDs of `servers`, without a call to any node. */
   nodeIds(): readonly string[];
   servers(): Promise<readonly RaftServer[]>;
@@ -75,3 +77,6 @@ export function raftAddressOf(clusterAddress: string): string {
 export function upgradeVersionOf({ upgradeVersion, version }: RaftCandidate): string {
   return upgradeVersion || version;
 }
+
+/** `isShort` is about this node's disk. With `whyQuorumFull`, the cluster refuses ordinary writes. */
+export type RaftRoom = { readonly isShort: boolean; readonly whyQuorumFull: string | undefined };

@@ -1,6 +1,7 @@
 /** What DR replication needs from the node. */
 
 import type { Member } from '../../model/ha/nodes.ts';
+import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -36,6 +37,7 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly keyProofs?: KeyProofs | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
   readonly witness?: WitnessStore | undefined;
+  readonly raft?: Pick<RaftCluster, 'lastRecovery'> | undefined;
   readonly leadership?: {
     /** No other node of this cluster can be active now. */
     isCertain(): boolean;
@@ -57,6 +59,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly otherAddresses?: () => readonly string[];
   /** Their last heartbeats. */
   readonly otherNodes?: () => readonly Member[];
+  /** Why this active node has been unable to write or audit for seconds, while no other node of its cluster can take over. */
+  readonly whySiteUnfit?: () => string | undefined;
   /** What backups still need of the log. */
   readonly logReaders?: () => Promise<readonly Follower[]>;
   /** Deletes the mounts that a paths filter withholds from the stranded sets. Whether they had any. */

@@ -11,6 +11,8 @@ export type KnownSecondary = EnrolledSecondary & {
   readonly isRetired?: true;
   /** It was the primary until a switchover to this cluster, and may forward its clients' requests. */
   readonly handedOver?: boolean;
+  /** From an automatic failover until it follows this primary. Meanwhile it lacks `proves`, and so is no grantor of the write lease. */
+  readonly inherited?: { readonly packageKeys: readonly string[]; readonly activation?: string } | undefined;
   /** It stopped at a rekey of `time` that this primary lacks. `against` is the nonce of this primary's shares then. */
   readonly lostRekey?: { readonly against: string; readonly time: number | undefined } | undefined;
 };
@@ -22,6 +24,11 @@ export const REGISTRY: SecondaryRegistry<KnownSecondary> = new SecondaryRegistry
 export const listSecondaries = (tx: ReadTx): Promise<readonly KnownSecondary[]> => REGISTRY.list(tx);
 export const findSecondary = (tx: ReadTx, id: string): Promise<KnownSecondary | undefined> =>
   REGISTRY.find(tx, id);
-export const addSecondary = (tx: Tx, row: KnownSecondary): Promise<void> => REGISTRY.add(tx, row);
 export const removeSecondary = (tx: Tx, id: string): Promise<void> => REGISTRY.remove(tx, id);
 export const saveSecondary = (tx: Tx, row: KnownSecondary): void => REGISTRY.save(tx, row);
+
+/** The ID of an inherited secondary is free for an activation token, as after any promotion. */
+export async function addSecondary(tx: Tx, row: KnownSecondary): Promise<void> {
+  if ((await findSecondary(tx, row.id))?.inherited) saveSecondary(tx, row);
+  else await REGISTRY.add(tx, row);
+}

@@ -50,6 +50,13 @@ export type PeerRequest =
   | { readonly kind: 'agree-failover'; readonly heir: Peer; readonly activation: ActivationPayload }
   /** A fenced primary asks whether it may use them. */
   | { readonly kind: 'rejoin' }
+  /** Another secondary of that primary asks for credentials. */
+  | {
+      readonly kind: 'readmit';
+      readonly id: string;
+      readonly packageKey: string;
+      readonly keyProofs: readonly string[];
+    }
   | { readonly kind: 'observations'; readonly observations: readonly Observation[] }
   /** The caller has stopped at a rekey that the primary lacks, or an operator has resolved that since. */
   | { readonly kind: 'lost-rekey'; readonly isOpen: boolean; readonly time: number | undefined }
@@ -66,6 +73,14 @@ export type PeerResponses = {
   readonly 'agree-failover': null;
   /** `refused` continues the name of the cluster that is called. */
   readonly rejoin: { readonly failover: LastFailover } | { readonly refused: string };
+  readonly readmit:
+    | {
+        readonly failover: LastFailover;
+        readonly activation: string;
+        readonly keyProofs: readonly string[];
+        readonly successorProofs: readonly string[];
+      }
+    | { readonly refused: string };
   readonly observations: null;
   readonly 'lost-rekey': null;
   readonly 'carry-rekey': { readonly lacking: readonly string[] };
@@ -81,6 +96,9 @@ export type RpcHandler = (channel: Channel, frame: RpcFrame, signal: Signal) => 
 export class Declined extends Error {
   override readonly name = 'Declined';
 }
+
+/** How every release declines a kind that was added after it. */
+export const UNKNOWN_REQUEST = 'it does not know this request';
 
 type Deps = { readonly env: Env; readonly barrier: BarrierControl; readonly network: ReplicationNetwork };
 type Reply<R> = { readonly answer: R } | { readonly declined: string };

@@ -52,6 +52,11 @@ export async function lastRestoreTime(tx: ReadTx): Promise<number> {
   return newest === undefined ? 0 : TIME_MAX - Number.parseInt(newest.slice(OWN_NOTES.length), 10);
 }
 
+/** The IDs of the epochs in which this cluster has restored a backup or snapshot. */
+export async function epochsWithRestore(tx: ReadTx): Promise<readonly string[]> {
+  return (await tx.scan(OWN_NOTES, NOTES_MAX)).map((key) => key.slice(key.indexOf('@') + 1));
+}
+
 /** Says that another cluster may serve with the same data, so this one must not take over the performance role in it. */
 export const COPY_NOTE: Entry = { key: `${COPY_NOTES}note`, value: EMPTY };
 

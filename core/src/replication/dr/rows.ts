@@ -5,7 +5,7 @@
 
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 import type { Certificates } from '../link/enroll/certificates.ts';
-import type { StoredCertificate } from '../link/enroll/credentials.ts';
+import type { StoredCertificate, StoredKeyPair } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
 import type { Source, SourceEnd } from './source/rows.ts';
@@ -24,6 +24,9 @@ export type Link = PrimaryLink & {
   /** `host:port` at which the other secondaries of that primary listen once they are promoted. */
   readonly successorsAt?: readonly string[] | undefined;
 };
+
+/** A leaf of a primary's CA, with which any successor can answer that primary's secondaries. Nobody pins it, so it authorizes nothing. */
+export type SuccessorCertificate = Pick<PrimaryLink, 'authority' | 'identity'>;
 
 /** A cluster as it identified itself, with the names and addresses that operators know it by. */
 export type Peer = {
@@ -114,6 +117,10 @@ export type RoleRow =
       readonly original?: Link | undefined;
       /** The link to its last primary. That primary's other secondaries know this cluster by it. */
       readonly formerly?: Link | undefined;
+      /** After an automatic failover: for inherited secondaries that have missed earlier ones too. */
+      readonly successorCertificates?: readonly SuccessorCertificate[];
+      /** Its own and those that it has inherited, newest first (succession-key.ts). Snapshots omit them. */
+      readonly successionKeys?: readonly StoredKeyPair[] | undefined;
       /** A snapshot was taken: a copy may serve somewhere, which no secondary knows of. */
       readonly copied?: boolean | undefined;
       /** Where the secondaries of that cluster listen once they are promoted, `host:port`: a copy seeks its successor there. */

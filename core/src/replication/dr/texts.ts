@@ -39,6 +39,8 @@ export const TEXT = {
   forceSkipped: (checks: readonly string[]) => `Force skipped these checks: ${checks.join(', ')}.`,
   otherCluster: (name: string, meant: string) =>
     `this cluster is ${name}, not ${JSON.stringify(meant.slice(0, 128))}: check the address`,
+  revocationUnconfirmed:
+    'the secondary is revoked on this cluster, but neither the designated secondary nor the witness confirmed that. If an automatic failover follows, revoke it on the new primary too',
   noPrimaryToken:
     'the cluster that serves must authorize this one: give one of its tokens as "primary_token", or an activation token as "token". This is needed only because this cluster has no link to the primary; the replication status shows why',
   interrupted: (workflow: string, why: string) =>

@@ -73,6 +73,6 @@ export function addressesOf(link: PrimaryLink): readonly string[] {
 }
 
 /** The secondary's client certificate, and the CA that must have signed the primary's. */
-export function materialOf(link: PrimaryLink): TlsMaterial {
+export function materialOf(link: Pick<PrimaryLink, 'authority' | 'identity'>): TlsMaterial {
   return { identity: loadCertificate(link.identity), authority: loadBytes(link.authority) };
 }

@@ -6,6 +6,7 @@ import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
 import type { DeviceState } from '../../model/audit/broker.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
+import type { Cause } from '../../model/ha/fitness.ts';
 import type { Prober } from './doctor/prober.ts';
 import type { HookEdge } from './hooks/edge.ts';
 
@@ -45,6 +46,10 @@ export type OperationsDeps = {
   readonly auditDevices?: () => readonly DeviceState[];
   /** Whether performance replication has this server's cluster port open. */
   readonly performanceListens?: () => boolean;
+  /** No audit device without a filter could be opened on this secondary. */
+  readonly auditProbeFailed?: () => void;
+  /** Why this node is unfit. */
+  readonly unfitCauses?: () => readonly Cause[];
   /** Absent outside of a Raft cluster. */
   readonly raftChecks?: () => readonly Check[];
   /** A secondary uses these two to probe what it will need once it is promoted. Absent where there is nothing to probe. */

@@ -60,7 +60,9 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const scrubber = new Scrubber(dr, merkle);
   const readiness = new ReadinessChecker(dr, { ...deps, performanceListens: () => performance.listens() });
   const gauges = new Gauges(dr, readiness, history);
-  const autoFailover: FailoverDriver = new FailoverDriver(dr, readiness, (request) => workflows.run(request));
+  const autoFailover: FailoverDriver = new FailoverDriver(dr, readiness, peers, (request) =>
+    workflows.run(request),
+  );
   const status = new StatusReader(dr, { peers, readiness, reindexer, autoFailover });
   const locator = new PrimaryLocator(dr, deps.outside, peers, status);
   const roleChanges = new RoleChanges();

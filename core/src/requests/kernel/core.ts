@@ -12,6 +12,7 @@ import type { Env, LogLevel } from '../../base/env.ts';
 import type { Memory } from '../../base/memory.ts';
 import type { AuditBroker } from '../../model/audit/broker.ts';
 import type { AutopilotControl, AutopilotIntervals } from '../../model/ha/autopilot.ts';
+import type { Fitness } from '../../model/ha/fitness.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
 import type { HaState } from '../../model/ha/state.ts';
@@ -116,6 +117,8 @@ export interface Core {
   /** Absent where there is no scratch storage, as in a drill's own copy. */
   readonly conversions?: ConversionControl | undefined;
   readonly audit: AuditBroker;
+  /** Absent in a kernel without a node. */
+  readonly fitness?: Pick<Fitness, 'causes'>;
   readonly events: EventBus;
   readonly loggers: Loggers;
   /** Every type of engine and auth method. */

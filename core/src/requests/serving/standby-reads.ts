@@ -8,6 +8,7 @@
 import { type Bytes, EMPTY, equalConstantTime } from '../../base/bytes.ts';
 import type { Outside } from '../../base/outside.ts';
 import { NotActive } from '../../base/refusal.ts';
+import { CAUSES } from '../../model/ha/fitness.ts';
 import type { Follower } from '../../model/ha/state.ts';
 import { StoredNotes } from '../../replication/dr/keys/stored-notes.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../../replication/dr/rows.ts';
@@ -151,12 +152,13 @@ export class StandbyReads implements ReadSource {
   }
 
   #obstacle(): string | undefined {
-    const { replication, ha, conversions } = this.#deps.core;
+    const { replication, ha, conversions, fitness } = this.#deps.core;
     if (conversions?.isPending()) return 'a snapshot is being restored';
     if (this.#loaded === undefined || ha.database.isUnreachable())
       return 'it cannot catch up with the storage';
     if (this.#state.kind !== 'serving' || roleState(replication) !== 'active')
       return 'the cluster is a DR secondary, or fenced';
+    if (fitness?.causes().includes('audit')) return CAUSES.audit.reason;
     if (this.#isPartial) return 'the cluster is resynchronizing with its performance primary';
     if (replication.drMode() !== 'primary') return undefined;
     if (replication.isOutOfService('of a standby node')) return 'the write lease has lapsed';

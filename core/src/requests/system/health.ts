@@ -2,9 +2,10 @@ import type { Fields, NodeState } from '@holdfast/api';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import { parseBool } from '@holdfast/api/values';
 import { Refusal } from '../../base/refusal.ts';
+import { LOCAL_CAUSES } from '../../model/ha/fitness.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
-import { autoSealFields, storageFields } from './seal-status.ts';
+import { autoSealFields, fitnessFields, storageFields } from './seal-status.ts';
 import { mayBeReplaced, type Standing, standingOf } from './standing.ts';
 
 type HealthFields = Fields<typeof sysHealth>;
@@ -43,6 +44,7 @@ const CODE_FIELDS = [
   'fencedcode',
   'haunhealthycode',
   'removedcode',
+  'unfitcode',
 ] as const;
 
 /** Empty is false: load balancers ask for `/v1/sys/health?standbyok`. Undefined when the text is no boolean. */
@@ -151,6 +153,7 @@ function healthJson(core: Core, standing: Standing): Json {
     ...(open && core.replication.performance.roles.isFenced() && { replication_performance_fenced: true }),
     ...(isOutOfService(core, state) && { write_lease_lapsed: true }),
     ...storageFields(core),
+    ...fitnessFields(core),
     ...raftFields(core, standing),
   };
 }
@@ -165,7 +168,11 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   const { status, fields: names } = CODES[state];
   const first =
     state === 'standby' && standing.performanceStandby ? fields.performancestandbycode : undefined;
-  const given = [first, ...names.map((name) => fields[name])].find((code) => code !== undefined);
+  // By default an unfit node stays in the load balancer: nobody is fitter, and operators repair it through the API.
+  const isUnfit = state === 'active' && core.fitness?.causes().some((cause) => LOCAL_CAUSES.includes(cause));
+  const given = [isUnfit ? fields.unfitcode : undefined, first, ...names.map((name) => fields[name])].find(
+    (code) => code !== undefined,
+  );
   return { status: given === undefined ? status : Number(given), bare: healthJson(core, standing) };
 };
 

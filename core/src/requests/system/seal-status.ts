@@ -1,4 +1,5 @@
 import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
+import { CAUSES } from '../../model/ha/fitness.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import { chrootField, type Json } from '../../model/logical/request.ts';
 import { STALE_STORE } from '../../storage/ledger/member/view.ts';
@@ -17,6 +18,7 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
     ...(core.raftLifecycle && { removed_from_cluster: core.raftLifecycle.isRemoved() }),
     ...(reason !== undefined && { seal_reason: reason }),
     ...storageFields(core),
+    ...fitnessFields(core),
     ...restoreFields(core),
   };
 }
@@ -46,6 +48,12 @@ export function storageFields(core: Core): Json {
     ...(isDamaged && { storage_damaged: true }),
     ...(core.config.isIsolatedCopy && { isolated_copy: true }),
   };
+}
+
+/** Also in `sys/health`. */
+export function fitnessFields({ fitness }: Core): Json {
+  const [cause] = fitness?.causes() ?? [];
+  return cause === undefined ? {} : { unfit: { cause, ...CAUSES[cause] } };
 }
 
 /** In Vault's order. A node that is joining a cluster answers with these too. */

@@ -95,6 +95,7 @@ export const systemKeys: KeyTable = keyTable([
   { keys: 'local/core/password-salt', class: 'cluster', path: 'rotate/root' },
 
   { keys: 'shared/core/epochs', class: 'cluster', path: 'replication/dr/status' },
+  { keys: 'local/replication/dr/roster', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/core/restores/', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/core/warm-standby/', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/core/mended/', class: 'cluster', path: 'replication/dr/put-back' },

@@ -74,6 +74,9 @@ export class NoRoom extends Refusal {
   }
 }
 
+/** Writes arrive faster than the disks store them. */
+export class Backpressure extends NoRoom {}
+
 /** What is stored is not what was written. Another attempt reads the same. */
 export class DamagedData extends Fault {}
 

@@ -112,6 +112,8 @@ export interface GenerationFolders {
   hasRoom(bytes: number): Promise<boolean>;
   /** Rejects as a commit of `bytes` would before it writes. */
   checkRoom(generation: number, bytes: number, need: Need): Promise<void>;
+  /** As `GenerationFolder.sync`. */
+  sync(generation: number): Promise<void>;
   /** Of a generation that has had a commit. */
   of(generation: number): GenerationFolder;
   /** Opens a new generation whose folder has the table of a file copy. */

@@ -231,6 +231,10 @@ export interface Committing {
   useClock(clock: Clock): void;
   /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
   idleSequence(): number | undefined;
+  /** Whether this node's own disk, if it has one, has room for a client's write. */
+  hasRoom(): Promise<boolean>;
+  /** As `StateMachine.wasRefused`. */
+  wasRefused(): boolean;
   writerAccess(): WriterAccess;
   /** Opens a new epoch from the head with `extra` writes in the same record, as a promotion does. */
   openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;

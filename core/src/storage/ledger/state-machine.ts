@@ -31,6 +31,10 @@ import { LogTail } from './wal/log-tail.ts';
 /** So many of another ledger's WAL entries at once are a batch of a backlog. */
 const BACKLOG_RECORDS_MIN = 128;
 
+/** A write to this key stands for a client's: it may not use the disk's reserve. */
+export const WRITE_TEST_KEY = 'own/core/write-test';
+export const WRITE_TEST_BYTES = 4096;
+
 type IndexListener = (changes: Iterable<IndexChange>) => void;
 
 type Waiter = {
@@ -76,6 +80,8 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   #noted = 0;
   #durable = 0;
   #failure: Error | undefined;
+  /** Whether the storage has refused work since the last write to WRITE_TEST_KEY. */
+  wasRefused = false;
   /** Told after each write, and when other content takes the place of this. */
   onWritten: (() => void) | undefined;
   /** Awaited before each batch of a backlog. */
@@ -158,6 +164,9 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
       if (this.#failure !== undefined) throw this.#failure;
       try {
         return await work();
+      } catch (error) {
+        if (error instanceof NoRoom) this.wasRefused = true;
+        throw error;
       } finally {
         // Nothing is under way now: numbers that were noted for work that came to nothing count no longer.
         if (this.#failure === undefined) this.#durable = this.#noted;
@@ -192,6 +201,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.#index.committed(draft.entries.size);
     this.#take(draft, content);
     this.onWritten?.();
+    if (draft.own.has(WRITE_TEST_KEY)) this.wasRefused = false;
   }
 
   /** The same index in another form. Only for work that runs in `exclusive`. */
@@ -234,7 +244,10 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
 
   /** What only this cluster keeps (its role above all), and a promotion, must get through on a disk that is nearly full. */
   #needOf(draft: Draft): Need {
-    const bulk = draft.records.length > 0 || this.#content.repairing;
+    const bulk =
+      draft.records.length > 0 ||
+      this.#content.repairing ||
+      (draft.own.size === 1 && draft.own.has(WRITE_TEST_KEY));
     if (!bulk || draft.isUrgent || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
     return draft.isDeletion ? 'deletion' : 'ordinary';
   }

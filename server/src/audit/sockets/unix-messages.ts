@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
+import { Congested } from '@holdfast/core/model/audit/device';
 import { connectMessages, type MessageSocketType } from '../../process/datagrams.ts';
 import type { Connection } from './connection.ts';
 
@@ -31,7 +32,7 @@ class MessageConnection implements Connection {
   }
 
   async write(line: string): Promise<void> {
-    if (this.#waiting >= AUDIT_LINES_WAITING_MAX) throw new Fault(`nobody reads ${this.#name}`);
+    if (this.#waiting >= AUDIT_LINES_WAITING_MAX) throw new Congested(`nobody reads ${this.#name}`);
     const deadline = performance.now() + this.#timeoutMs;
     this.#waiting += 1;
     await this.#turns

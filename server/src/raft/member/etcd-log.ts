@@ -18,6 +18,8 @@ const WORTH_A_WARNING =
 /** Failures that another copy of the data would not cure. */
 const NOT_THE_DATA =
   /no space left|quota exceeded|read-only file system|permission denied|too many open files|out of memory|cannot allocate|already locked|address already in use|downgrade|incompatible|version/i;
+/** An I/O error says that a file is lost only if it comes from a read. */
+const FAILED_WRITE = /^(?!.*\bread\b).*input\/output error/i;
 
 export function readLine(text: string): EtcdLine {
   const entry = parsed(text);
@@ -36,7 +38,8 @@ export function readLine(text: string): EtcdLine {
 
 /** Whether etcd's last words blame its files. They also do when it has no room to repair the torn end of its WAL. */
 export function suggestsDamage(fatalMessage: string, room: Room): boolean {
-  return room === 'enough' && !NOT_THE_DATA.test(fatalMessage) && !fatalMessage.startsWith('flag provided');
+  if (NOT_THE_DATA.test(fatalMessage) || FAILED_WRITE.test(fatalMessage)) return false;
+  return room === 'enough' && !fatalMessage.startsWith('flag provided');
 }
 
 function parsed(text: string): Readonly<Record<string, unknown>> | undefined {

@@ -27,13 +27,15 @@ test('a member that may have voted or acknowledged entries never starts without 
   }
 });
 
-test('a full disk is not taken for damage', () => {
+test('a full disk or a failed sync is not taken for damage', () => {
   const last = (error: string) =>
     readLine(JSON.stringify({ level: 'fatal', msg: 'failed to read WAL', error }));
   assert.ok(last('').fatal);
   assert.ok(suggestsDamage(last('walpb: crc mismatch').message, 'enough'));
   assert.ok(!suggestsDamage(last('no space left on device').message, 'enough'));
   assert.ok(!suggestsDamage('failed to repair WAL: unexpected EOF', 'none'));
+  assert.ok(!suggestsDamage('failed to commit tx: input/output error', 'enough'));
+  assert.ok(suggestsDamage(last('read 0.wal: input/output error').message, 'enough'));
 });
 
 test("of etcd's warnings only those that need an operator are warnings, without the request", () => {

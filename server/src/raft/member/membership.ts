@@ -53,6 +53,10 @@ export class Membership implements RaftCluster {
     this.#parts = parts;
   }
 
+  lastRecovery(): number {
+    return this.#parts.roster.registry.generation;
+  }
+
   lastForcedRecovery(): number {
     return this.#parts.roster.registry.forced ?? 0;
   }

@@ -2,6 +2,7 @@
 import type { Signal } from '@holdfast/core/base/env';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
 import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
+import type { RaftRoom } from '@holdfast/core/model/ha/raft';
 import type { Listener } from '@holdfast/core/replication/link/network';
 import type { Need } from '@holdfast/core/storage/engine/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
@@ -46,8 +47,6 @@ const REMOVED_AFTER_MS = 1000;
 const IDLE_TEND_MS = 1000;
 /** A report does not wait longer for etcd, whatever the multiplier: the node that asks may have a smaller one, ms. */
 const REPORT_MS_MAX = 600;
-/** Time for the other nodes to report that their disks have filled up too, ms. */
-const HAND_OVER_AFTER_MS = 3000;
 /** Status exchanges in a row after which a stopping node gives the quorum up. The first may fail on an old connection. */
 const QUORUM_MISSES_MAX = 2;
 
@@ -83,8 +82,6 @@ export class RunningMember implements RaftMember {
   /** The newest Raft term, and when this node first saw it. */
   #term = { number: 0, since: 0 };
   #disk = UNKNOWN_DISK;
-  /** When the disk last had enough room. */
-  #hadRoomAt = 0;
   #active = false;
 
   /** Owns the folder `sockets` from then on. */
@@ -240,22 +237,14 @@ export class RunningMember implements RaftMember {
     );
   }
 
-  whyHandOver(): string | undefined {
-    const shortMs = this.#options.env.clock.monotonic() - this.#hadRoomAt;
-    if (
-      this.#disk.room === 'enough' ||
-      shortMs < HAND_OVER_AFTER_MS * this.multiplier ||
-      this.noRoom('ordinary') !== undefined
-    )
-      return undefined;
-    const unsealed = this.leaser.heartbeats().filter(({ sealed }) => sealed === false);
-    const hasSuccessor = this.roster.peers.some(
-      (node) =>
-        canTakeWrites(this.peers.reportOf(node.pin)) &&
-        keepsVote(node) &&
-        unsealed.some(({ id }) => id === node.id),
+  room(): RaftRoom {
+    return { isShort: this.#disk.room !== 'enough', whyQuorumFull: this.noRoom('ordinary') };
+  }
+
+  canTakeOver(nodeId: string): boolean {
+    return this.roster.peers.some(
+      (node) => node.id === nodeId && keepsVote(node) && canTakeWrites(this.peers.reportOf(node.pin)),
     );
-    return hasSuccessor ? 'the disk of this node is full, and another node can take writes' : undefined;
   }
 
   hasDiskRoom(nodeId: string, bytes: number): boolean {
@@ -328,7 +317,6 @@ export class RunningMember implements RaftMember {
     if (disk.room !== 'enough' && this.#disk.room === 'enough')
       env.log.write('warn', 'the disk of Raft storage is nearly full', { path: folder });
     this.#disk = disk;
-    if (disk.room === 'enough') this.#hadRoomAt = env.clock.monotonic();
     const reports = [await this.#report(), ...peers.reports.values()];
     const mayRun = this.#participation.review();
     quorum.observe(

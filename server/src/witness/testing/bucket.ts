@@ -21,6 +21,8 @@ export class WitnessBucket implements Disposable {
   readonly faults: Faults = new Faults();
   /** A condition that has no effect, as in some S3-compatible stores. */
   ignores: 'if-match' | 'if-none-match' | undefined;
+  /** Compares If-Match with the quoted ETag of the object. */
+  matches = (header: string, etag: string): boolean => header === etag;
   readonly #server: Server = createServer(
     this.faults.http(
       (request, response) => void this.#serve(request, response).catch(() => response.destroy()),
@@ -63,7 +65,7 @@ export class WitnessBucket implements Disposable {
       if (request.method !== 'PUT' || expected) return refuse(404, 'NoSuchKey');
     } else if (request.method !== 'PUT') {
       return response.writeHead(200, { etag: etagOf(found) }).end(found);
-    } else if (condition('if-none-match') || (expected && expected !== etagOf(found))) {
+    } else if (condition('if-none-match') || (expected && !this.matches(String(expected), etagOf(found)))) {
       return refuse(412, 'PreconditionFailed');
     }
     this.objects.set(key, body);

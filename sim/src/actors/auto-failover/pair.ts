@@ -93,7 +93,7 @@ export function outlastDelay(world: World): Promise<boolean> {
 
 /**
  * Ends all faults, and waits until every cluster follows the primary and `isDone` holds; R53 bounds that. The operator does only what the
- * manual leaves to a person: `follow` on a third cluster or after a manual promotion.
+ * manual leaves to a person: `follow` after a manual promotion.
  */
 export async function reunite(
   world: World,
@@ -109,7 +109,7 @@ export async function reunite(
     const apart = machines.filter((machine) => machine !== primary && !inSync(world, primary, machine));
     for (const machine of apart) {
       const hasEpoch = world.history.standing(machine.name)?.head.epoch.id === last?.fact.record.epoch.id;
-      if (last === undefined || hasEpoch || (last.isAutomatic && last.from === machine)) continue;
+      if (last === undefined || hasEpoch || last.isAutomatic) continue;
       if (modeOf(machine) === 'primary') continue;
       world.links.delete(machine.name);
       await orderDr(world, 'follow', machine, 'sys/replication/dr/follow', {

@@ -1,9 +1,10 @@
 /** Races that are too narrow for chance. Each begins with an idle, armed pair that may lose nothing: `a` is its primary. */
 import type { Frame } from '@holdfast/core/replication/dr/protocol/frames';
+import { PERMITS } from '@holdfast/core/replication/dr/witness/messages';
 import { frameIn } from '../../checkers/frames.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Random } from '../../world/random.ts';
-import type { Leg } from '../../world/witness.ts';
+import { type Leg, REFUSED, RESTORE_MS } from '../../world/witness.ts';
 import type { World } from '../../world/world.ts';
 import { promote, revokeSecondary, until } from '../operator.ts';
 import { cut, three, two } from '../story.ts';
@@ -23,6 +24,8 @@ type Races = Readonly<Record<string, Story>>;
 
 /** The default. It outlasts a call to the witness that times out. */
 const TTL_MS = 10_000;
+/** Of a disk image that the witness must reject. */
+const IMAGE_AGE_MS = 14_000;
 
 export const RACES_OF_TWO: Races = {
   async 'a manual promotion follows a renewal, whose response is slow'(world) {
@@ -34,7 +37,7 @@ export const RACES_OF_TWO: Races = {
     await promote(world, b);
     await recover(world);
   },
-  async 'the link returns during a claim'(world) {
+  async 'the link returns during a claim, and an operator pauses'(world) {
     const [a, b] = two(world);
     // The silent connection outlasts this delay.
     await configure(world, { ttlMs: 6000, delayMs: 7000 });
@@ -43,6 +46,7 @@ export const RACES_OF_TWO: Races = {
     isolate(world, a);
     const release = await holdSwap(world, b, 'reply');
     cut(world, a, b, true);
+    void configure(world, { paused: true });
     await world.scheduler.sleep(2500);
     cutLinks(world, a);
     world.scheduler.after(200, release);
@@ -54,7 +58,7 @@ export const RACES_OF_TWO: Races = {
     world.witness.obstruct({ site: a.name, verb: 'swap' }, () => world.scheduler.sleep(1.2 * TTL_MS));
     await writeAndWait(world, a);
   },
-  async 'the answer to a heartbeat without a permit arrives after a permit has left'(world) {
+  async 'the answer to a disarming heartbeat arrives after an arming one has left'(world) {
     const [a, b] = two(world);
     await configure(world, { paused: true });
     world.network.link(a.name, b.name).latencyMs = 1400;
@@ -67,7 +71,7 @@ export const RACES_OF_TWO: Races = {
     isolate(world, a);
     await writeAndWait(world, a);
   },
-  async 'the secondary returns with an old disk, and the primary dies at its first permit'(world) {
+  async 'the secondary returns with an old disk, and the primary is lost when it has armed it'(world) {
     const [a, b] = two(world);
     await setBack(world, b);
     await Promise.all([b.boot(), nextFrame(world, 'delivered', hasPermit).then(() => isolate(world, a))]);
@@ -75,7 +79,7 @@ export const RACES_OF_TWO: Races = {
   },
   async 'the secondary returns with an old disk, and the primary is gone'(world) {
     const [a, b] = two(world);
-    await setBack(world, b);
+    await setBack(world, b, IMAGE_AGE_MS);
     isolate(world, a);
     await b.boot();
     await writeAndWait(world, a);
@@ -85,6 +89,9 @@ export const RACES_OF_TWO: Races = {
     isolate(world, a);
     await holdSwap(world, b, 'reply');
     b.crash(true);
+    world.witness.calm();
+    // The primary finds the claim meanwhile.
+    await world.scheduler.sleep(TTL_MS / 2);
     await recover(world);
   },
   async 'a claim lands after it was abandoned'(world) {
@@ -102,7 +109,7 @@ export const RACES_OF_TWO: Races = {
   async 'a renewal overtakes a claim'(world) {
     const [a, b] = two(world);
     cutLinks(world, a);
-    const reconnect = world.witness.obstruct({ site: a.name }, () => Promise.reject(new Error('no route')));
+    const reconnect = world.witness.obstruct({ site: a.name }, REFUSED);
     const release = await holdSwap(world, b, 'request');
     reconnect();
     world.scheduler.after(2500, release);
@@ -137,6 +144,103 @@ export const RACES_OF_TWO: Races = {
     await outlastDelay(world);
     cutLinks(world, a);
     await a.boot();
+    await acknowledges(world, a);
+    await recover(world);
+  },
+  async 'the link is cut, both sites restart within max_loss, and the primary dies'(world) {
+    const [a, b] = two(world);
+    await allowLoss(world, 300_000);
+    cutLinks(world, a);
+    await acknowledges(world, a);
+    for (const site of [a, b]) {
+      site.crash(true);
+      await site.boot();
+      await world.scheduler.sleep(TTL_MS / 2);
+    }
+    a.crash(true);
+    await mustFailOver(world, 'the loss is within max_loss');
+  },
+  async 'an idle pair loses its link, and then its primary after one write'(world) {
+    const [a] = two(world);
+    world.failovers.begin('one-loss', 'the loss of an idle link');
+    cutLinks(world, a);
+    await world.scheduler.sleep(2 * TTL_MS);
+    if (!(await acknowledges(world, a))) world.violate('R50', 'a write fails after the loss of the link');
+    world.failovers.begin('faults', 'the loss of a disarmed primary');
+    isolate(world, a);
+    await writeAndWait(world, a);
+  },
+  async 'an isolated primary gets writes for longer than max_loss'(world) {
+    const [a] = two(world);
+    await allowLoss(world, 1000);
+    isolate(world, a);
+    await acknowledges(world, a);
+    await world.scheduler.sleep(2000);
+    await writeAndWait(world, a);
+  },
+  async 'an isolated primary creates and uses a key within max_loss'(world) {
+    const [a] = two(world);
+    const write = (path: string, body = {}) => a.call('update', path, { token: a.rootTokens[0], body });
+    await write('sys/mounts/transit', { type: 'transit' });
+    await allowLoss(world, 300_000);
+    isolate(world, a);
+    void write('transit/keys/k0');
+    await world.scheduler.sleep(500);
+    void write('transit/encrypt/k0', { plaintext: 'c2VjcmV0' });
+    await writeAndWait(world, a);
+  },
+  async 'a primary is sealed without the witness, and its secondary restarts'(world) {
+    const [a, b] = two(world);
+    world.failovers.begin('maintenance', 'a seal without the witness');
+    world.witness.obstruct({ site: a.name });
+    await world.command('seal', a, 'sys/seal');
+    b.crash(true);
+    await b.boot();
+    // A node that has never heard its primary waits longer.
+    await world.scheduler.sleep(TTL_MS);
+    await outlastDelay(world);
+    await recover(world);
+  },
+  async 'a restore of the witness hides renewals from the secondary'(world) {
+    const [a, b] = two(world);
+    await allowLoss(world, 300_000);
+    const restore = world.witness.backUp();
+    const reconnect = world.witness.obstruct({ site: b.name }, REFUSED);
+    cutLinks(world, a);
+    await world.scheduler.sleep(TTL_MS);
+    (await holdSwap(world, a, 'reply'))();
+    isolate(world, a);
+    await world.scheduler.sleep(RESTORE_MS);
+    restore();
+    reconnect();
+    await mustFailOver(world, 'the witness has returned');
+  },
+  async 'a restore of the witness undoes a disarming that the secondary has seen'(world) {
+    const [a] = two(world);
+    const restore = world.witness.backUp();
+    cutLinks(world, a);
+    await acknowledges(world, a);
+    await world.scheduler.sleep(2300);
+    a.crash(true);
+    const reconnect = world.witness.obstruct({}, REFUSED);
+    await world.scheduler.sleep(RESTORE_MS);
+    restore();
+    reconnect();
+    await outlastDelay(world);
+    await recover(world);
+  },
+  async 'a restore of the witness undoes a failover, and the former primary reaches it first'(world) {
+    const [a, b] = two(world);
+    const restore = world.witness.backUp();
+    cutLinks(world, a);
+    const reconnect = world.witness.obstruct({ site: a.name }, REFUSED);
+    await outlastDelay(world);
+    await world.scheduler.sleep(1000);
+    world.witness.obstruct({ site: b.name }, REFUSED);
+    await world.scheduler.sleep(RESTORE_MS);
+    restore();
+    reconnect();
+    await world.scheduler.sleep(2500);
     await acknowledges(world, a);
     await recover(world);
   },
@@ -194,6 +298,12 @@ async function writeAndWait(world: World, primary: Machine): Promise<void> {
   await recover(world);
 }
 
+async function allowLoss(world: World, maxLossMs: number): Promise<void> {
+  await configure(world, { maxLossMs });
+  await recover(world);
+  world.failovers.begin('faults', 'writes may be lost');
+}
+
 async function promoteRevoked(world: World): Promise<void> {
   const [a, , c] = three(world);
   await revokeSecondary(world, a, world.links.get(c.name)?.id ?? '');
@@ -215,9 +325,10 @@ async function mustFailOver(world: World, why: string): Promise<void> {
 }
 
 /** Leaves `machine` down, with a disk that lacks an acknowledged write. */
-async function setBack(world: World, machine: Machine): Promise<void> {
+async function setBack(world: World, machine: Machine, ageMs = 0): Promise<void> {
   const image = machine.disk.snapshot();
   await acknowledges(world, world.failovers.primary);
+  await world.scheduler.sleep(ageMs);
   machine.crash(false);
   machine.disk.restore(image);
   world.rolledBack.add(machine.name);
@@ -249,5 +360,7 @@ function nextFrame(
 }
 
 function hasPermit(frame: Frame): boolean {
-  return frame.kind === 'pong' && Boolean(frame.failover?.permit);
+  return (
+    frame.kind === 'pong' && Boolean(frame.failover?.permit) && frame.failover?.permit !== PERMITS.unchanged
+  );
 }

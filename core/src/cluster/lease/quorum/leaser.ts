@@ -2,9 +2,11 @@
  * The leader lease and the heartbeats of a Raft cluster. A compare-and-swap in the consensus decides who holds the lease. It is
  * renewed by promises that the nodes keep in memory, so it outlasts slow disks, full disks and a stalled consensus.
  */
+
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { NODE_ECHO_MS, RAFT_LEASE_MS } from '../../../base/limits.ts';
+import { isSameReport } from '../../../model/ha/fitness.ts';
 import type { Echo, Member, NodeInfo } from '../../../model/ha/nodes.ts';
 import type { Lease, Leaser, Renewal } from '../lease.ts';
 import { prepareBid } from './bid.ts';
@@ -96,6 +98,7 @@ export class QuorumLeaser implements Leaser {
     const isCalm =
       contacts.echo?.sealed === info.sealed &&
       contacts.echo?.keyTicket === info.keyTicket &&
+      isSameReport(contacts.echo?.fitness, info.fitness) &&
       (promiser.state().promise?.ageMs ?? NODE_ECHO_MS) < NODE_ECHO_MS;
     this.describe(info);
     contacts.greet(isCalm ? STANDBY_ECHO_MS : 0);

@@ -23,6 +23,7 @@ import { fencedText } from '../fencing/fence.ts';
 import { type KnownSecondary, SECONDARIES_PREFIX, saveSecondary } from '../known-secondaries.ts';
 import type { SetRole } from '../plan.ts';
 import { mustAllow } from '../role.ts';
+import { inheritanceOf } from '../roster.ts';
 import {
   CONTACT_KEY,
   type Contact,
@@ -159,10 +160,12 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   const planned = isPlanned(head, contact);
   const former = was.formerPrimary;
   const suspension = await dr.guard.suspensionAtPromotion(contact?.sealed === true);
+  const inherited = prepared.claim && (await inheritanceOf(dr, witnessed.secondaries, enrolled));
   const row: PrimaryRow = {
     ...primaryRow(was.setId, prepared.primaryClusterAddr, prepared.certificates),
     announceTo: untoldBy(was, contact?.sealed === true),
     formerly: was.link,
+    ...(inherited && { successorCertificates: inherited.certificates, successionKeys: inherited.keys }),
     suspension: witnessed.isOverridden
       ? { reason: 'operator', time: env.clock.now(), ...(!suspension && { mounts: [] }) }
       : suspension,
@@ -184,6 +187,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     setRole(tx, row);
     await deleteAll(tx, SECONDARIES_PREFIX);
     if (enrolled !== undefined) saveSecondary(tx, enrolled);
+    for (const secondary of inherited?.secondaries ?? []) saveSecondary(tx, secondary);
     await prepared.record(tx, promotion, contact);
     await carryAdoption(tx, head.index, prepared.isPartialSync);
     putJson(tx, PROMOTION_KEY, promotion);

@@ -49,6 +49,7 @@ import type { ChangeRole, Plan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
+import { ROSTER_KEY } from '../roster.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { CLUSTER_KEY, mustBeSealedBy, originOf } from '../snapshot.ts';
 import { keepDifferences, keepStranded } from '../stranded/own-writes.ts';
@@ -357,6 +358,9 @@ async function continueAfter(env: Env, ledger: Ledger, staged: Ledger): Promise<
   if (last === undefined) throw new Refusal(503, 'this cluster has not begun to write');
   await staged.beginRepair();
   await staged.patch([{ key: EPOCHS_KEY, value: encodeEpochs(epochs) }]);
+  // It may list a secondary that was revoked since.
+  if ((await staged.begin().get(ROSTER_KEY)) !== undefined)
+    await staged.patch([{ key: ROSTER_KEY, value: undefined }]);
   const then = staged.head();
   await staged.settle({
     ...then,

@@ -1,10 +1,13 @@
 /** revoke-secondary: deletes the enrolment and closes its connection at once. */
+import { Refusal } from '../../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import type { Dr } from '../dr.ts';
 import { findSecondary, removeSecondary } from '../known-secondaries.ts';
 import { mustAllow } from '../role.ts';
-import type { PrimaryRow } from '../rows.ts';
+import { removeFromRoster } from '../roster.ts';
+import { failoverIn, type PrimaryRow } from '../rows.ts';
+import { TEXT } from '../texts.ts';
 import { withRivals } from '../witness/settings.ts';
 
 export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promise<Response> {
@@ -12,18 +15,29 @@ export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promi
     mustAllow(dr.state.role(), 'revoke-secondary');
     checkSecondaryId(options.id);
     const known = await dr.deps.barrier.read((tx) => findSecondary(tx, options.id));
-    await dr.witness.whileDisarmed('a secondary is being revoked', async () => {
+    const isAtRisk = await dr.witness.whileDisarmed('a secondary is being revoked', async () => {
       await dr.deps.barrier.transact(async (tx) => {
         await removeSecondary(tx, options.id);
+        await removeFromRoster(tx, options.id);
         await dr.store.amendIn(tx, 'primary', (row) => keepGrantors(row, dr.guard.promotable()));
       });
       dr.roles.primary()?.disconnect(options.id);
       await dr.guard.recount();
+      return couldBeInherited(dr, known?.usedBy);
     });
     if (known?.usedBy !== undefined) dr.observer.secondaryRevoked(known.usedBy);
     dr.log.write('info', 'revoked a secondary', { secondary: options.id });
+    if (isAtRisk) throw new Refusal(504, TEXT.revocationUnconfirmed);
     return NO_CONTENT;
   });
+}
+
+/** Whether the designated secondary may still take over with a roster that lists `clusterId`. */
+function couldBeInherited({ state, witness, deps }: Dr, clusterId: string | undefined): boolean {
+  const settings = failoverIn(state.row());
+  if (settings?.mode !== 'on' || clusterId === undefined || clusterId === settings.secondaryClusterId)
+    return false;
+  return witness.forLease()?.isWithinLoss(deps.barrier.ledger.head().index, 0) !== true;
 }
 
 /** Until the witness knows of the revocation, that cluster can be promoted. So the write lease still needs its grant. */

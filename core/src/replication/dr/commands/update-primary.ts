@@ -69,10 +69,11 @@ export function updatePrimary(dr: Dr, options: UpdatePrimaryOptions): Promise<Re
   });
 }
 
-/** update-primary with a link that `linkThatAnswers` has checked. */
-export function followLink(dr: Dr, link: Link): Promise<void> {
+/** update-primary with a link that `linkThatAnswers` has checked. `check` runs under the command lock, and may refuse. */
+export function followLink(dr: Dr, link: Link, check?: () => Promise<unknown>): Promise<void> {
   return dr.roles.command(async (change) => {
     if (dr.state.row().mode !== 'secondary') throw badRequest(TEXT.notSecondary);
+    await check?.();
     await change(linkPlan(dr, link));
   });
 }

@@ -89,11 +89,12 @@ export class FormerPeers {
 
   /** How the listener answers calls for the successor of the former primary. Undefined when there is none. */
   sought(): AlternateIdentity | undefined {
-    const { fence, formerly } = this.#row;
+    const { fence, formerly, successorCertificates = [] } = this.#row;
     const former = this.#announcements()[0] ?? (formerly && this.#over(formerly));
     if (fence !== undefined || former === undefined) return undefined;
+    const retired = [...retiredLinks(former.link), ...successorCertificates].map(materialOf);
     return {
-      material: { ...materialOf(former.link), retired: retiredLinks(former.link).map(materialOf) },
+      material: { ...materialOf(former.link), retired },
       accept: (connection) =>
         this.#scope.run(
           (signal) => this.#answer(former, connection, signal).finally(() => connection.close()),

@@ -45,7 +45,10 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
     const isDesignated = ({ clusterId }: Member) =>
       clusterId === failoverIn(dr.state.row())?.secondaryClusterId;
     const mayTakeOver = () => guard.mayWrite() && !guard.isWithinLoss(Number.POSITIVE_INFINITY);
-    while (mayTakeOver() && (await unreachable(true)).some(isDesignated)) await timers.sleep(LOOK_MS);
+    while (mayTakeOver() && (await unreachable(true)).some(isDesignated)) {
+      dr.witness.disarm();
+      await timers.sleep(LOOK_MS);
+    }
   }
 
   return {

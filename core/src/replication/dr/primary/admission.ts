@@ -62,7 +62,8 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
   if (row.usedBy !== undefined && row.usedBy !== hello.clusterId) {
     return refuse('used', 'the activation token was already used by another cluster: revoke this id first');
   }
-  if (row.proves === true && !facts.proven) return refuse('unproven', TEXT.unprovenCertificate);
+  if ((row.proves === true || row.inherited !== undefined) && !facts.proven)
+    return refuse('unproven', TEXT.unprovenCertificate);
   if (facts.fenced) return refuse('fenced', 'this cluster is fenced: it is no longer the primary of its set');
   const peer = {
     epochs: hello.epochs,

@@ -5,7 +5,13 @@ import { sealTo } from '../../../base/sealed-box.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { holdsPackageKey, holdsPin, isSameEnrolment } from '../../link/enroll/registry.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { findSecondary, type KnownSecondary, listSecondaries, saveSecondary } from '../known-secondaries.ts';
+import {
+  findSecondary,
+  type KnownSecondary,
+  listSecondaries,
+  removeSecondary,
+  saveSecondary,
+} from '../known-secondaries.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { PrimaryDeps } from './deps.ts';
 
@@ -30,16 +36,32 @@ export function secondaryByPin(store: Store, pin: string): Promise<KnownSecondar
  */
 export function claimActivation(store: Store, { secondary, hello, proven }: Admitted): Promise<boolean> {
   const { clusterId } = hello;
+  // Only the hello of a running follower has the package key. Any other comes before the link is stored there.
+  if (secondary.inherited && hello.packageKey === undefined) return Promise.resolve(true);
   // Bound now, before the keys that prove the lineage can become those of a revoked cluster.
   const binds = proven && secondary.packageKey === undefined && hello.packageKey !== undefined;
-  if (secondary.usedBy === clusterId && (secondary.proves === true || !proven) && !binds)
+  if (
+    secondary.usedBy === clusterId &&
+    (secondary.proves === true || !proven) &&
+    !binds &&
+    !secondary.inherited
+  )
     return Promise.resolve(true);
   return store.transact(async (tx) => {
     const current = await findSecondary(tx, secondary.id);
     if (current === undefined || !isSameEnrolment(current, secondary)) return false;
     if (current.usedBy !== undefined && current.usedBy !== clusterId) return false;
     const packageKey = current.packageKey ?? (binds ? hello.packageKey : undefined);
-    saveSecondary(tx, { ...current, usedBy: clusterId, packageKey, ...(proven && { proves: true }) });
+    saveSecondary(tx, {
+      ...current,
+      usedBy: clusterId,
+      packageKey,
+      inherited: undefined,
+      ...(proven && { proves: true }),
+    });
+    // An inherited enrolment under another ID would outlast the revocation of this one.
+    for (const { id, usedBy, inherited } of await listSecondaries(tx))
+      if (inherited && usedBy === clusterId && id !== current.id) await removeSecondary(tx, id);
     return true;
   });
 }

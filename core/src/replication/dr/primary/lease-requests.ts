@@ -29,9 +29,9 @@ export class LeaseRequests {
   }
 
   /** A grant for an unknown request is ignored. */
-  granted(sequence: number): void {
+  granted(sequence: number, isStored: boolean): void {
     const request = this.#recent.find((each) => each.sequence === sequence);
     if (request?.leaseMs !== undefined) this.#granted = { ...request.sent, ttlMs: request.leaseMs };
-    request?.answered?.();
+    request?.answered?.(isStored);
   }
 }

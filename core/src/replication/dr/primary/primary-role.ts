@@ -6,6 +6,7 @@
  *   R8   While a check runs or a fence is being raised, `settled` holds every request and every answer.
  *   R11  Secondaries learn of the last WAL entry only after the demotion is durable.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
@@ -22,6 +23,7 @@ import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import type { Transition } from '../role.ts';
+import { keepRoster } from '../roster.ts';
 import type { Peer, PrimaryRow } from '../rows.ts';
 import { publishOutOfService } from '../safety/stop-reads.ts';
 import { TEXT } from '../texts.ts';
@@ -81,6 +83,7 @@ export class DrPrimaryRole {
     this.#witness.start();
     // The first health check should find the first renewal.
     if (guard.isRegaining()) this.#hold(guard.until(() => !guard.isRegaining(), HEARTBEAT_MS));
+    keepRoster(this.#parts, this.#scope);
     this.#formerPeers.start();
     this.#server.start();
   }

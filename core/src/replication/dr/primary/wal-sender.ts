@@ -245,7 +245,7 @@ export class WalSender implements Sender<SessionView> {
       case 'ack':
         return this.#onAck(frame);
       case 'grant':
-        this.#lease.granted(frame.sequence);
+        this.#lease.granted(frame.sequence, !frame.isUnstored);
         return this.#deps.confirmed();
       case 'stranded-answer':
         return this.session.deliver(frame);

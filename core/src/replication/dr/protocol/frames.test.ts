@@ -112,7 +112,10 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
     { kind: 'ack', index: Number.MAX_SAFE_INTEGER },
     { kind: 'ack', index: 900, unapplied: 300 },
   ],
-  grant: [{ kind: 'grant', sequence: 7 }],
+  grant: [
+    { kind: 'grant', sequence: 7 },
+    { kind: 'grant', sequence: 7, isUnstored: true },
+  ],
   'stranded-request': [{ kind: 'stranded-request', prefix: '9-ab/record/', after: '' }],
   'stranded-answer': [{ kind: 'stranded-answer', rows: [{ key: '9-ab/set', value: new Uint8Array(3) }] }],
   sealed: [{ kind: 'sealed', head: HEAD }],

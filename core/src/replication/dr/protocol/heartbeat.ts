@@ -73,6 +73,13 @@ const PONG = frame(12, 'pong', {
 export type Pong = Of<typeof PONG>;
 
 /** The secondary grants the write lease that the pong with this sequence number requested. */
-const GRANT = frame(25, 'grant', { sequence: number });
+const GRANT = frame(25, 'grant', {
+  sequence: number,
+  /** It could not store whether it is armed. */
+  isUnstored: appended(flag, false),
+});
+
+/** Whether a secondary grants, and with which reservation. */
+export type Granted = boolean | 'unstored';
 
 export const HEARTBEAT_FRAMES = [PING, PONG, GRANT] as const;

@@ -6,8 +6,10 @@ export interface LeaseWitness {
   grantors(): readonly string[];
   /** The loss gate: whether the WAL up to `index` may be acknowledged, if a failover may lose `lossMsMax` of it. */
   isWithinLoss(index: number, lossMsMax: number): boolean;
-  /** A request waits at the loss gate, so the pair should disarm sooner. */
+  /** A request waits at the loss gate, so the pair may have to disarm. */
   noteAwaited(index: number): void;
   /** False once the lease has lapsed for so long that requests should fail rather than wait. */
   isWorthWaiting(): boolean;
+  /** The witness takes the renewals, which count after one `ttl`, or the first one is in flight. */
+  isOnProbation(): boolean;
 }

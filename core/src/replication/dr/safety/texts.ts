@@ -8,6 +8,8 @@ export const SAFETY_TEXT = {
   leaseLapsed: (granted: number, required: number) =>
     `the write lease of this primary has lapsed: ${granted} of ${required} required secondaries renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
   witnessedLeaseLapsed: `the write lease of this primary has lapsed: neither the secondaries nor the witness renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
+  probation:
+    'the write lease of this primary has lapsed, and the witness is renewing it, which takes one "ttl". The request did nothing: try again',
   beyondLoss: `neither the designated secondary nor the witness confirmed the write. ${IN_DOUBT}`,
   keyBeyondLoss:
     'this request needs new key material that an automatic failover may lose: neither the designated secondary nor the witness has confirmed it',

@@ -76,7 +76,8 @@ export class WriteGuard {
   #awaitsOutage = false;
   /** Renewals at the witness go on during such a maintenance, so they do not end its suspension. */
   #awaitsGrants = false;
-  #blocked = false;
+  /** The level at which the present shortage was reported. */
+  #reported: 'warn' | 'error' | undefined;
   #ending = false;
   /** Monotonic. Until then a synchronous write waits for the demoted primary, rather than use the suspension. */
   #expectedUntil = Number.NEGATIVE_INFINITY;
@@ -173,6 +174,13 @@ export class WriteGuard {
   /** The lease has only just lapsed, and the witness or the secondaries may yet renew it. */
   isRegaining(): boolean {
     return this.#failover() !== undefined && !this.mayWrite() && this.#isWorthWaiting();
+  }
+
+  /** The lease has lapsed, as after a restart, and returns without an operator. */
+  isOnProbation(): boolean {
+    return (
+      this.#failover() !== undefined && !this.mayWrite() && this.#deps.witness?.()?.isOnProbation() === true
+    );
   }
 
   async #untilWitnessed(holds: () => boolean): Promise<boolean> {
@@ -335,6 +343,8 @@ export class WriteGuard {
   /** Why this primary refuses writes now; undefined while it takes all. */
   async blockage(): Promise<string | undefined> {
     if (this.#shortage(await this.strictest()) === undefined) return undefined;
+    if (this.isOnProbation())
+      return 'The witness is renewing the write lease: this primary serves after one "ttl".';
     return this.mayWrite()
       ? 'Too few secondaries follow: this cluster refuses synchronous writes.'
       : `The write lease has lapsed: this primary refuses ${this.guardsReads ? 'reads and writes' : 'writes'}.`;
@@ -404,7 +414,8 @@ export class WriteGuard {
   #shortage(demands: readonly Demand[]): string | undefined {
     const wanted = this.#binding(demands);
     const lease = this.lease();
-    if (lease?.state === 'lapsed' && this.#failover()) return SAFETY_TEXT.witnessedLeaseLapsed;
+    if (lease?.state === 'lapsed' && this.#failover())
+      return this.isOnProbation() ? SAFETY_TEXT.probation : SAFETY_TEXT.witnessedLeaseLapsed;
     if (lease?.state === 'lapsed') return SAFETY_TEXT.leaseLapsed(lease.grants.length, lease.required);
     if (wanted === 0) return undefined;
     if (!this.#isPrimary()) return SAFETY_TEXT.notReplicated(wanted);
@@ -436,9 +447,13 @@ export class WriteGuard {
     const why = await this.blockage();
     // Requests still wait, as for the first renewal after a promotion.
     if (this.isRegaining()) return;
-    if ((why !== undefined) === this.#blocked) return;
-    this.#blocked = why !== undefined;
-    if (why !== undefined) this.#deps.report('writes-blocked', 'error', why);
-    else this.#deps.report('writes-unblocked', 'info', 'This primary takes all writes again.');
+    const [before, level] = [this.#reported, this.isOnProbation() ? 'warn' : 'error'] as const;
+    if (why === undefined) {
+      this.#reported = undefined;
+      if (before) this.#deps.report('writes-unblocked', 'info', 'This primary takes all writes again.');
+    } else if (before !== level && before !== 'error') {
+      this.#reported = level;
+      this.#deps.report('writes-blocked', level, why);
+    }
   }
 }

@@ -29,7 +29,7 @@ export type FollowerDeps = {
   readonly tracker: SecondaryTracker;
   readonly syncBytesPerSecond: number;
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
-  readonly witness: Pick<SecondarySide, 'heard' | 'report' | 'forget'>;
+  readonly witness: Pick<SecondarySide, 'heard' | 'report' | 'disarm'>;
   readonly keyProofs?: KeyProofs | undefined;
   readonly seal: OwnSeal | undefined;
   readonly recordEvent: LostRotationDeps['recordEvent'];

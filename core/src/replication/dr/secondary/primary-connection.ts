@@ -17,7 +17,7 @@ import type { SyncRequest } from '../../sync/frames.ts';
 import { serveTrieRequest } from '../../sync/server.ts';
 import { DrRefusal } from '../protocol/dial.ts';
 import type { Channel, Frame, FrameKind, FrameOf } from '../protocol/frames.ts';
-import type { Ping, Pong } from '../protocol/heartbeat.ts';
+import type { Granted, Ping, Pong } from '../protocol/heartbeat.ts';
 import type { FollowAnswer, Records, Rotation } from '../protocol/stream.ts';
 import { RecordBatch } from './record-batch.ts';
 
@@ -32,7 +32,7 @@ export interface FrameHandler {
   /** Called before each frame is handled, with the connection's total so far. */
   onBytes(bytesReceived: number): void;
   /** Resolves with whether the write lease that the pong requests is granted. */
-  onPong(pong: Pong, roundTripMs: number): Promise<boolean>;
+  onPong(pong: Pong, roundTripMs: number): Promise<Granted>;
   /** Resolves when the WAL entries are durable, with the number of those that are not yet applied. */
   onRecords(frame: Records): Promise<number>;
   /** Runs beside the reader, while the primary sends no WAL entries. Resolves when the rotation is applied. */
@@ -205,6 +205,11 @@ export class PrimaryConnection {
     if (sent === undefined) return;
     this.#pings.delete(pong.sequence);
     const granted = await this.#handler.onPong(pong, this.#env.clock.monotonic() - sent);
-    if (granted) await this.#session.send({ kind: 'grant', sequence: pong.sequence });
+    if (granted)
+      await this.#session.send({
+        kind: 'grant',
+        sequence: pong.sequence,
+        isUnstored: granted === 'unstored',
+      });
   }
 }

@@ -45,7 +45,7 @@ export class DrSecondaryRole {
     this.#parts = parts;
     this.#scope = createScope(parts.state.signal());
     this.#tracker = new SecondaryTracker(parts.deps.env.clock, known);
-    this.#witness = parts.witness.asSecondary(this.#scope);
+    this.#witness = parts.witness.asSecondary(this.#scope, known.contact?.time);
     this.#follower = row.link && this.#createFollower(row.setId, row.link);
   }
 
@@ -99,15 +99,17 @@ export class DrSecondaryRole {
     this.#saved = contact;
   }
 
-  /** One bounded round of calls to the other secondaries of this one's primary. */
-  async askSiblings(): Promise<void> {
+  /** One bounded round of calls to the other secondaries of this one's primary, or to `addresses`. */
+  async askSiblings(addresses?: readonly string[]): Promise<void> {
     const { deps, self, store } = this.#parts;
     const { env, network, barrier } = deps;
     const row = store.row();
-    if (row.mode !== 'secondary' || row.link?.successorsAt === undefined) return;
+    if (row.mode !== 'secondary' || row.link === undefined) return;
+    const asked = addresses ?? row.link.successorsAt;
+    if (asked === undefined) return;
     await askSiblings(
       { env, network, barrier, identity: self.identity(row.setId), link: row.link },
-      row.link.successorsAt,
+      asked,
       async (welcome) => {
         const epoch = promotionOf({ epochs: barrier.ledger.epochs(), head: barrier.ledger.head() }, welcome);
         if (epoch !== undefined) this.#notePromotion({ epoch, peer: welcome });

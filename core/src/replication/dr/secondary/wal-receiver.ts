@@ -17,7 +17,7 @@ import type { KeyEntries } from '../../sync/key-entries.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
-import type { Pong } from '../protocol/heartbeat.ts';
+import type { Granted, Pong } from '../protocol/heartbeat.ts';
 import type { Records, Rotation } from '../protocol/stream.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
 import { adoptKeysOver } from './adopt-keys.ts';
@@ -166,7 +166,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (head !== undefined && head.index >= announced) this.#noteContact(head);
   }
 
-  async onPong(pong: Pong, roundTripMs: number): Promise<boolean> {
+  async onPong(pong: Pong, roundTripMs: number): Promise<Granted> {
     const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
     this.#connection.limitSilence(this.#context.redial.silenceMsMax(pong.failover?.settings));
     tracker.measured(roundTripMs, pong.time);
@@ -183,17 +183,19 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (pong.successor !== undefined) succeeded(pong.successor);
     await link.update(this.#dialled.welcome, pong);
     if (this.#primaryDemoted) return false;
-    if (!(await witness.heard(pong.failover))) return false;
+    const granted = await witness.heard(pong.failover);
+    if (!granted) return false;
     await grantor.grant(pong.leaseMs);
-    return pong.leaseMs !== undefined || pong.failover?.isAsking === true;
+    return (pong.leaseMs !== undefined || pong.failover?.isAsking === true) && granted;
   }
 
   async onSealed(head: Head): Promise<void> {
     const { log, saveContact, grantor, witness } = this.#context;
     await this.#ledger.inbox?.drain();
     this.#checkRoot(head);
-    witness.forget('the primary was demoted');
     this.#primaryDemoted = true;
+    const disarming = witness.disarm('the primary was demoted');
+    if (disarming !== undefined) await disarming;
     this.#noteContact(head);
     await saveContact();
     await grantor.release();

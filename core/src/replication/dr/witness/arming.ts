@@ -1,67 +1,82 @@
 /**
- * Rules 2 and 3: when a primary sends permits, and when it knows that none is valid. Pure.
+ * What a primary tells the witness and its designated secondary, and what it knows that they have stored (rules 2 to 5). Pure.
  *
- *   renewing ⇄ disarmed → arming → armed          `disarm` leads back from the last two
+ *   unchanged → open ⇄ armed          a new active node leaves everything as it is, and may also arm directly
  */
+import type { Position } from './record.ts';
 
-type State =
-  | { readonly kind: 'disarmed' | 'renewing' }
-  /** Writes up to the WAL index `from` may have been acknowledged without the loss gate. */
-  | { readonly kind: 'arming' | 'armed'; readonly stamp: string; readonly from: number };
+export type Intent = 'unchanged' | 'open' | 'armed';
 
 export class Arming {
-  #state: State = { kind: 'disarmed' };
-  /** An earlier process, or another node, may have sent a permit. */
-  #isFree = false;
-  #permitsSent = 0;
+  #intent: Intent = 'unchanged';
+  /** While arming: writes up to this WAL index may have been acknowledged without the loss gate. */
+  #from: number | undefined;
+  #isOpenAtWitness = false;
+  #atSecondary: Intent = 'unchanged';
+  #changes = 0;
 
-  get kind(): State['kind'] {
-    return this.#state.kind;
+  get intent(): Intent {
+    return this.#intent;
   }
 
-  /** From `arm` until `disarm`. */
-  get isEngaged(): boolean {
-    return 'stamp' in this.#state;
-  }
-
-  /** No permit is valid, and none is about to be sent. So the loss gate is open. */
+  /** The witness or the secondary rules out a takeover, so the loss gate is open. */
   get isFree(): boolean {
-    return this.#isFree && !this.isEngaged;
+    const isOpen = this.#isOpenAtWitness || this.#atSecondary === 'open';
+    return isOpen && this.#intent === 'open' && this.#from === undefined;
   }
 
-  /** Closes the loss gate. Does nothing while a renewal is awaited. */
-  arm(stamp: string, headIndex: number): void {
-    if (this.#state.kind === 'disarmed') this.#state = { kind: 'arming', stamp, from: headIndex };
+  get isStoredAtSecondary(): boolean {
+    return this.#atSecondary === 'armed';
   }
 
-  /** This frees nothing: the secondary still has its permit. */
-  disarm(): void {
-    if (this.isEngaged) this.#state = { kind: 'disarmed' };
+  /** Closes the loss gate. */
+  arm(headIndex: number): void {
+    if (this.#intent !== 'armed') this.#from ??= headIndex;
   }
 
-  /** For a heartbeat to the designated secondary, which has the WAL up to `durable`. Call `answered` at its grant. */
-  heartbeat(durable: number): { readonly permit?: string; answered?(): void } {
-    const state = this.#state;
-    if ('stamp' in state && durable >= state.from) {
-      this.#state = { ...state, kind: 'armed' };
-      this.#isFree = false;
-      this.#permitsSent += 1;
-      return { permit: state.stamp };
-    }
-    const sentBefore = this.#permitsSent;
+  /** Leaves an armed pair armed. */
+  stopArming(): void {
+    this.#from = undefined;
+  }
+
+  /** This alone frees nothing. */
+  open(): void {
+    this.#become('open');
+  }
+
+  /** For a heartbeat to the designated secondary, which has the WAL up to `durable` and once had `confirmed`. Call `answered` at its grant. */
+  heartbeat(durable: number, confirmed: number): { readonly intent: Intent; answered?(): void } {
+    if (this.#from !== undefined && durable >= this.#from) this.#become('armed');
+    const [intent, changes] = [this.#intent, this.#changes];
+    // A secondary of 0.3.0 takes over on its permit alone, until the next write.
+    if (intent === 'armed') this.#isOpenAtWitness = false;
+    if (intent === 'armed' && durable < confirmed) return { intent: 'unchanged' };
     return {
+      intent,
       answered: () => {
-        if (this.#permitsSent === sentBefore) this.#isFree = true;
+        if (this.#changes === changes) this.#atSecondary = intent;
       },
     };
   }
 
-  beginRenewal(): void {
-    this.#state = { kind: 'renewing' };
+  /** For a write over the position `stored`. Call `landed` if it succeeds. */
+  renewal(stored: Position, confirmed: number): { readonly position: Position; landed(): void } {
+    if (this.#intent === 'unchanged' && stored === 'open') this.open();
+    const position = { unchanged: stored, open: 'open' as const, armed: confirmed }[this.#intent];
+    if (position !== 'open' || stored !== 'open') this.#isOpenAtWitness = false;
+    return {
+      position,
+      landed: () => {
+        this.#isOpenAtWitness = position === 'open';
+      },
+    };
   }
 
-  endRenewal(hasLanded: boolean): void {
-    this.#state = { kind: 'disarmed' };
-    if (hasLanded) this.#isFree = true;
+  #become(intent: Intent): void {
+    this.#from = undefined;
+    if (intent === this.#intent) return;
+    this.#intent = intent;
+    this.#atSecondary = 'unchanged';
+    this.#changes += 1;
   }
 }

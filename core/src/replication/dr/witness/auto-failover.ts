@@ -4,7 +4,6 @@ import { badRequest, sealedRefusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import type { LeaseWitness } from '../safety/lease-witness.ts';
-import { CLOCK_RATE_MAX } from '../safety/settings.ts';
 import { TEXT } from '../texts.ts';
 import { WitnessClient } from './client.ts';
 import { configure, mustBeUnbound } from './configure.ts';
@@ -15,7 +14,7 @@ import type { RenewerDeps } from './renewer.ts';
 import { SecondarySide } from './secondary-side.ts';
 import type { SettingsChange } from './settings.ts';
 import { REASON, WITNESS_TEXT } from './texts.ts';
-import { SWAP_ATTEMPTS_MAX } from './timing.ts';
+import { leaseMsMax, SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { FailoverView, WitnessView } from './view.ts';
 
 const SEALING = 'an operator is sealing the primary';
@@ -36,8 +35,9 @@ export class AutoFailover {
     return this.#side;
   }
 
-  asSecondary(scope: Scope): SecondarySide {
-    this.#side = new SecondarySide(this.#parts, this.#client, scope);
+  /** `lastContact` is the Unix time in ms at which an earlier role last heard the primary. */
+  asSecondary(scope: Scope, lastContact: number | undefined): SecondarySide {
+    this.#side = new SecondarySide(this.#parts, this.#client, scope, lastContact);
     return this.#side;
   }
 
@@ -84,7 +84,7 @@ export class AutoFailover {
   /** How long a manual promotion waits after its claim, unless the primary was demoted. */
   promotionWaitMs(): number {
     const { mode, ttlMs } = this.#parts.settings();
-    return mode === 'on' ? Math.ceil(ttlMs * CLOCK_RATE_MAX) : 0;
+    return mode === 'on' ? leaseMsMax({ ttlMs }) : 0;
   }
 
   /** Call it under the command lock. */
@@ -100,6 +100,11 @@ export class AutoFailover {
       if (!isFree) this.#reportStillArmed(what);
       return work();
     });
+  }
+
+  /** Before a write that a failover must not lose, and that cannot fail after its commit. The pair arms again when it can. */
+  disarm(): void {
+    this.#armable()?.disarm();
   }
 
   /** Before a switchover. Beside a third cluster the target serves only once it has written the record. */
@@ -129,13 +134,13 @@ export class AutoFailover {
     };
     const side = this.#primary();
     if (side === undefined || this.#parts.deps.leadership?.isCertain() === false)
-      return sealAfter((await this.#voidPermit()) || (await this.#announceSeal()));
+      return sealAfter((await this.#markSealing()) || (await this.#announceSeal()));
     return side.whileDisarmed(SEALING, async (isFree) =>
-      sealAfter(isFree || (this.#client.view()?.state === 'ok' && (await this.#voidPermit()))),
+      sealAfter(isFree || (this.#client.view()?.state === 'ok' && (await this.#markSealing()))),
     );
   }
 
-  /** On the active node, while another one announces its seal. Returns whether the secondary is known to have no permit. */
+  /** On the active node, while another one announces its seal. Returns whether a takeover is ruled out. */
   disarmForSeal(): boolean {
     return !this.#mayBeArmed() || this.#primary()?.disarmForSeal() === true;
   }
@@ -146,7 +151,7 @@ export class AutoFailover {
   }
 
   /** For a node that cannot renew, whose seal may leave the cluster without an active node. False if the secondary may take over. */
-  async #voidPermit(): Promise<boolean> {
+  async #markSealing(): Promise<boolean> {
     const { signal } = createScope();
     for (let attempt = 0; attempt < SWAP_ATTEMPTS_MAX; attempt++) {
       const from = await this.#client.read(signal);

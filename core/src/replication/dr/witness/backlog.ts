@@ -1,4 +1,4 @@
-/** The WAL entries that the designated secondary has not confirmed, and the age of the oldest (rule 4). */
+/** The WAL entries that the designated secondary has not confirmed, and the age of the oldest (rule 3). */
 import type { Clock } from '../../../base/env.ts';
 import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';

@@ -109,8 +109,8 @@ export class WitnessClient {
   }
 
   /**
-   * Call it after each poll. An armed pair only reads, and would not notice a full witness or a withdrawn permission. So each
-   * cluster writes a record of its own in the background, which voids no permit.
+   * Call it after each poll. An idle, armed pair only reads, and would not notice a full witness or a withdrawn permission. So each
+   * cluster writes a record of its own in the background.
    */
   checkWritesIfDue(scope: Scope): void {
     const { deps, log, settings } = this.#parts;

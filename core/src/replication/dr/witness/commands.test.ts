@@ -31,13 +31,13 @@ test('settings that cannot be safe are refused with the cause', async () => {
 });
 
 for (const change of [{ mode: 'off' }, { paused: true }, { ttlMs: 20_000, delayMs: 30_000 }] as const) {
-  test(`${JSON.stringify(change)} voids the permit of a secondary that is away`, async () => {
+  test(`${JSON.stringify(change)} disarms a secondary that is away`, async () => {
     const { b, configure, cut, isolate, pass } = await witnessedPair();
     cut();
     await configure(change);
     isolate();
     await pass(DELAY_MS + 1000);
-    assert.equal(viewOf(b).reason, REASON.voided);
+    assert.equal(viewOf(b).reason, REASON.byHand(REASON.voided));
   });
 }
 
@@ -73,7 +73,7 @@ for (const path of [
     await sites.settle(a.write(path, { id: 'b' }));
     isolate();
     await pass(DELAY_MS + 1000);
-    assert.equal(viewOf(b).reason, REASON.voided);
+    assert.equal(viewOf(b).reason, REASON.byHand(REASON.voided));
   });
 }
 
@@ -104,7 +104,7 @@ test('a manual promotion of another secondary outlasts the renewals, and a secon
   await sites.enable(a, c);
   for (const other of [a, b]) sites.network.cut(other.address, c.address);
   await pass(TTL_MS + 1000);
-  assert.deepEqual([viewOf(a).reason, await write(a)], [REASON.otherAbsent, 200]);
+  assert.deepEqual([viewOf(a).reason, await write(a)], ['', 200]);
   cut();
   const promoted = c.operate('promote');
   await sites.until('promoted', () => isPrimary(c));
@@ -156,13 +156,13 @@ test('a rekey waits until the primary is free, and the record stays valid under 
   await sites.settle(a.write('sys/rekey/update', { nonce: begun.text('nonce'), key: a.keys.unseal }));
   witness.a.link = 'down';
   await pass(DELAY_MS + 1000);
-  assert.equal(viewOf(b).reason, REASON.voided);
+  assert.equal(viewOf(b).reason, REASON.byHand(REASON.voided));
   witness.a.link = 'up';
   sites.network.heal(a.address, b.address);
   await armed();
 });
 
-test('the permit moves to another secondary, and a cooldown ends with a resume', async () => {
+test('the designation moves to another secondary, and a cooldown ends with a resume', async () => {
   const { sites, a, b, configure, armed, isolate, witness } = await witnessedPair();
   const c = await sites.add('c');
   await sites.enable(a, c);
@@ -237,7 +237,7 @@ test('a new primary needs the grant of a third cluster until the witness has its
   assert.deepEqual([isPrimary(b), await write(b), await write(c)], [true, 503, 200]);
 });
 
-test('a revoked secondary stays a grantor only while it may have a permit, and a rebuilt one takes its place', async () => {
+test('a revoked secondary stays a grantor only while it may take over, and a rebuilt one takes its place', async () => {
   const { sites, a, b, witness, configure, armed, isolate, pass, write, restart } = await witnessedPair({
     maxLossMs: 0,
   });

@@ -2,22 +2,34 @@
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
-import { putJson } from '../../../storage/barrier/json-entry.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Mode } from '../role.ts';
 import { readRole } from '../role-store.ts';
 import type { WitnessParts } from './parts.ts';
 
 const CHECK_KEY = 'own/replication/dr/commit-check';
-/** An idle primary tries a commit this often. */
-const IDLE_MS = 2000;
+const INTERVAL_MS = 2000;
 /** Longer than a slow disk or an election of the storage holds up a commit. */
 const STALL_MS = 5000;
 
-/** Rejects unless this is the active node of a cluster whose stored mode is `mode`. */
-export function proveActive({ deps }: WitnessParts, mode: Mode, signal: Signal): Promise<void> {
+/**
+ * Rejects unless this is the active node of a cluster whose stored mode is `mode`. It stores when the write lease ends, for the next
+ * active node, and resolves with the last such Unix time in ms. For `assuredMs` no other cluster can serve, even without a lease.
+ */
+export function proveActive(
+  { deps, guard }: WitnessParts,
+  mode: Mode,
+  signal: Signal,
+  assuredMs = 0,
+): Promise<number> {
   const committed = deps.barrier.transact(async (tx) => {
     if ((await readRole(tx)).mode !== mode) throw new Fault(`this cluster is no longer a ${mode}`);
-    putJson(tx, CHECK_KEY, deps.env.clock.now());
+    const before =
+      mode === 'primary' ? await getJson<{ readonly leaseEnd?: number }>(tx, CHECK_KEY) : undefined;
+    const [time, leftMs] = [deps.env.clock.now(), Math.max(assuredMs, guard.lease()?.remainingMs ?? 0)];
+    const leaseEnd = leftMs > 0 ? time + leftMs : (before?.leaseEnd ?? 0);
+    putJson(tx, CHECK_KEY, { time, leaseEnd });
+    return leaseEnd;
   });
   return orAborted(committed, signal);
 }
@@ -38,13 +50,12 @@ export class CommitCheck {
 
   committed(): void {
     this.#waitingSince = undefined;
-    this.#dueAt = this.#now() + IDLE_MS;
   }
 
   /** A failure shows in `isStalled`. */
   async runIfDue(signal: Signal): Promise<void> {
     if (this.#now() < this.#dueAt) return;
-    this.#dueAt = this.#now() + IDLE_MS;
+    this.#dueAt = this.#now() + INTERVAL_MS;
     this.#waitingSince ??= this.#now();
     await proveActive(this.#parts, 'primary', signal).then(
       () => this.committed(),

@@ -2,7 +2,7 @@
  * An operator's change of the settings.
  *
  * Invariants
- *   -  The primary is free when it stores a change, so no permit outlives the settings under which it was given.
+ *   -  The primary is free when it stores a change, so no takeover happens under the former settings.
  *   -  Before the mode is `on`, the lease is held, and the record and every secondary say that a promotion must claim.
  *   -  Only a new renewal or new grants let it leave `on`: a promotion may be under way. A suspension overrides this.
  */

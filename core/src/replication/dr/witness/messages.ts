@@ -1,13 +1,27 @@
 /** What automatic failover adds to the heartbeats. An empty text stands for none. */
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
-import { flag, list, number, type Of, oneOf, shown, struct, text, whole } from '../../link/frames/fields.ts';
+import {
+  appended,
+  flag,
+  list,
+  number,
+  type Of,
+  oneOf,
+  shown,
+  struct,
+  text,
+  whole,
+} from '../../link/frames/fields.ts';
 import { FAILOVER_MODES } from './settings.ts';
 
 const REASON = shown(300);
 /** The secondaries of a primary, and those of the one before it. */
 const RIVALS_MAX = 2 * SECONDARIES_MAX;
 
-/** In a pong. A permit holds only under the settings beside it. */
+/** No stamp looks like these, so a secondary of 0.3.0 takes them for void permits. */
+export const PERMITS = { open: '', unchanged: 'unchanged', armed: 'armed' } as const;
+
+/** In a pong. */
 export const FAILOVER_TERMS = struct({
   settings: struct({
     mode: oneOf('mode of automatic failover', FAILOVER_MODES),
@@ -25,13 +39,17 @@ export const FAILOVER_TERMS = struct({
     isTtlChosen: flag,
     rivals: list(RIVALS_MAX, text),
   }),
-  /** Without it the heartbeat counts as none: the secondary keeps its permit, and its delay runs. */
+  /** Without it the secondary's delay runs, and `permit` can only arm. */
   isAsking: flag,
-  /** The stamp of the primary's last write to the record. */
+  /** One of `PERMITS`. The stamp of the primary's last write to the record also means `armed`. */
   permit: text,
-  /** Why there is no permit. */
+  /** Why the pair is not armed. */
   reason: REASON,
   recordId: text,
+  /** The primary reads `isUnstored` in a grant. Any grant frees one of 0.3.0. */
+  takesUnstored: appended(flag, false),
+  /** For the status of the secondary, since that of the primary may not respond. */
+  isUnfit: appended(flag, false),
 });
 export type FailoverTerms = Of<typeof FAILOVER_TERMS>;
 

@@ -96,28 +96,30 @@ test('the secondary claims when the witness returns, although the response to it
   assert.equal(await write(b), 200);
 });
 
-test('a claim stops renewals, and a secondary that restarts has no permit and withdraws it', async () => {
+test('a claim stops renewals, and a secondary that restarts withdraws it', async () => {
   const { sites, a, b, witness, isolate, pass, write, restart } = await witnessedPair();
   isolate();
   witness.b.link = 'mute';
-  await sites.until('claimed', () => viewOf(b).witness?.claim !== undefined);
+  await sites.until('claimed', () =>
+    [...witness.b.records.values()].some(({ value }) => value.includes('"attempt"')),
+  );
   await sites.settle(b.vault.close());
   witness.a.link = witness.b.link = 'up';
-  await sites.until('seen', () => viewOf(a).reason === REASON.claimed);
+  await sites.until('seen', () => viewOf(a).reason === REASON.lapsed(REASON.claimed));
   assert.equal(await write(a), 503);
   await restart(b);
-  await pass(DELAY_MS + 1000);
-  assert.deepEqual([await write(a), viewOf(b).reason], [200, REASON.noHeartbeat]);
+  await pass(2 * DELAY_MS);
+  assert.deepEqual([await write(a), isPrimary(b)], [200, false]);
 });
 
 test('a primary that restarts without its witness block serves only on grants', async () => {
-  const { sites, a, b, cut, pass, write, restart } = await witnessedPair();
+  const { sites, a, b, cut, write, restart } = await witnessedPair();
   sites.witness = () => undefined;
   await restart(a);
   assert.deepEqual([await write(a), viewOf(a).reason], [200, REASON.noWitness]);
   cut();
-  await pass(DELAY_MS + 1000);
-  assert.deepEqual([await write(a), isPrimary(b)], [503, false]);
+  await sites.until('promoted', () => isPrimary(b));
+  assert.equal(await write(a), 503);
 });
 
 test('a primary that cannot commit lets its secondary take over', async () => {
@@ -125,6 +127,15 @@ test('a primary that cannot commit lets its secondary take over', async () => {
   a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
   await sites.until('promoted', () => isPrimary(b));
   assert.equal(a.vault.core.replication.guard.mayWrite(), false);
+});
+
+test('an unfit primary names the manual failover while the witness is down', async () => {
+  const { a, b, witness, pass } = await witnessedPair();
+  witness.a.link = witness.b.link = 'down';
+  a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
+  await pass(3 * DELAY_MS);
+  assert.equal(isPrimary(b), false);
+  assert.match(viewOf(a).reason, /cannot write .* dr failover.*-without-witness/);
 });
 
 test('an old disk that knows nothing of automatic failover is fenced by the witness', async () => {
@@ -148,8 +159,12 @@ test('observe mode restricts and promotes nothing, and knows a cut link from an 
     maxLossMs: 0,
   });
   cut();
-  await pass(DELAY_MS + 1000);
-  assert.equal(viewOf(b).reason, REASON.voided);
+  await pass(2 * DELAY_MS);
+  const { observations } = await b.vault.core.replication.autoFailover.status();
+  assert.deepEqual(
+    observations.map((one) => one.would_fail_over),
+    [false],
+  );
   sites.network.heal(a.address, b.address);
   await armed();
   isolate();
@@ -170,4 +185,29 @@ test('without the witness, a secondary whose disk hangs still grants, and its an
   assert.equal(a.vault.core.barrier.ledger.head().index - ledger.head().index, 8);
   disk.resolve();
   await sites.inSync(a, b);
+});
+
+test('without the witness, a secondary that cannot store its disarming grants reads, and frees nothing', async () => {
+  const { sites, a, b, witness, pass, write } = await witnessedPair({ maxLossMs: 0 });
+  const { ledger } = b.vault.core.barrier;
+  const [apply, commit] = [ledger.apply.bind(ledger), ledger.commit.bind(ledger)];
+  const disk = Promise.withResolvers<void>();
+  ledger.apply = (records) => disk.promise.then(() => apply(records));
+  ledger.commit = (...args) => disk.promise.then(() => commit(...args));
+  witness.a.link = witness.b.link = 'down';
+  assert.equal(await write(a), 504);
+  await pass(2 * TTL_MS);
+  assert.equal((await sites.settle(a.read('kv/data/x'))).status, 200);
+  assert.notEqual(await write(a), 200);
+  assert.match(viewOf(a).reason, /stores nothing.*safety -suspend/);
+  disk.resolve();
+  assert.equal(await write(a), 200);
+});
+
+test('a secondary without the witness says how to replace a primary that cannot serve', async () => {
+  const { a, b, witness, pass } = await witnessedPair();
+  witness.b.link = 'down';
+  a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
+  await pass(2 * DELAY_MS);
+  assert.match(viewOf(b).reason, /^the primary cannot serve clients.*-without-witness/);
 });

@@ -7,6 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
+import { versionOf } from '../../link/program.ts';
 import type { Moment, SessionView } from '../primary/session-view.ts';
 import { failoverIn } from '../rows.ts';
 import type { LeaseWitness } from '../safety/lease-witness.ts';
@@ -15,20 +16,21 @@ import { Arming } from './arming.ts';
 import { Backlog } from './backlog.ts';
 import type { WitnessClient } from './client.ts';
 import { CommitCheck } from './commit-check.ts';
-import type { FailoverTerms } from './messages.ts';
-import { obstacleOf } from './obstacle.ts';
+import { type FailoverTerms, PERMITS } from './messages.ts';
+import { type ArmingFacts, whyForbidden, whyLeftBehind, whyNotArm } from './obstacle.ts';
 import type { WitnessParts } from './parts.ts';
 import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
-import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, TICK_MS } from './timing.ts';
+import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
+import { dropRivals, recoverSettings, updateSecondaryId } from './upkeep.ts';
 
 /** What a pong requests. */
 export type Asked = {
   readonly leaseMs: number | undefined;
   readonly failover?: FailoverTerms;
-  /** Called at the secondary's grant. */
-  readonly answered?: () => void;
+  /** Called at the secondary's grant, with whether it has stored what `permit` says. */
+  readonly answered?: (isStored: boolean) => void;
 };
 
 export class PrimarySide implements LeaseWitness {
@@ -46,10 +48,16 @@ export class PrimarySide implements LeaseWitness {
   #proposed: FailoverSettings | undefined;
   #isRunning = false;
   #isPolling = false;
+  #hasPolled = false;
   #wasArmed = false;
+  /** The designated secondary has found the position in the witness. */
+  #isConfirmed = false;
+  /** What the record had to say at the last review. */
+  #wanted = '';
   /** A request has waited at the loss gate for this WAL index. */
   #awaited = -1;
-  /** Both are monotonic. */
+  /** All are monotonic. */
+  readonly #startedAt: number;
   #pollAt = 0;
   #lapsedSince: number | undefined;
 
@@ -58,13 +66,17 @@ export class PrimarySide implements LeaseWitness {
     this.client = client;
     this.#scope = scope;
     this.#commits = new CommitCheck(parts);
-    const mayRenew = () => this.#mayAsk();
+    this.#startedAt = this.#now();
     this.renewer = new Renewer({
       ...parts,
       client,
       arming: this.#arming,
       signal: scope.signal,
-      mayRenew,
+      mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#yields()),
+      needsLease: () => this.#silentGrantors().length > 0,
+      isUnfit: () => (this.#arming.intent === 'open' ? this.#whyUnfit() !== undefined : this.#yields()),
+      confirmed: () => this.#currentBacklog().confirmed,
+      mayAdvance: () => !this.#usesPermit(),
       fence,
     });
   }
@@ -96,8 +108,9 @@ export class PrimarySide implements LeaseWitness {
     everyTick(async (signal) => {
       if (settings().mode === 'off' || store.role() !== 'primary') return;
       await this.#commits.runIfDue(signal);
-      await orAborted(this.#dropRivals(), signal);
-      await orAborted(this.#updateSecondaryId(), signal);
+      if (this.#commits.isStalled()) return;
+      await orAborted(dropRivals(this.#parts, this.#mayDropRivals), signal);
+      await orAborted(updateSecondaryId(this.#parts, this.#designated()), signal);
     });
     this.#tick();
   }
@@ -109,23 +122,29 @@ export class PrimarySide implements LeaseWitness {
     if (!this.#isRunning) return { leaseMs: configuredMs };
     const settings = this.#parts.settings();
     const isOn = settings.mode === 'on';
+    const isDesignated = clusterId === settings.secondaryClusterId;
     const reason = this.#review() ?? REASON.unconfirmed;
     const terms = {
       settings: { ...(this.#proposed ?? settings), rivals: this.grantors() },
       isAsking: false,
-      permit: '',
+      permit: PERMITS.open,
       reason,
       recordId: this.renewer.record?.id ?? '',
+      takesUnstored: true,
+      isUnfit: this.#whyUnfit() !== undefined,
     };
-    if (!this.#mayAsk()) return { leaseMs: isOn ? undefined : configuredMs, failover: terms };
-    const beat = clusterId === settings.secondaryClusterId ? this.#arming.heartbeat(durable) : {};
+    const unasked = { leaseMs: isOn ? undefined : configuredMs, failover: terms };
+    if (!this.#isActive()) return unasked;
+    const beat = isDesignated ? this.#arming.heartbeat(durable, this.#currentBacklog().confirmed) : undefined;
+    const permit = (beat?.intent === 'armed' && this.renewer.stamp) || PERMITS[beat?.intent ?? 'open'];
+    if (isDesignated && this.#yields()) return { ...unasked, failover: { ...terms, permit } };
     const sent = momentOf(deps.env.clock);
     return {
       leaseMs: isOn ? settings.ttlMs : configuredMs,
-      failover: { ...terms, isAsking: true, ...(beat.permit && { permit: beat.permit, reason: '' }) },
-      answered: () => {
+      failover: { ...terms, isAsking: true, permit },
+      answered: (isStored) => {
         this.#answers.set(clusterId, sent);
-        beat.answered?.();
+        if (isStored) beat?.answered?.();
       },
     };
   }
@@ -134,7 +153,7 @@ export class PrimarySide implements LeaseWitness {
     return this.renewer.remainingMs();
   }
 
-  /** Rule 4. */
+  /** Rule 3. */
   isWithinLoss(index: number, lossMsMax: number): boolean {
     if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
@@ -147,6 +166,10 @@ export class PrimarySide implements LeaseWitness {
 
   isWorthWaiting(): boolean {
     return this.#lapsedSince === undefined || this.#now() - this.#lapsedSince < REGAIN_MS_MAX;
+  }
+
+  isOnProbation(): boolean {
+    return this.renewer.error === REASON.probation || !this.#hasPolled;
   }
 
   /** The clusters that could be promoted. Without any it is the designated one, so that the lease depends on the witness. */
@@ -198,6 +221,10 @@ export class PrimarySide implements LeaseWitness {
     }
   }
 
+  disarm(): void {
+    this.#arming.open();
+  }
+
   /** Returns whether it is free already. */
   disarmForSeal(): boolean {
     this.renewer.noteSeal();
@@ -207,23 +234,36 @@ export class PrimarySide implements LeaseWitness {
 
   /** During `work` the heartbeats carry `settings` that are not yet stored. Only while disarmed. */
   proposing(settings: FailoverSettings, work: () => Promise<void>): Promise<void> {
-    assert(this.#holds.size > 0, 'no permit is given under proposed settings');
+    assert(this.#holds.size > 0, 'the pair does not arm under proposed settings');
     this.#proposed = settings;
     return work().finally(() => {
       this.#proposed = undefined;
     });
   }
 
-  /** Undefined when the designated secondary has found its permit in the witness. */
+  /** Undefined when the designated secondary is known to be eligible. */
   whyNotArmed(): string | undefined {
-    const report = this.sessionOf(this.#parts.settings().secondaryClusterId)?.failover;
-    const isArmed = this.#arming.kind === 'armed' && report?.stamp === this.renewer.stamp;
-    return this.#obstacle() ?? (isArmed ? undefined : REASON.unconfirmed);
+    const { armedStamps, error } = this.renewer;
+    const facts = this.#facts();
+    const cause =
+      this.#whyHeld() ??
+      this.#whyUnfit() ??
+      this.#whyLapsed() ??
+      this.#whyGated(facts) ??
+      whyForbidden(facts);
+    if (cause !== undefined) return cause;
+    const obstacle = whyLeftBehind(facts) ?? whyNotArm(facts);
+    if (armedStamps.length === 0) return error ?? obstacle ?? REASON.unconfirmed;
+    if (obstacle === REASON.absent && !this.#isFree()) return REASON.undecided(obstacle);
+    return (
+      obstacle ?? (this.#isConfirmed && this.#arming.isStoredAtSecondary ? undefined : REASON.unconfirmed)
+    );
   }
 
   #tick(): void {
     const { guard, report } = this.#parts;
     this.#review();
+    this.renewer.watchLease();
     this.#lapsedSince = guard.mayWrite() ? undefined : (this.#lapsedSince ?? this.#now());
     guard.wake();
     if (this.#isPollDue()) this.#scope.run(() => this.#poll(), this.#failed);
@@ -237,53 +277,109 @@ export class PrimarySide implements LeaseWitness {
 
   /** Arms or disarms, and returns the obstacle. */
   #review(): string | undefined {
-    const obstacle = this.#obstacle();
-    const { stamp } = this.renewer;
-    if (obstacle === undefined) {
-      if (stamp !== undefined) this.#arming.arm(stamp, this.#parts.deps.barrier.ledger.head().index);
-    } else if (this.#arming.isEngaged) {
-      this.#arming.disarm();
-      this.#pollAt = 0;
-    }
+    const { armedStamps, record, error } = this.renewer;
+    const facts = this.#facts();
+    const cause = this.#whyHeld() ?? whyForbidden(facts) ?? whyLeftBehind(facts);
+    const mayHavePosition = record ? typeof record.required === 'number' : this.#lacksWitness();
+    const obstacle = cause ?? (mayHavePosition ? undefined : error) ?? whyNotArm(facts);
+    if (cause !== undefined) this.#arming.open();
+    else if (obstacle !== undefined) this.#arming.stopArming();
+    else this.#arming.arm(this.#parts.deps.barrier.ledger.head().index);
+    const reported = facts.session?.failover?.stamp ?? '';
+    this.#isConfirmed = this.#usesPermit()
+      ? reported === armedStamps[0] && !this.#lacksOtherGrant()
+      : armedStamps.includes(reported) || (this.#isConfirmed && armedStamps.length > 0);
+    const wanted = `${this.#arming.intent} ${this.#silentGrantors().length > 0}`;
+    if (wanted !== this.#wanted) this.#pollAt = 0;
+    this.#wanted = wanted;
     return obstacle;
   }
 
-  #obstacle(): string | undefined {
-    const { deps, store, guard } = this.#parts;
-    const { clock } = deps.env;
-    if (store.role() !== 'primary') return REASON.notPrimary;
-    if (this.#commits.isStalled()) return REASON.cannotCommit;
+  #whyHeld(): string | undefined {
+    if (this.#parts.store.role() !== 'primary') return REASON.notPrimary;
     const [hold] = this.#holds;
-    if (hold !== undefined) return hold.reason;
-    if (this.renewer.isNodeSealing) return REASON.nodeSealing;
+    return hold?.reason ?? (this.renewer.isNodeSealing ? REASON.nodeSealing : undefined);
+  }
+
+  #facts(): ArmingFacts {
+    const { deps, guard } = this.#parts;
     const settings = this.#parts.settings();
     const backlog = this.#currentBacklog();
-    const silentMs = (clusterId: string) => ageMs(clock, this.#answers.get(clusterId));
-    return obstacleOf({
+    return {
       settings,
-      now: clock.now(),
+      now: deps.env.clock.now(),
       electionMs: deps.leadership?.electionMs() ?? 0,
       isSuspended: guard.suspension()?.reason === 'operator',
-      isEngaged: this.#arming.isEngaged,
-      witness: this.renewer,
+      isArmed: this.#arming.intent === 'armed',
+      witnessError: this.renewer.error,
       isEnrolled: this.#isEnrolled(),
-      session: this.sessionOf(settings.secondaryClusterId),
-      silentMs: silentMs(settings.secondaryClusterId),
-      anySilentMs: Math.max(...this.grantors().map(silentMs)),
+      session: this.#designated(),
+      silentMs: this.#silentMs(settings.secondaryClusterId),
       confirmed: backlog.confirmed,
       lagMs: backlog.oldestMs(),
-      isAwaited: this.#awaited > backlog.confirmed,
-    });
+      // The secondary first has to find a new active node.
+      isAwaited: this.#awaited > backlog.confirmed && this.#now() - this.#startedAt >= REGAIN_MS_MAX,
+    };
   }
 
-  /** A primary that cannot commit lets its lease lapse. If nobody may take over, it keeps the lease for its reads. */
-  #mayAsk(): boolean {
+  #silentMs(clusterId: string): number {
+    return ageMs(this.#parts.deps.env.clock, this.#answers.get(clusterId));
+  }
+
+  #silentGrantors(): readonly string[] {
+    return this.grantors().filter((id) => this.#silentMs(id) >= silenceMsMax(this.#parts.settings()));
+  }
+
+  #isActive(): boolean {
     const { deps, store } = this.#parts;
-    if (store.role() !== 'primary' || deps.leadership?.isCertain() === false) return false;
-    return !this.#commits.isStalled() || this.#arming.isFree || this.#holds.size > 0;
+    return store.role() === 'primary' && deps.leadership?.isCertain() !== false;
   }
 
-  /** A cluster that may have a permit is always a grantor. */
+  #lacksWitness(): boolean {
+    return this.client.view()?.state === 'unreachable';
+  }
+
+  #lacksOtherGrant(): boolean {
+    return this.#silentGrantors().some((id) => id !== this.#parts.settings().secondaryClusterId);
+  }
+
+  #whyLapsed(): string | undefined {
+    const { error } = this.renewer;
+    if (error === undefined || this.isWorthWaiting()) return undefined;
+    return this.client.view()?.state === 'ok' && error !== REASON.claimed ? error : REASON.lapsed(error);
+  }
+
+  #whyGated({ settings, isAwaited, lagMs }: ArmingFacts): string | undefined {
+    const { error } = this.renewer;
+    if (error === undefined || settings.mode !== 'on' || !isAwaited || lagMs < REGAIN_MS_MAX)
+      return undefined;
+    return this.#parts.guard.isWithinLoss(this.#awaited) ? undefined : REASON.gated(error);
+  }
+
+  #whyUnfit(): string | undefined {
+    if (this.#commits.isStalled()) return REASON.cannotCommit;
+    const cause = this.#parts.deps.whySiteUnfit?.();
+    if (cause !== undefined) return REASON.unfit(cause);
+    const isCutOff = !this.isWorthWaiting() && this.#lacksWitness() && this.#lacksOtherGrant();
+    return isCutOff ? REASON.noLease : undefined;
+  }
+
+  /** Rule 10: an unfit primary lets the delay of its secondary run, if that can take over. */
+  #yields(): boolean {
+    if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
+    const session = this.#designated();
+    if (!session?.connected) return !this.#usesPermit();
+    const isReady = session.failover?.obstacle === '' && session.failover.witnessError === '';
+    const isArmed = this.#arming.isStoredAtSecondary && (this.#isConfirmed || !this.#usesPermit());
+    return isReady && (isArmed || this.#commits.isStalled());
+  }
+
+  /** A secondary of 0.3.0 takes over only from the very write that its last heartbeat named. */
+  #usesPermit(): boolean {
+    return versionOf(this.#designated()?.software ?? '') === '0.3.0';
+  }
+
+  /** A cluster that may take over is always a grantor. */
   #isFree(): boolean {
     return this.#arming.isFree || !this.grantors().includes(this.#parts.settings().secondaryClusterId);
   }
@@ -292,16 +388,12 @@ export class PrimarySide implements LeaseWitness {
     return this.#parts.guard.promotable().includes(this.#parts.settings().secondaryClusterId);
   }
 
-  /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must have no permit. */
-  async #dropRivals(): Promise<void> {
-    const isDue = () =>
-      this.renewer.stamp !== undefined &&
-      this.#holds.size === 0 &&
-      (this.#arming.isFree || this.#isEnrolled());
-    if (this.#parts.settings().rivals.length === 0 || !isDue() || this.#commits.isStalled()) return;
-    await this.#parts.store.amend('primary', ({ autoFailover, ...row }) =>
-      autoFailover && isDue() ? { ...row, autoFailover: { ...autoFailover, rivals: [] } } : undefined,
-    );
+  /** Once the record has this epoch and these secondaries, any other cluster is promoted only by force. It must not be armed. */
+  readonly #mayDropRivals = (): boolean =>
+    this.renewer.stamp !== undefined && this.#holds.size === 0 && (this.#arming.isFree || this.#isEnrolled());
+
+  #designated(): SessionView | undefined {
+    return this.sessionOf(this.#parts.settings().secondaryClusterId);
   }
 
   #currentBacklog(): Backlog {
@@ -328,6 +420,7 @@ export class PrimarySide implements LeaseWitness {
     this.#isPolling = true;
     await this.renewer.poll().finally(() => {
       this.#isPolling = false;
+      this.#hasPolled = true;
     });
     this.client.checkWritesIfDue(this.#scope);
     if (this.renewer.error === REASON.conflict) this.#pollAt = 0;
@@ -335,30 +428,8 @@ export class PrimarySide implements LeaseWitness {
     guard.wake();
   }
 
-  /** After a promotion or a rejoin the designated secondary has a new ID. */
-  async #updateSecondaryId(): Promise<void> {
-    const { store, settings } = this.#parts;
-    const session = this.sessionOf(settings().secondaryClusterId);
-    if (!session?.connected || session.id === settings().secondary || this.#commits.isStalled()) return;
-    await store.amend('primary', ({ autoFailover, ...row }) =>
-      autoFailover?.secondaryClusterId === session.clusterId
-        ? { ...row, autoFailover: { ...autoFailover, secondary: session.id } }
-        : undefined,
-    );
-  }
-
-  /** An old disk, or a copy from a snapshot, may not know that automatic failover is on. */
   async #recoverSettings(): Promise<void> {
-    const { deps, store } = this.#parts;
-    const found = await this.client.read(this.signal);
-    if (found.kind !== 'ok' || found.record.settings.mode !== 'on') return;
-    const { settings, epoch } = found.record;
-    const isCurrent = epoch.counter >= deps.barrier.ledger.head().epoch.counter;
-    await store.amend('primary', (row) =>
-      row.autoFailover === undefined || (isCurrent && row.autoFailover.revision < settings.revision)
-        ? { ...row, autoFailover: settings }
-        : undefined,
-    );
+    if (!(await recoverSettings(this.#parts, this.client, this.signal))) return;
     this.run();
     await this.#poll();
   }

@@ -9,14 +9,13 @@ import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { failoverIn } from '../rows.ts';
-import { CLOCK_RATE_MAX } from '../safety/settings.ts';
 import type { WitnessClient } from './client.ts';
 import type { WitnessParts } from './parts.ts';
 import { type WitnessRecord, withClaim } from './record.ts';
 import type { SecondarySide } from './secondary-side.ts';
 import { afterPromotion, type FailoverSettings, withRivals } from './settings.ts';
 import { REASON, WITNESS_TEXT } from './texts.ts';
-import { BRIEF_MS_MAX, SWAP_ATTEMPTS_MAX } from './timing.ts';
+import { BRIEF_MS_MAX, leaseMsMax, SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { Claim } from './view.ts';
 
 export type PromotionRequest = {
@@ -55,12 +54,17 @@ export class WitnessedPromotion {
     return this.#isOverridden;
   }
 
+  /** Cluster IDs of the former primary's secondaries. */
+  get secondaries(): readonly string[] {
+    return this.#record?.secondaries ?? [];
+  }
+
   /** The new epoch must be higher. */
   get epochCounter(): number {
     return this.#record?.epoch.counter ?? 0;
   }
 
-  /** While the secondary still runs, so that a refusal leaves it its permit. */
+  /** While the secondary still runs, so that a refusal does not restart its delay. */
   async check(): Promise<void> {
     const { claim, primary, signal } = this.#request;
     if (claim !== undefined) return this.#mustHold(claim);
@@ -148,7 +152,7 @@ export class WitnessedPromotion {
     const { primary, signal } = this.#request;
     this.#record = record;
     if (this.#isInHistory(record) && (primary === 'demoted' || record.holder === clusterId())) return;
-    const waitMs = Math.ceil(record.settings.ttlMs * CLOCK_RATE_MAX);
+    const waitMs = leaseMsMax(record.settings);
     log.write('info', "the promotion waits for the end of the primary's lease at the witness", {
       wait_ms: waitMs,
     });

@@ -29,7 +29,8 @@ test('a primary renews over its own history and its own claim, and over nothing 
   const contested = withClaim(withClaim(RECORD, 'c', '1'), 'b', '2');
   const cases: readonly (readonly [WitnessRecord, Standing])[] = [
     [RECORD, 'renewable'],
-    [{ ...RECORD, term: 5 }, 'deposed'],
+    [{ ...RECORD, term: 5 }, 'renewable'],
+    [{ ...RECORD, holder: 'b', epoch: epoch(3, 'b'), term: 5 }, 'deposed'],
     [{ ...RECORD, epoch: epoch(3, 'c') }, 'superseded'],
     [withClaim({ ...RECORD, epoch: epoch(4, 'c') }, 'b', '1'), 'superseded'],
     [forked, 'forked'],

@@ -10,6 +10,9 @@ import type { FailoverSettings } from './settings.ts';
 
 const LABEL = 'holdfast witness v1';
 
+/** The WAL index that the designated secondary needs for a takeover. None is enough for `open`. */
+export type Position = number | 'open';
+
 export type WitnessRecord = {
   readonly setId: string;
   /** New with each write of an operator. Two sites that read the same ID use the same witness. */
@@ -23,6 +26,10 @@ export type WitnessRecord = {
   readonly term: number;
   /** Those of the last renewal, which lasts no longer than their `ttlMs`. */
   readonly settings: FailoverSettings;
+  /** Absent if a primary of 0.3.0 wrote the record. */
+  readonly required?: Position;
+  /** The holder renews only to serve what it still can, until the designated secondary claims. */
+  readonly unfit?: true | undefined;
   /** At most one for each cluster. The last one counts, and withdrawing it uncovers the one before. */
   readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
   /** A node of the holder wrote this just before its seal. The next renewal drops it. */
@@ -71,7 +78,13 @@ export function standingOf(record: WitnessRecord, { clusterId, epochs, term }: P
   const claim = record.claims.at(-1);
   if (claim !== undefined && claim.clusterId !== clusterId) return 'claimed';
   if (!isInHistory && claim === undefined) return 'forked';
+  // A former primary counts its own terms, in a witness that was restored from a backup.
+  if (record.holder !== clusterId) return 'renewable';
   return term !== undefined && record.term > term ? 'deposed' : 'renewable';
+}
+
+export function positionOf({ required = 'open', sealing }: WitnessRecord): Position {
+  return sealing ? 'open' : required;
 }
 
 export function withClaim(record: WitnessRecord, clusterId: string, attempt: string): WitnessRecord {

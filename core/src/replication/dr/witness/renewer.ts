@@ -12,38 +12,56 @@ import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import type { LeaseAsked } from '../primary/session-view.ts';
+import { PROMOTION_KEY, type Promotion } from '../rows.ts';
 import { leftMs, momentOf } from '../safety/quorum.ts';
 import type { Arming } from './arming.ts';
 import type { Found, Reading, WitnessClient } from './client.ts';
 import { proveActive } from './commit-check.ts';
+import { Continuity } from './continuity.ts';
 import type { WitnessParts } from './parts.ts';
-import { type Standing, standingOf, type WitnessRecord } from './record.ts';
+import { type Position, positionOf, type Standing, standingOf, type WitnessRecord } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
+import { ADVANCE_MS } from './timing.ts';
+
+/** The secondary reports a write within a few polls. */
+const STAMPS_MAX = 16;
 
 export type RenewerDeps = WitnessParts & {
   readonly client: WitnessClient;
   readonly arming: Arming;
   readonly signal: Signal;
   readonly mayRenew: () => boolean;
+  /** The grants alone do not hold the lease, or may soon not. */
+  readonly needsLease: () => boolean;
+  readonly isUnfit: () => boolean;
+  /** The highest WAL index that the designated secondary has confirmed. */
+  readonly confirmed: () => number;
+  readonly mayAdvance: () => boolean;
   readonly fence: (epoch: Epoch) => Promise<void>;
 };
 
 export class Renewer {
   readonly #deps: RenewerDeps;
   readonly #mutex = new Mutex();
+  readonly #continuity: Continuity;
+  /** Of the last writes, if all of them had a position. */
+  #armedStamps: readonly string[] = [];
   #term: number | undefined;
   #renewal: LeaseAsked | undefined;
   #written: Found | undefined;
   #record: WitnessRecord | undefined;
   #error: string | undefined;
-  /** Monotonic. */
+  /** Both are monotonic. */
+  #advanceAt = 0;
   #sealingUntil = Number.NEGATIVE_INFINITY;
 
   constructor(deps: RenewerDeps) {
     this.#deps = deps;
+    this.#continuity = new Continuity(deps.deps.env.clock);
   }
 
   /** Of this node's last write, until the record, the settings or the secondaries are known to have changed. */
@@ -51,6 +69,24 @@ export class Renewer {
     const written = this.#written;
     if (written?.record.secondaries.join() !== this.#deps.guard.promotable().join()) return undefined;
     return written.record.settings.revision === this.#deps.settings().revision ? written.stamp : undefined;
+  }
+
+  get armedStamps(): readonly string[] {
+    return this.#armedStamps;
+  }
+
+  /** The next poll has something to write. */
+  get isDue(): boolean {
+    const { arming, deps, needsLease, isUnfit, confirmed, mayAdvance } = this.#deps;
+    const { required, unfit } = this.#written?.record ?? {};
+    if (this.stamp === undefined || arming.intent !== 'armed' || typeof required !== 'number') return true;
+    if (needsLease() || isUnfit() || unfit) return true;
+    return mayAdvance() && confirmed() > required && deps.env.clock.monotonic() >= this.#advanceAt;
+  }
+
+  /** Call it often. */
+  watchLease(): void {
+    if ((this.#deps.guard.lease()?.remainingMs ?? 0) > 0) this.#continuity.noteHeld();
   }
 
   /** The last valid one that it saw. */
@@ -79,6 +115,7 @@ export class Renewer {
 
   noteSeal(): void {
     const { env, leadership } = this.#deps.deps;
+    this.#deps.arming.open();
     this.#sealingUntil = env.clock.monotonic() + (leadership?.electionMs() ?? 0);
   }
 
@@ -92,7 +129,7 @@ export class Renewer {
     return leftMs(deps.env.clock, this.#renewal, settings().ttlMs);
   }
 
-  /** Reads the record, and renews unless a permit rests on it. */
+  /** Reads the record, and renews if that is due. */
   poll(): Promise<void> {
     return this.#mutex.run(async () => {
       this.#error = await this.#poll();
@@ -130,19 +167,23 @@ export class Renewer {
   }
 
   async #poll(): Promise<string | undefined> {
-    const { client, arming, settings, clusterId, signal, mayRenew, fence } = this.#deps;
+    const { client, settings, clusterId, signal, mayRenew, fence } = this.#deps;
     const from = await client.read(signal);
     if (from.kind === 'unreachable') return from.error;
-    if (from.kind !== 'ok' || from.stamp !== this.#written?.stamp) this.#written = undefined;
+    if (from.kind !== 'ok' || from.stamp !== this.#written?.stamp) {
+      this.#written = undefined;
+      this.#armedStamps = [];
+    }
     if (from.kind !== 'ok') return from.error;
     this.#record = from.record;
     const standing = this.#standing(from);
     if (standing === 'superseded' && settings().mode === 'on') await fence(from.record.epoch);
     if (standing !== 'renewable') return REASON[standing];
     if (settings().primaryClusterId !== clusterId() && from.record.holder !== clusterId()) return REASON.copy;
-    if (!mayRenew() || (arming.isEngaged && this.stamp !== undefined)) return undefined;
+    if (!mayRenew() || !this.isDue) return undefined;
     const term = this.#term ?? (await this.#nextTerm(from));
-    return this.#write(from, { id: from.record.id, term, settings: settings() });
+    const error = await this.#write(from, { id: from.record.id, term, settings: settings() });
+    return error ?? (this.#deps.guard.mayWrite() ? undefined : REASON.probation);
   }
 
   #standing({ record }: Found): Standing {
@@ -155,9 +196,28 @@ export class Renewer {
   }
 
   async #nextTerm(from: Reading): Promise<number> {
-    await proveActive(this.#deps, 'primary', this.#deps.signal);
+    // An election may follow a promotion before the first lease is stored.
+    const assuredMs = from.kind === 'ok' && (await this.#succeeds(from)) ? this.#deps.settings().ttlMs : 0;
+    this.#continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, assuredMs));
     this.#term = undefined;
     return (from.kind === 'ok' ? from.record.term : 0) + 1;
+  }
+
+  /** A position holds only for the primary that wrote it, and under the same settings. */
+  #positionIn(from: Reading, { revision }: FailoverSettings): Position {
+    if (from.kind !== 'ok') return 'open';
+    const { holder, settings } = from.record;
+    return holder === this.#deps.clusterId() && settings.revision === revision
+      ? positionOf(from.record)
+      : 'open';
+  }
+
+  /** The first renewal after a promotion, which has waited out the former lease or followed a demotion. */
+  async #succeeds({ record }: Found): Promise<boolean> {
+    const { deps, clusterId, settings } = this.#deps;
+    if (record.claims.at(-1)?.clusterId === clusterId()) return true;
+    if (record.holder === clusterId() || !settings().rivals.includes(record.holder)) return false;
+    return (await deps.barrier.read((tx) => getJson<Promotion>(tx, PROMOTION_KEY)))?.planned === true;
   }
 
   /** Resolves with the error, if any. */
@@ -165,7 +225,8 @@ export class Renewer {
     from: Reading,
     fields: Pick<WitnessRecord, 'id' | 'term' | 'settings'>,
   ): Promise<string | undefined> {
-    const { client, arming, deps, guard, clusterId, signal } = this.#deps;
+    const { client, arming, deps, guard, clusterId, settings, confirmed, isUnfit, signal } = this.#deps;
+    const isFirst = settings().mode !== 'on' || (from.kind === 'ok' && (await this.#succeeds(from)));
     const epoch = deps.barrier.ledger.epochs().at(-1);
     assert(epoch !== undefined, 'a primary has an epoch');
     const ttlMs = fields.settings.mode === 'on' ? fields.settings.ttlMs : 0;
@@ -173,13 +234,23 @@ export class Renewer {
     this.#renewal &&= { ...this.#renewal, ttlMs: Math.min(this.#renewal.ttlMs, ttlMs) };
     this.#written = undefined;
     if (from.kind === 'ok' && from.record.sealing) this.noteSeal();
-    arming.beginRenewal();
+    const { position, landed } = arming.renewal(this.#positionIn(from, fields.settings), confirmed());
+    if (position === 'open') this.#armedStamps = [];
+    this.watchLease();
+    const run = this.#continuity.begin(from.kind === 'ok' ? from.stamp : undefined, ttlMs);
     const requested = momentOf(deps.env.clock);
     const record = { ...fields, epoch, holder: clusterId(), secondaries: guard.promotable(), claims: [] };
-    const result = await client.swap(from, record, signal);
-    arming.endRenewal(result.kind === 'ok');
+    const result = await client.swap(
+      from,
+      { ...record, required: position, unfit: isUnfit() || undefined },
+      signal,
+    );
     if (result.kind !== 'ok') return result.error;
-    this.#renewal = { ...requested, ttlMs };
+    landed();
+    run.landed(result.stamp);
+    if (isFirst || run.counts) this.#renewal = { ...requested, ttlMs };
+    if (position !== 'open') this.#armedStamps = [result.stamp, ...this.#armedStamps].slice(0, STAMPS_MAX);
+    this.#advanceAt = requested.monotonic + ADVANCE_MS;
     this.#term = fields.term;
     this.#written = result;
     this.#record = result.record;

@@ -2,43 +2,42 @@
  * Automatic failover on a secondary, from the start of its role to its stop (rules 6 and 7). Until it has settings it runs no task.
  *
  * Invariants
- *   -  The permit is in memory only, and ends with this role: a restart, an election or another primary leaves none.
- *   -  No grant leaves between the decision to claim and the end of that attempt.
+ *   -  What a heartbeat says of the arming is stored before the grant, or else the grant says that it is not.
+ *   -  A grant abandons a claim. None leaves while a claim is being written, or during the promotion.
  *   -  A commit precedes the first grant and every withdrawal. So neither comes from a deposed node, nor after a promotion whose
  *      commit only seemed to fail.
  */
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
+import { sameJson } from '../../../base/json.ts';
+import { Mutex } from '../../../base/mutex.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
+import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { reasonOf } from '../../skeleton/words.ts';
-import type { Moment } from '../primary/session-view.ts';
+import type { Granted } from '../protocol/heartbeat.ts';
 import { failoverIn } from '../rows.ts';
-import { momentOf } from '../safety/quorum.ts';
 import type { Found, Reading, WitnessClient } from './client.ts';
 import { proveActive } from './commit-check.ts';
-import type { FailoverReport, FailoverTerms } from './messages.ts';
+import { whyIneligible } from './eligibility.ts';
+import { type FailoverReport, type FailoverTerms, PERMITS } from './messages.ts';
 import type { WitnessParts } from './parts.ts';
 import { type WitnessRecord, withClaim, withoutClaim } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
+import { Silence } from './silence.ts';
 import { REASON } from './texts.ts';
-import { pollMs, TICK_MS } from './timing.ts';
+import { pollMs, silenceMsMax, TICK_MS } from './timing.ts';
 import type { Claim } from './view.ts';
 
 /** From a claim until the promotion stops this role. Nobody serves meanwhile. */
 const PROMOTION_MS_MAX = 60_000;
-
-/** `attempt` names the claims that were sent under this permit. */
-type Permitted = {
-  readonly kind: 'permitted';
-  readonly stamp: string;
-  readonly settings: FailoverSettings;
-  attempt?: string;
-};
+/** How long a grant waits for the arming to be stored. */
+const STORE_MS_MAX = 500;
+const DISARMED = { armedRevision: undefined, armedRecovery: undefined } as const;
 
 type State =
-  | { readonly kind: 'unpermitted'; readonly reason: string }
-  | Permitted
+  /** The claim of `attempt` may have landed. `time` is Unix time in ms. */
+  | { readonly kind: 'watching'; readonly attempt?: { readonly id: string; readonly time: number } }
   | { readonly kind: 'claiming' }
   | { readonly kind: 'promoting'; readonly claim: Claim; readonly record: WitnessRecord };
 
@@ -46,22 +45,36 @@ export class SecondarySide {
   readonly #parts: WitnessParts;
   readonly #client: WitnessClient;
   readonly #scope: Scope;
-  #state: State = { kind: 'unpermitted', reason: REASON.noHeartbeat };
-  /** With what has been reported about the silence since then. */
-  #lastGrant: (Moment & { reported?: 'obstacle' | 'failover' }) | undefined;
+  readonly #silence: Silence;
+  /** The write for a heartbeat may outlast its connection. */
+  readonly #storing = new Mutex();
+  /** Such a write that changes only the arming is running. */
+  #isArming = false;
+  #state: State = { kind: 'watching' };
+  /** Unix time in ms, with what has been reported about the silence since then. Undefined if that silence is no outage. */
+  #lastGrant: { readonly time: number; reported?: 'obstacle' | 'failover' } | undefined;
+  /** Both are those of the last heartbeat. */
+  #permit = '';
+  #reason: string = REASON.disarmed;
+  /** The last response of the witness. */
+  #reading: Reading | undefined;
   #recordId = '';
   #seen: Omit<FailoverReport, 'obstacle'> = { recordId: '', stamp: '', witnessError: '' };
   /** A probe that found a flaw is repeated only when an operator sets up the record again. */
   #probed: { readonly recordId: string; readonly flaw: string } | undefined;
   #hasCommitted = false;
   #isRunning = false;
-  /** Monotonic. */
+  /** Both are monotonic. */
+  #primaryUnfitUntil = 0;
   #polledAt = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: WitnessParts, client: WitnessClient, scope: Scope) {
+  constructor(parts: WitnessParts, client: WitnessClient, scope: Scope, lastContact: number | undefined) {
+    const { clock } = parts.deps.env;
     this.#parts = parts;
     this.#client = client;
     this.#scope = scope;
+    this.#silence = new Silence(clock);
+    if (this.#isArmed()) this.#lastGrant = { time: lastContact ?? clock.now() };
   }
 
   get signal(): Signal {
@@ -80,27 +93,30 @@ export class SecondarySide {
   }
 
   /** For each pong. Resolves with whether this cluster may grant. */
-  async heard(terms: FailoverTerms | undefined): Promise<boolean> {
+  async heard(terms: FailoverTerms | undefined): Promise<Granted> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
-    if (!this.#isClaiming()) await this.#storeSettings(terms?.settings);
+    this.#silence.heard();
+    const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
-    if (terms === undefined) this.forget(REASON.off);
+    this.#primaryUnfitUntil = terms?.isUnfit ? this.#now() + terms.settings.delayMs : 0;
     if (!terms?.isAsking) return true;
-    const { permit, reason, settings, recordId } = terms;
-    const isNewPermit = permit !== '' && permit !== this.#seen.stamp;
+    const { permit, reason, recordId } = terms;
+    const isNewPermit = permit !== this.#permit && permit !== this.#seen.stamp;
     if (isNewPermit || recordId !== this.#recordId) this.#polledAt = Number.NEGATIVE_INFINITY;
-    this.#recordId = recordId;
-    this.#lastGrant = momentOf(deps.env.clock);
-    this.#state =
-      permit === '' ? { kind: 'unpermitted', reason } : { kind: 'permitted', stamp: permit, settings };
-    return true;
+    [this.#recordId, this.#permit] = [recordId, permit];
+    // The first heartbeat of a connection still calls this cluster absent.
+    this.#reason = reason === REASON.absent ? REASON.disarmed : reason;
+    this.#lastGrant = { time: deps.env.clock.now() };
+    this.#silence.restart();
+    this.#state = { kind: 'watching' };
+    return isStored || 'unstored';
   }
 
-  /** The silence that follows is no outage. */
-  forget(reason: string): void {
+  /** The silence that follows is no outage. Undefined if there is nothing to store. */
+  disarm(reason: string): Promise<void> | undefined {
     this.#lastGrant = undefined;
-    if (!this.#isClaiming()) this.#state = { kind: 'unpermitted', reason };
+    return this.#storeDisarmed(reason);
   }
 
   /** For each ping. */
@@ -110,7 +126,17 @@ export class SecondarySide {
 
   whyNotArmed(): string | undefined {
     if (this.#isClaiming()) return undefined;
-    return this.isDesignated() && this.#state.kind === 'unpermitted' ? this.#state.reason : this.#obstacle();
+    const reason = this.#whyNoClaim();
+    if (!this.isDesignated()) return reason;
+    if (this.#now() >= this.#silence.outageAt(this.#parts.settings())) return this.#withRemedy(reason);
+    const advice = this.#now() < this.#primaryUnfitUntil ? this.#withRemedy(reason) : undefined;
+    return advice === undefined ? reason : REASON.besideUnfit(advice);
+  }
+
+  #withRemedy(reason: string | undefined): string | undefined {
+    const error = this.#parts.settings().mode === 'on' ? this.#client.view()?.error : undefined;
+    if (error === undefined) return reason && REASON.byHand(reason);
+    return REASON.withoutWitness(reason === undefined || reason === error ? error : `${reason}; ${error}`);
   }
 
   isDesignated(): boolean {
@@ -127,10 +153,78 @@ export class SecondarySide {
     return this.#state.kind === 'claiming' || this.#state.kind === 'promoting';
   }
 
+  #isArmed(): boolean {
+    const { armedRevision, revision } = this.#parts.settings();
+    return armedRevision === revision && !this.#wasRecovered();
+  }
+
+  #wasRecovered(): boolean {
+    const { armedRevision, armedRecovery } = this.#parts.settings();
+    return armedRevision !== undefined && armedRecovery !== this.#lastRecovery();
+  }
+
+  #lastRecovery(): number | undefined {
+    return this.#parts.deps.raft?.lastRecovery() || undefined;
+  }
+
+  #whyNoClaim(): string | undefined {
+    const { deps, store, settings, clusterId } = this.#parts;
+    const [reading, row, { ledger }] = [this.#reading, store.row(), deps.barrier];
+    if (!this.isDesignated()) return REASON.notDesignated;
+    if (!this.#isArmed()) return this.#wasRecovered() ? REASON.recovered : this.#reason;
+    if (reading?.kind !== 'ok') return reading?.error ?? (this.#seen.witnessError || REASON.unread);
+    const claimant = {
+      clusterId: clusterId(),
+      primaryClusterId: row.mode === 'secondary' ? row.link?.primaryClusterId : undefined,
+      settings: settings(),
+      epochIds: ledger.epochs().map(({ id }) => id),
+      durable: durableIndex(ledger),
+      hasPermit: this.#permit === this.#silence.stamp,
+    };
+    return whyIneligible(reading.record, claimant) ?? this.#obstacle();
+  }
+
+  #settingsUnder({ settings, isAsking, permit }: FailoverTerms): FailoverSettings {
+    const { armedRevision, armedRecovery } = this.#parts.settings();
+    if (permit === PERMITS.unchanged || (permit === PERMITS.open && !isAsking))
+      return { ...settings, armedRevision, armedRecovery };
+    return permit === PERMITS.open
+      ? settings
+      : { ...settings, armedRevision: settings.revision, armedRecovery: this.#lastRecovery() };
+  }
+
+  #storeDisarmed(reason: string): Promise<void> | undefined {
+    this.#reason = reason;
+    if (!this.#isArmed()) return undefined;
+    return this.#parts.store.amend(
+      'secondary',
+      ({ autoFailover, ...row }) =>
+        autoFailover && { ...row, autoFailover: { ...autoFailover, ...DISARMED } },
+    );
+  }
+
   #obstacle(): string | undefined {
     const { store, observer } = this.#parts;
     if (!this.isDesignated()) return REASON.notDesignated;
     return store.role() === 'secondary' ? observer.failoverObstacle() : REASON.notFollowing;
+  }
+
+  /** Resolves with whether `terms` are stored. The arming alone must not cost the primary its lease while the disks here hang or are full. */
+  async #store(terms: FailoverTerms | undefined): Promise<boolean> {
+    const { deps, settings } = this.#parts;
+    const store = () => this.#storing.run(() => this.#storeSettings(terms && this.#settingsUnder(terms)));
+    const mayDefer =
+      terms?.takesUnstored && this.#hasCommitted && sameJson(terms.settings, { ...settings(), ...DISARMED });
+    if (mayDefer && this.#isArming) return false;
+    if (!mayDefer || sameJson(this.#settingsUnder(terms), settings())) return store().then(() => true);
+    this.#isArming = true;
+    const stored = store().finally(() => {
+      this.#isArming = false;
+    });
+    return withDeadline(deps.env.timers, STORE_MS_MAX, 'timed out', () => stored).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #storeSettings(autoFailover: FailoverSettings | undefined): Promise<void> {
@@ -144,29 +238,22 @@ export class SecondarySide {
     this.start();
   }
 
-  /** The monotonic time at which the silence of the primary becomes an outage. */
-  #outageAt(): number {
-    const { delayMs } = this.#state.kind === 'permitted' ? this.#state.settings : this.#parts.settings();
-    return (this.#lastGrant?.monotonic ?? Number.POSITIVE_INFINITY) + delayMs;
-  }
-
   #isPollDue(): boolean {
     const settings = this.#parts.settings();
     if (settings.mode === 'off') return this.#recordId !== this.#seen.recordId;
-    const [now, outageAt] = [this.#now(), this.#outageAt()];
-    return now >= this.#polledAt + pollMs(settings) || (this.#polledAt < outageAt && outageAt <= now);
+    const silence = this.#silence;
+    const times = [this.#polledAt + pollMs(settings), silence.claimAt(settings), silence.promoteAt(settings)];
+    return times.some((time, at) => (at === 0 || this.#polledAt < time) && time <= this.#now());
   }
 
   async #poll(): Promise<void> {
     const [before, recordId] = [this.#state, this.#recordId];
     this.#polledAt = this.#now();
     const reading = await this.#client.read(this.signal);
-    // A permit that arrived during the read may be newer than the record.
-    if (this.#state === before) {
-      if (before.kind === 'permitted' && isVoid(before, reading))
-        this.#state = { kind: 'unpermitted', reason: reading.kind === 'ok' ? REASON.voided : reading.error };
-      if (this.#now() >= this.#outageAt()) await this.#onOutage(reading);
-    }
+    if (reading.kind !== 'unreachable') this.#reading = reading;
+    if (!this.#isOwnClaim(reading)) this.#silence.note(reading);
+    // A heartbeat that arrived during the read may be newer than the record.
+    if (this.#state === before && this.isDesignated()) await this.#onSilence(reading);
     if (reading.kind === 'ok') await this.#withdraw(reading);
     const stamp = reading.kind === 'ok' ? reading.stamp : this.#seen.stamp;
     this.#seen = {
@@ -188,18 +275,35 @@ export class SecondarySide {
     return this.#probed.flaw;
   }
 
-  async #onOutage(reading: Reading): Promise<void> {
+  #isOwnClaim(reading: Reading): boolean {
+    const attempt = this.#state.kind === 'watching' ? this.#state.attempt : undefined;
+    return (
+      attempt !== undefined && reading.kind === 'ok' && reading.record.claims.at(-1)?.attempt === attempt.id
+    );
+  }
+
+  async #onSilence(reading: Reading): Promise<void> {
+    const [settings, silence, now] = [this.#parts.settings(), this.#silence, this.#now()];
+    const refusal = this.#whyNoClaim();
+    // The primary must be able to renew again.
+    if (refusal !== undefined) this.#state = { kind: 'watching' };
+    else if (reading.kind === 'ok' && settings.mode === 'on' && now >= silence.claimAt(settings))
+      return this.#claim(reading);
+    const obstacle = refusal ?? (reading.kind === 'ok' ? undefined : reading.error);
+    const linkLostAt = silence.grantedAt + settings.delayMs;
+    if (now >= (obstacle === undefined ? silence.outageAt(settings) : linkLostAt))
+      this.#reportOutage(obstacle);
+    else if (silence.renewedAt >= linkLostAt) this.#reportOutage(REASON.renewing);
+    // A backup of the witness may bring the position back.
+    const isOpen = this.#reading?.kind === 'ok' && this.#reading.record.required === 'open';
+    if (isOpen && this.#isArmed() && now - silence.grantedAt >= silenceMsMax(settings))
+      await this.#storeDisarmed(REASON.voided);
+  }
+
+  #reportOutage(obstacle: string | undefined): void {
     const { observer, report, settings } = this.#parts;
-    const [state, lastGrant] = [this.#state, this.#lastGrant];
-    if (lastGrant === undefined || !this.isDesignated()) return;
-    const obstacle = this.whyNotArmed() ?? (reading.kind === 'ok' ? undefined : reading.error);
-    if (
-      obstacle === undefined &&
-      reading.kind === 'ok' &&
-      state.kind === 'permitted' &&
-      state.settings.mode === 'on'
-    )
-      return this.#claim(state, reading, lastGrant);
+    const lastGrant = this.#lastGrant;
+    if (lastGrant === undefined) return;
     const outcome = obstacle === undefined ? 'failover' : 'obstacle';
     if (lastGrant.reported === outcome || lastGrant.reported === 'failover') return;
     lastGrant.reported = outcome;
@@ -212,24 +316,33 @@ export class SecondarySide {
       );
   }
 
-  async #claim(permit: Permitted, from: Found, lastGrant: Moment): Promise<void> {
-    const { deps, clusterId } = this.#parts;
-    if (deps.leadership?.isCertain() === false) return;
-    permit.attempt ??= uuid(deps.env.entropy);
-    this.#state = { kind: 'claiming' };
-    const result = await this.#client.swap(
-      from,
-      withClaim(from.record, clusterId(), permit.attempt),
-      this.signal,
-    );
-    if (result.kind !== 'ok') {
-      // The next read shows who won. A grant before that replaces the permit, and so abandons the attempt.
-      this.#state = permit;
-      return;
+  async #claim(from: Found): Promise<void> {
+    const { deps, clusterId, settings } = this.#parts;
+    const { clock, entropy } = deps.env;
+    if (deps.leadership?.isCertain() === false || this.#state.kind !== 'watching') return;
+    let { record } = from;
+    let { attempt } = this.#state;
+    if (attempt === undefined || !this.#isOwnClaim(from)) {
+      attempt = { id: attempt?.id ?? uuid(entropy), time: clock.now() };
+      this.#state = { kind: 'claiming' };
+      const result = await this.#client.swap(from, withClaim(record, clusterId(), attempt.id), this.signal);
+      this.#state = { kind: 'watching', attempt };
+      this.#silence.claimed();
+      // The next read shows who won. An unfit primary renews as often as this node polls, and must not win every time.
+      if (result.kind === 'conflict') this.#polledAt = Number.NEGATIVE_INFINITY;
+      if (result.kind !== 'ok') return;
+      ({ record } = result);
     }
-    const { delayMs, maxLossMs } = permit.settings;
-    const claim = { lastGrant: lastGrant.time, claimed: deps.env.clock.now(), delayMs, maxLossMs };
-    this.#state = { kind: 'promoting', claim, record: result.record };
+    if (this.#now() < this.#silence.promoteAt(record.settings) || !this.#isArmed()) return;
+    const { delayMs, maxLossMs } = settings();
+    const claim = {
+      lastGrant: this.#lastGrant?.time ?? attempt.time,
+      claimed: attempt.time,
+      delayMs,
+      maxLossMs,
+      ...(record.unfit && { isUnfit: record.unfit }),
+    };
+    this.#state = { kind: 'promoting', claim, record };
     await this.#promote(claim);
   }
 
@@ -240,17 +353,21 @@ export class SecondarySide {
       orAborted(observer.failOver(claim), this.signal),
     ).then(() => 'it did not start', reasonOf);
     if (this.signal.aborted) throw this.signal.reason;
-    this.#state = { kind: 'unpermitted', reason: REASON.abandoned(failure) };
-    this.#lastGrant = undefined;
+    this.#state = { kind: 'watching' };
+    this.#silence.restart();
     this.#polledAt = Number.NEGATIVE_INFINITY;
-    report('auto-failover-abandoned', 'error', `Automatic failover was abandoned: ${this.#state.reason}.`);
+    report(
+      'auto-failover-abandoned',
+      'error',
+      `Automatic failover was abandoned: ${REASON.abandoned(failure)}.`,
+    );
   }
 
   /** Rule 7: takes back a claim of this cluster that no attempt is using. */
   async #withdraw(from: Found): Promise<void> {
     const { clusterId, report } = this.#parts;
     const own = from.record.claims.find((claim) => claim.clusterId === clusterId());
-    if (own === undefined || (this.#state.kind === 'permitted' && this.#state.attempt === own.attempt))
+    if (own === undefined || (this.#state.kind === 'watching' && this.#state.attempt?.id === own.attempt))
       return;
     await proveActive(this.#parts, 'secondary', this.signal);
     const result = await this.#client.swap(from, withoutClaim(from.record, clusterId()), this.signal);
@@ -261,13 +378,6 @@ export class SecondarySide {
   #now(): number {
     return this.#parts.deps.env.clock.monotonic();
   }
-}
-
-/** Any write voids a permit, except a claim under it whose response was lost. */
-function isVoid(permit: Permitted, reading: Reading): boolean {
-  if (reading.kind !== 'ok') return reading.kind !== 'unreachable';
-  const isOwnClaim = permit.attempt !== undefined && reading.record.claims.at(-1)?.attempt === permit.attempt;
-  return reading.stamp !== permit.stamp && !isOwnClaim;
 }
 
 function errorOf(reading: Reading, recordId: string): string {

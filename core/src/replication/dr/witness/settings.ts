@@ -38,6 +38,13 @@ export type FailoverSettings = Chosen & {
   readonly isTtlChosen: boolean;
   /** Cluster IDs whose grants the lease needs until the next renewal, enrolled or not. On a secondary: its primary's grantors. */
   readonly rivals: readonly string[];
+  /**
+   * On the designated secondary: the primary has armed it under this revision. A node of 0.3.0 drops the field before it answers a
+   * heartbeat, so that answer frees the primary too.
+   */
+  readonly armedRevision?: number | undefined;
+  /** The last Raft recovery before that, if any. A later one may have taken the data back, and so disarms. */
+  readonly armedRecovery?: number | undefined;
 };
 
 const DURATION_MS_MAX = 30 * 24 * 3_600_000;
@@ -87,6 +94,8 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
       secondaryClusterId: before.primaryClusterId,
     }),
     primaryClusterId: clusterId,
+    armedRevision: undefined,
+    armedRecovery: undefined,
     revision: before.revision + 1,
   };
 }

@@ -2,6 +2,10 @@
 import { utc } from '../../skeleton/words.ts';
 
 const RECREATE = 'write "mode" again while the secondaries are connected';
+const SUSPEND =
+  'To serve here, make sure that every other cluster is stopped, then run "holdfast operator dr safety -suspend"';
+const FAIL_OVER =
+  'If the secondary does not take over, stop the primary and run "holdfast operator dr failover" on the secondary, with -without-witness if the witness is down';
 
 /** Why the pair is not armed. */
 export const REASON = {
@@ -12,7 +16,7 @@ export const REASON = {
   suspended: 'the write lease is suspended',
   notPrimary: 'the primary is fenced or demoted',
   notRunning: 'replication is not running on this node',
-  cannotCommit: 'the primary cannot write to its storage',
+  cannotCommit: `the primary cannot write to its storage. ${FAIL_OVER}`,
   nodeSealing: 'a node of the primary was just sealed',
   copy: `this cluster is a restored copy of the primary: ${RECREATE}`,
 
@@ -23,7 +27,14 @@ export const REASON = {
   invalid: `the record in the witness was not written by this replication set: ${RECREATE}`,
   otherWitness: "its witness does not have the primary's record: both clusters must use the same witness",
   conflict: 'the record in the witness was changed concurrently',
-  unrenewed: 'the primary has not yet renewed its lease at the witness',
+  probation:
+    'the write lease had lapsed, so the primary renews at the witness for one "ttl" before it serves',
+  lapsed: (why: string) => `${why}, and the write lease has lapsed. ${SUSPEND}`,
+  gated: (why: string) =>
+    `${why}, and the designated secondary stores nothing, so writes beyond "max_loss" fail. ${SUSPEND}`,
+  noLease: `the primary reaches neither the witness nor all of its secondaries. ${SUSPEND}`,
+  unfit: (cause: string) => `no node of the primary can serve clients (${cause}). ${FAIL_OVER}`,
+  undecided: (why: string) => `${why}; it may still take over if this primary fails`,
   superseded: 'the witness names a newer primary',
   claimed: 'a secondary has claimed the primary role at the witness',
   forked: `the witness names a primary whose epoch this cluster does not know: stop that cluster, then ${RECREATE}`,
@@ -32,7 +43,6 @@ export const REASON = {
   absent: 'the designated secondary is not connected',
   unenrolled:
     'the designated secondary was revoked or has not rejoined: let it follow this primary, or write "secondary" to designate a new or rebuilt one',
-  otherAbsent: 'another secondary does not grant the write lease',
   behind: 'the designated secondary has not caught up',
   lagging: 'the designated secondary lags too far behind for "max_loss"',
   unready: (why: string) => `the designated secondary is not ready: ${why}`,
@@ -41,8 +51,18 @@ export const REASON = {
 
   notDesignated: 'this cluster is not the designated secondary',
   notFollowing: 'this cluster is syncing, or another one was promoted',
-  noHeartbeat:
-    'this node has had no heartbeat from the primary since it became active, so it may lack writes',
+  disarmed: 'the primary had not armed this cluster at its last heartbeat, so this cluster may lack writes',
+  recovered:
+    'this cluster was recovered with peers.json after the primary had armed it, so it may lack writes',
+  besideUnfit: (why: string) => `the primary cannot serve clients, and ${why}`,
+  unread: 'this node has not yet read the record in the witness',
+  otherHolder: 'the witness names another primary than the one that this cluster follows',
+  outdated: (index: number) =>
+    `this cluster lacks WAL entry ${index}, which the witness requires: it may have started from an old disk`,
+  renewing: 'the primary still renews its write lease at the witness',
+  byHand: (why: string) => `${why}. If the primary is lost, run "holdfast operator dr failover" here`,
+  withoutWitness: (why: string) =>
+    `${why}. To serve here, make sure that the primary is stopped, then run "holdfast operator dr failover -without-witness"`,
   voided:
     'the primary has disarmed at the witness since its last heartbeat: it may be serving, or an operator may have sealed it on purpose, and this cluster may lack writes',
   abandoned: (why: string) => `the promotion failed (${why})`,

@@ -1,5 +1,6 @@
-/** The intervals of the protocol. None of them bears on safety, only on how soon a side reacts. */
+/** The intervals of the protocol. Only `leaseMsMax` and `RESTORE_MS_MIN` bear on who may serve. */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
+import { CLOCK_RATE_MAX } from '../safety/settings.ts';
 import type { FailoverSettings } from './settings.ts';
 
 /** Between two looks of a side at its timers. */
@@ -14,6 +15,15 @@ export const ANSWER_MS_MAX: number = 5 * HEARTBEAT_MS;
 export const BRIEF_MS_MAX = 500;
 /** Each conflict is a renewal, and those are much further apart than a read and a swap. */
 export const SWAP_ATTEMPTS_MAX = 5;
+/** A witness that is restored from a backup is unavailable for at least this long, plus the timeout of a call. */
+export const RESTORE_MS_MIN = 3000;
+/** Between two advances of the required position. A secondary's disk image that lacks less than this passes for current. */
+export const ADVANCE_MS = 10_000;
+
+/** The longest that a lease can last on the clock of another site. */
+export function leaseMsMax({ ttlMs }: Pick<FailoverSettings, 'ttlMs'>): number {
+  return Math.ceil(ttlMs * CLOCK_RATE_MAX);
+}
 
 /** After this much silence a secondary looks for another active node, which needs its grant before the delay ends. */
 export function redialMs({ delayMs }: FailoverSettings): number {
@@ -25,12 +35,17 @@ export function pollMs({ ttlMs }: FailoverSettings): number {
   return Math.min(2000, ttlMs / 4);
 }
 
-/** Rule 5. Half of the shortest lease would pass between any two heartbeats. */
+/** Within this time a running secondary withdraws a claim that a copy of it has made. */
+export function objectionMs(settings: FailoverSettings): number {
+  return pollMs(settings) + HEARTBEAT_MS;
+}
+
+/** After this long without a grant the primary renews. Half of the shortest lease would pass between any two heartbeats. */
 export function silenceMsMax({ ttlMs }: FailoverSettings): number {
   return Math.max(ttlMs / 2, 1.4 * HEARTBEAT_MS);
 }
 
-/** Rule 5. */
+/** The pair does not arm with more lag. */
 export function lagMsMax({ maxLossMs }: FailoverSettings): number {
   return Math.max(maxLossMs / 2, LAG_MS_MIN);
 }

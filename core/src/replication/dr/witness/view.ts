@@ -16,7 +16,7 @@ export type WitnessView = {
 
 export type FailoverView = {
   readonly settings: FailoverSettings;
-  /** The designated secondary holds a valid permit. In observe mode it only records what it would do with it. */
+  /** The designated secondary is known to be eligible. In observe mode it only records what it would do. */
   readonly armed: boolean;
   /** Empty when armed. */
   readonly reason: string;
@@ -25,7 +25,7 @@ export type FailoverView = {
   readonly isDesignated: boolean;
   /** Undefined without a `witness` block. */
   readonly witness: WitnessView | undefined;
-  /** On a primary: why the designated secondary cannot use the witness. A permit stays valid meanwhile. */
+  /** On a primary: why the designated secondary cannot use the witness. The pair stays armed meanwhile. */
   readonly secondaryWitnessError: string | undefined;
 };
 
@@ -35,6 +35,8 @@ export type Claim = {
   readonly claimed: number;
   readonly delayMs: number;
   readonly maxLossMs: number;
+  /** The primary had asked for it. */
+  readonly isUnfit?: true;
 };
 
 /** The primary was silent for `delay`. Without an `obstacle` this cluster would have promoted itself. */

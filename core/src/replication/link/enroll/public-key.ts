@@ -19,17 +19,17 @@ export async function generateKeyPair(store: Store, key: string, crypto: Crypto)
   await store.transact(async (tx) => {
     putJson(tx, key, storeKeyPair(pair));
   });
-  return encoded(pair);
+  return encodePublicKey(pair.publicKey);
 }
 
 /** The stored public key, or a new one. */
 export async function publicKeyOf(store: Store, key: string, crypto: Crypto): Promise<string> {
   const pair = await store.read((tx) => loadKeyPair(tx, key));
-  return pair === undefined ? generateKeyPair(store, key, crypto) : encoded(pair);
+  return pair === undefined ? generateKeyPair(store, key, crypto) : encodePublicKey(pair.publicKey);
 }
 
-function encoded(pair: KeyPair): string {
-  return toBase64(concat(Uint8Array.of(VERSION), pair.publicKey));
+export function encodePublicKey(publicKey: Bytes): string {
+  return toBase64(concat(Uint8Array.of(VERSION), publicKey));
 }
 
 export async function loadKeyPair(tx: ReadTx, key: string): Promise<KeyPair | undefined> {

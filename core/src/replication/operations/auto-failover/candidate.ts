@@ -3,13 +3,13 @@
  * before the failure: the readiness checks, and the agreement on the credentials with which that primary will rejoin.
  */
 
-import type { Check } from '@holdfast/api/failover';
+import type { Check, CheckName } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
-import type { Link } from '../../dr/rows.ts';
+import { failoverIn, type Link } from '../../dr/rows.ts';
 import { loadAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { selfOf } from '../facts/peers.ts';
@@ -20,6 +20,10 @@ import { follows } from '../workflows/steps.ts';
 import { prepareAgreement } from '../workflows/switchover.ts';
 import { readRecords } from './records.ts';
 
+/** The routine probe of the host would show the repair of these only after a minute. */
+const REPROBED: readonly CheckName[] = ['audit', 'disk', 'storage'];
+const REPROBE_MS = 3000;
+
 /** What is known since this role started. */
 type Knowledge = {
   failed?: readonly Check[] | undefined;
@@ -28,6 +32,8 @@ type Knowledge = {
   observed?: string;
   agreementError?: string;
   wasFollowing?: boolean;
+  /** Monotonic. */
+  reprobeAt?: number;
 };
 
 export class Candidate {
@@ -69,7 +75,9 @@ export class Candidate {
     if (failed === undefined) return 'its readiness has not been checked yet';
     const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
     if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
-    if (agreed !== undefined) return undefined;
+    // The pair arms only after an agreement, which is stored. An unfit primary may be unable to repeat it.
+    const isArmed = failoverIn(this.#dr.state.row())?.armedRevision !== undefined;
+    if (agreed !== undefined || isArmed || !follows(this.#dr)) return undefined;
     return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
   }
 
@@ -84,8 +92,12 @@ export class Candidate {
       if (!this.#isDesignated()) return;
       const { wasFollowing } = known;
       known.wasFollowing = follows(this.#dr);
+      const now = this.#dr.deps.env.clock.monotonic();
+      const isDue =
+        now >= (known.reprobeAt ?? now) && known.failed?.some(({ name }) => REPROBED.includes(name));
+      if (isDue) known.reprobeAt = now + REPROBE_MS;
       // A manual promotion probes the host first. Here the delay has time for that.
-      if (wasFollowing && !known.wasFollowing) await this.#readiness.host.probeNow();
+      if (isDue || (wasFollowing && !known.wasFollowing)) await this.#readiness.host.probeNow();
       ({ checks } = await this.#readiness.refreshed());
     } finally {
       known.failed = checks?.filter(({ state }) => state === 'stop');

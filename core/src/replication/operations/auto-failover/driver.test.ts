@@ -110,10 +110,8 @@ test('the report of an automatic failover has its cause, timeline and loss bound
     report.text('data.text'),
     /automatically.*Cause.*may be valid again.*Timeline.*claimed.*promoted/s,
   );
-  assert.match(
-    report.text('data.next'),
-    /follows this cluster by itself.*dr follow" on .*c\.test.*auto-failover resume/,
-  );
+  assert.match(report.text('data.next'), /follows this cluster by itself.*auto-failover resume/);
+  assert.doesNotMatch(report.text('data.next'), /dr follow" on/);
   assert.partialDeepStrictEqual(await stateOf(b), { armed: false, last_failover: { epoch: 2, report: 1 } });
   assert.ok(
     (await b.read(`${DR}/events`)).rows('data.events', 'kind', 'level').includes('failover-done warn'),

@@ -1,6 +1,6 @@
 /**
  * Automatic failover as operators see it. `dr/witness/` decides when a promotion is safe. This side decides whether the cluster
- * is ready (candidate.ts), runs the `failover` workflow, and brings the old primary back (rejoiner.ts).
+ * is ready (candidate.ts), runs the `failover` workflow, and brings the other clusters back (rejoiner.ts).
  */
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
@@ -10,6 +10,7 @@ import type { Dr } from '../../dr/dr.ts';
 import type { SettingsChange } from '../../dr/witness/settings.ts';
 import type { Claim, Outage } from '../../dr/witness/view.ts';
 import { utc } from '../../skeleton/words.ts';
+import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { otherOf } from '../facts/peers.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { nameOf } from '../facts/words.ts';
@@ -28,17 +29,19 @@ export class FailoverDriver {
   readonly #candidate: Candidate;
   readonly #rejoiner: Rejoiner;
 
-  constructor(dr: Dr, readiness: ReadinessChecker, run: RunWorkflow) {
+  constructor(dr: Dr, readiness: ReadinessChecker, peers: PeerRegistry, run: RunWorkflow) {
     this.#dr = dr;
     this.#run = run;
     this.#tasks = new Tasks(dr.deps.env);
     this.#candidate = new Candidate(dr, readiness);
-    this.#rejoiner = new Rejoiner(dr, run);
+    this.#rejoiner = new Rejoiner(dr, peers, run);
   }
 
   start(sealed: Signal): void {
-    if (this.#dr.deps.witness === undefined) return;
-    for (const part of [this.#tasks, this.#candidate, this.#rejoiner]) part.start(sealed);
+    if (this.#dr.deps.witness !== undefined)
+      for (const part of [this.#tasks, this.#candidate]) part.start(sealed);
+    // Only the pair needs a witness.
+    this.#rejoiner.start(sealed);
   }
 
   async stop(): Promise<void> {
@@ -59,7 +62,7 @@ export class FailoverDriver {
   async status(): Promise<AutoFailoverStatus> {
     const records = await readRecords(this.#dr);
     const view = this.#dr.witness.view();
-    return statusOf(view, records, view.witness === undefined ? null : this.#rejoiner.status());
+    return statusOf(view, records, this.#rejoiner.status());
   }
 
   /** What the DR status and the topologies add. */

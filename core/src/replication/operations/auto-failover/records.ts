@@ -4,6 +4,7 @@ import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
+import { lastPromotion } from '../facts/former-primary.ts';
 
 export type Records = {
   readonly lastFailover: LastFailover | null;
@@ -19,6 +20,13 @@ const NONE: Records = { lastFailover: null, observations: [] };
 /** Empty during an initial sync, at whose end the barrier closes for a moment. */
 export async function readRecords(dr: DrContext): Promise<Records> {
   return dr.state.role() === 'bootstrapping' ? NONE : dr.deps.barrier.read((tx) => load(dr, tx));
+}
+
+/** The automatic failover that made this cluster the primary. Undefined after a manual promotion. */
+export async function currentFailover(dr: DrContext): Promise<LastFailover | undefined> {
+  const { lastFailover } = await readRecords(dr);
+  const promotion = await dr.deps.barrier.read(lastPromotion);
+  return lastFailover !== null && lastFailover.epoch === promotion?.epoch.counter ? lastFailover : undefined;
 }
 
 export async function saveLastFailover(dr: DrContext, tx: Tx, lastFailover: LastFailover): Promise<void> {

@@ -1,8 +1,9 @@
 /**
- * Runs `follow` on a primary that an automatic failover has replaced. The stored role and the journal say what is left to do,
- * so any node continues after an election or a restart.
+ * Runs `follow` on a primary that an automatic failover has replaced, and on its other secondaries. The stored role and the
+ * journal say what is left to do, so any node continues after an election or a restart.
  *
- *   fenced ─▶ asks its successor, with the agreed credentials ─▶ follow: stranded set, catch-up
+ *   fenced primary ─▶ asks its successor, with the agreed credentials ──────────┬▶ follow: stranded set, catch-up
+ *   secondary ─▶ finds the successor ─▶ asks it for credentials (readmission.ts) ┘
  *
  * The successor decides. It refuses after a manual promotion, and once an operator has revoked this cluster there (R23).
  */
@@ -13,25 +14,36 @@ import { HEARTBEAT_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
+import { isPast } from '../../dr/fencing/threat.ts';
 import { canCarryOver, presentConflict } from '../../dr/keys/lost-rekey.ts';
 import { lostRekeyText } from '../../dr/keys/texts.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
-import type { Link } from '../../dr/rows.ts';
+import { failoverIn, type Link, type SecondaryRow } from '../../dr/rows.ts';
 import { agreedLink } from '../../dr/switchover-agreement.ts';
+import { addressesOf } from '../../link/primary-link.ts';
 import { reasonOf } from '../../skeleton/words.ts';
+import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
 import { Tasks } from '../tasks.ts';
+import { addressesToTry } from '../workflows/join.ts';
 import { readRuns, resumableRun } from '../workflows/journal.ts';
 import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
 import { follows } from '../workflows/steps.ts';
+import { type Readmission, requestReadmission } from './readmission.ts';
 import { saveLastFailover } from './records.ts';
 
 const BY_HAND = 'Run "holdfast operator dr follow" on this cluster, with a token of the new primary.';
 const RUNNING: RejoinStatus = { state: 'running', reason: '' };
+const SEEKING: RejoinStatus = {
+  state: 'retrying',
+  reason:
+    'The witness names a newer primary, which this cluster has not reached. Check the route to its cluster port, or run "holdfast operator dr follow" here.',
+};
 
 export class Rejoiner {
   readonly #dr: Dr;
+  readonly #peers: PeerRegistry;
   readonly #run: RunWorkflow;
   readonly #tasks: Tasks;
   #status = RUNNING;
@@ -39,8 +51,9 @@ export class Rejoiner {
   /** False once the journal is known to hold no unfinished rejoin. */
   #mayResume = true;
 
-  constructor(dr: Dr, run: RunWorkflow) {
+  constructor(dr: Dr, peers: PeerRegistry, run: RunWorkflow) {
     this.#dr = dr;
+    this.#peers = peers;
     this.#run = run;
     this.#tasks = new Tasks(dr.deps.env);
   }
@@ -65,13 +78,16 @@ export class Rejoiner {
   }
 
   status(): RejoinStatus | null {
-    return this.#isFenced() ? this.#status : null;
+    if (this.#isReplaced()) return this.#status;
+    return this.#isBehindWitness() ? SEEKING : null;
   }
 
   async #advance(signal: Signal): Promise<void> {
-    if (!this.#isFenced()) return this.#resume();
+    if (this.#dr.deps.witness === undefined && failoverIn(this.#dr.state.row()) === undefined) return;
+    if (!this.#isReplaced()) await this.#seekSuccessor();
+    if (!this.#isReplaced()) return this.#resume();
     const status = await this.#attempt(signal).catch((error: unknown) => this.#failed(error));
-    if (!this.#isFenced()) return;
+    if (!this.#isReplaced()) return;
     this.#publish(status);
     this.#backoffMs = Math.min(2 * this.#backoffMs || HEARTBEAT_MS / 2, RECONNECT_REFUSED_MS);
     await this.#dr.deps.env.timers.sleep(this.#backoffMs, signal);
@@ -79,16 +95,49 @@ export class Rejoiner {
 
   async #attempt(signal: Signal): Promise<RejoinStatus> {
     const dr = this.#dr;
-    const link = await agreedLink(dr);
-    if (link === undefined) return stopped(`This cluster has no credentials for the new primary. ${BY_HAND}`);
+    const former = this.#secondaryRow()?.link;
+    const credentials = former ?? (await agreedLink(dr));
+    if (credentials === undefined)
+      return stopped(`This cluster has no credentials for the new primary. ${BY_HAND}`);
     const lostRekey = await this.#lostRekey();
     if (lostRekey !== undefined) return lostRekey;
-    const response = await askOver(dr.deps, link, { kind: 'rejoin' }, signal);
-    if ('refused' in response) return stopped(`${nameOf(primaryIn(link))} ${response.refused}. ${BY_HAND}`);
-    await dr.deps.barrier.transact((tx) => saveLastFailover(dr, tx, response.failover));
+    const response = await (former
+      ? requestReadmission(dr, former, this.#peers.known(), signal)
+      : this.#askSuccessor(credentials, signal));
+    if ('refused' in response) return stopped(`${nameOf(response.primary)} ${response.refused}. ${BY_HAND}`);
+    const { link, failover } = response;
+    await dr.deps.barrier.transact((tx) => saveLastFailover(dr, tx, failover));
     this.#mayResume = true;
     await this.#follow(link);
     return RUNNING;
+  }
+
+  async #askSuccessor(link: Link, signal: Signal): Promise<Readmission> {
+    const response = await askOver(this.#dr.deps, link, { kind: 'rejoin' }, signal);
+    return { ...response, link, primary: primaryIn(link) };
+  }
+
+  /**
+   * The role asks only some nodes of its siblings, and only without a link. But any node may be active, a second failover leads
+   * back to the first site, and a replaced primary may keep its link.
+   */
+  async #seekSuccessor(): Promise<void> {
+    const dr = this.#dr;
+    const row = this.#secondaryRow();
+    if (row?.link === undefined) return;
+    const { link } = row;
+    const peers = this.#peers.known();
+    if (
+      link.successorsAt === undefined &&
+      peers.every(({ clusterId }) => clusterId === link.primaryClusterId)
+    )
+      return;
+    const isLinked = dr.state.view().connection === 'ready';
+    if (isLinked && dr.witness.view().witness?.state === 'ok' && !this.#isBehindWitness()) return;
+    const skipped = isLinked ? addressesOf(link) : (link.successorsAt ?? []);
+    await dr.roles
+      .secondary()
+      ?.askSiblings(addressesToTry(row, peers).filter((one) => !skipped.includes(one)));
   }
 
   async #failed(error: unknown): Promise<RejoinStatus> {
@@ -116,7 +165,7 @@ export class Rejoiner {
     await this.#run({
       ...automaticRequest('follow', { link }),
       authorize: async () => {
-        if (link === undefined ? !follows(this.#dr) : !this.#isFenced())
+        if (link === undefined ? !follows(this.#dr) : !this.#isReplaced())
           throw badRequest('the role of this cluster or its link has changed meanwhile');
       },
     });
@@ -131,8 +180,27 @@ export class Rejoiner {
     this.#dr.observer.event('rejoin-stopped', 'warn', text);
   }
 
-  #isFenced(): boolean {
-    return this.#dr.state.role() === 'fenced';
+  /** This cluster or its primary. A secondary that is in a Merkle sync finishes it first, if it can. */
+  #isReplaced(): boolean {
+    const { state, deps } = this.#dr;
+    if (state.role() === 'fenced') return deps.witness !== undefined;
+    const epoch = this.#secondaryRow()?.succession?.epoch;
+    return epoch !== undefined && !isPast(deps.barrier.ledger.epochs(), epoch) && !follows(this.#dr);
+  }
+
+  #isBehindWitness(): boolean {
+    const { witness, deps } = this.#dr;
+    const link = this.#secondaryRow()?.link;
+    if (link === undefined) return false;
+    const { epoch = 0, holder } = witness.view().witness ?? {};
+    return epoch > deps.barrier.ledger.head().epoch.counter && holder !== link.primaryClusterId;
+  }
+
+  /** Of a secondary whose primary uses automatic failover. It may have missed the change from `observe` to `on`. */
+  #secondaryRow(): SecondaryRow | undefined {
+    const row = this.#dr.state.row();
+    const isConfigured = (failoverIn(row)?.mode ?? 'off') !== 'off';
+    return row.mode === 'secondary' && row.link !== undefined && isConfigured ? row : undefined;
   }
 }
 

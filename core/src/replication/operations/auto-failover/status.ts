@@ -77,7 +77,7 @@ function armedCheck({ armed, reason, settings }: FailoverView): Check {
       'auto-failover',
       '',
       `Automatic failover is not armed: ${reason}.`,
-      'Until it is, a failover needs an operator.',
+      'Until the pair is armed, a failover needs an operator.',
     );
   return go(
     'auto-failover',

@@ -21,6 +21,7 @@ export type PublicAddress = {
   readHealth(signal: Signal): Promise<Pick<HttpReply, 'status' | 'body'>>;
 };
 
+/** Both fields may change while the server runs. `Hooks.reload` is then called. */
 export type HookEdge = {
   readonly hooks: readonly Hook[];
   readonly publicAddress?: PublicAddress | undefined;

@@ -12,14 +12,15 @@ import type { Dr } from '../../dr/dr.ts';
 import type { Performance } from '../../performance/performance.ts';
 import { Tasks } from '../tasks.ts';
 import type { HookEdge } from './edge.ts';
-import { type Entry, HookJournal } from './journal.ts';
+import { type Entry, HookJournal, isOpen } from './journal.ts';
 import { checkPublicAddress } from './public-address.ts';
 import { drRole } from './role-change.ts';
-import { HookSender } from './sender.ts';
+import { HookSender, type SenderParts } from './sender.ts';
 import { deliveriesOf } from './views.ts';
 
 /** For the changes that no command makes, such as a secondary's arrival in a new epoch, and after a failed commit. */
 const RECORD_INTERVAL_MS = 1000;
+const GAUGES = /^vault\.replication\.hook\./;
 
 type EventFacts = Pick<HookEvent, 'id' | 'type' | 'set' | 'epoch' | 'sequence' | 'role'> &
   Pick<Entry, 'time'>;
@@ -29,8 +30,13 @@ export class Hooks {
   readonly #performance: Performance;
   readonly #edge: HookEdge;
   readonly #tasks: Tasks;
-  /** Present while this node is active, if it has a hook. */
+  #isActive = false;
+  /** Present while this node is active, from its first hook on. */
   #journal: HookJournal | undefined;
+  /** Present once the journal has been read. */
+  #senders: { readonly parts: SenderParts; readonly names: Set<string> } | undefined;
+  /** Role changes under way that began without a journal. None is opened until they end. */
+  #unjournalled = 0;
   #checking: Promise<PublicAddressCheck> | undefined;
   #isTesting = false;
 
@@ -50,38 +56,44 @@ export class Hooks {
   }
 
   async start(sealed: Signal): Promise<void> {
-    const { hooks } = this.#edge;
-    if (hooks.length === 0) return;
-    const journal = new HookJournal(this.#dr, hooks);
-    this.#journal = journal;
-    // A storage that accepts no writes must not prevent the start. The age of the next events is then unknown.
-    const inherited = await journal.record().then(
-      () => journal.entries().at(-1)?.sequence ?? 0,
-      () => Number.POSITIVE_INFINITY,
-    );
-    const eventOf = (entry: Entry) => this.#eventOf(entry);
-    const parts = { dr: this.#dr, performance: this.#performance, journal, inherited, eventOf };
     this.#tasks.start(sealed);
-    this.#tasks.every(RECORD_INTERVAL_MS, this.#record);
-    for (const hook of hooks) {
-      const sender = new HookSender(hook, parts);
-      this.#tasks.once({ failure: ['error', 'a hook has stopped'], run: (signal) => sender.run(signal) });
-    }
+    this.#isActive = true;
+    if (this.#needsJournal()) await this.#openJournal();
   }
 
   async stop(): Promise<void> {
-    if (this.#journal === undefined) return;
+    const journal = this.#journal;
     const stopped = this.#tasks.stop();
-    this.#journal.changes.wake();
+    journal?.changes.wake();
+    this.#isActive = false;
     this.#journal = undefined;
+    this.#senders = undefined;
     await stopped;
-    this.#dr.deps.env.metrics.withdraw(/^vault\.replication\.hook\./);
+    if (journal !== undefined) this.#dr.deps.env.metrics.withdraw(GAUGES);
+  }
+
+  /** Adopts the edge's present hooks. The journal knows a hook by its name, so open deliveries continue with its new settings. */
+  reload(): void {
+    if (this.#needsJournal()) this.#tasks.once({ ...this.#record, run: () => this.#openJournal() });
+    if (this.#senders === undefined) return;
+    this.#startSenders();
+    this.#journal?.changes.wake();
+    this.#dr.deps.env.metrics.withdraw(GAUGES);
+    this.#publish();
   }
 
   /** Wraps the commit of each role change. Its event is journalled in the background. */
   aroundRoleChange<T>(change: () => Promise<T>): Promise<T> {
-    if (this.#journal === undefined) return change();
-    return this.#journal.duringRoleChange(change).finally(() => this.#tasks.once(this.#record));
+    if (this.#journal !== undefined)
+      return this.#journal.duringRoleChange(change).finally(() => this.#tasks.once(this.#record));
+    const changed = change();
+    const ended = () => {
+      this.#unjournalled -= 1;
+      this.reload();
+    };
+    this.#unjournalled += 1;
+    changed.then(ended, ended);
+    return changed;
   }
 
   /** Oldest first, with the role change that has just ended. */
@@ -147,6 +159,48 @@ export class Hooks {
     }
   }
 
+  #needsJournal(): boolean {
+    return (
+      this.#isActive && this.#journal === undefined && this.#unjournalled === 0 && this.#edge.hooks.length > 0
+    );
+  }
+
+  async #openJournal(): Promise<void> {
+    const edge = this.#edge;
+    const journal = new HookJournal(this.#dr, edge);
+    this.#journal = journal;
+    // A storage that accepts no writes must not prevent the start. The age of the next events is then unknown.
+    const inherited = await journal.record().then(
+      () => journal.entries().at(-1)?.sequence ?? 0,
+      () => Number.POSITIVE_INFINITY,
+    );
+    if (this.#journal !== journal) return;
+    const eventOf = (entry: Entry) => this.#eventOf(entry);
+    const parts = { dr: this.#dr, performance: this.#performance, edge, journal, inherited, eventOf };
+    this.#senders = { parts, names: new Set() };
+    this.#tasks.every(RECORD_INTERVAL_MS, this.#record);
+    this.#startSenders();
+  }
+
+  #startSenders(): void {
+    if (this.#senders === undefined) return;
+    const { parts, names } = this.#senders;
+    const configured = new Set(this.#edge.hooks.map(({ name }) => name));
+    for (const name of configured) {
+      if (names.has(name)) continue;
+      names.add(name);
+      const sender = new HookSender(name, parts);
+      this.#tasks.once({ failure: ['error', 'a hook has stopped'], run: (signal) => sender.run(signal) });
+    }
+    for (const { hook, event } of deliveriesOf(parts.journal.entries()).filter(isOpen)) {
+      if (!configured.has(hook))
+        this.#dr.log.write('warn', 'an event is pending for a hook that is no longer configured', {
+          hook,
+          event,
+        });
+    }
+  }
+
   /** The addresses are those of the moment: the node that journalled the event may be gone. */
   #eventOf({ id, type, time, set, epoch, sequence, role }: EventFacts): HookEvent {
     const { clusterId, clusterName = '', apiAddress, clusterAddresses } = this.#dr.self.identity(set);
@@ -156,6 +210,7 @@ export class Hooks {
       timestamp: rfc3339(time),
       set,
       epoch,
+      ...((type === 'dr.promote' || type === 'test') && this.#journal?.originOf({ set, epoch })),
       sequence,
       role,
       cluster_id: clusterId,

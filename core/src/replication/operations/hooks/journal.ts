@@ -8,13 +8,16 @@
  *   -  The row is brought up to date before a role change, and is not written during one, which may swap the data and its keys.
  *   -  The commit that records a role also cancels the deliveries that it makes obsolete.
  */
-import type { HookDelivery, HookEventType, HookSummary } from '@holdfast/api/hooks';
+import type { HookDelivery, HookEventType } from '@holdfast/api/hooks';
 import { uuid } from '../../../base/ids.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { DrContext } from '../../dr/context.ts';
+import { epochsWithRestore } from '../../dr/restores.ts';
 import { Waiters } from '../../dr/safety/waiters.ts';
 import type { ReplicationKind } from '../../skeleton/kind.ts';
+import type { HookEdge } from './edge.ts';
+import { type EpochOrigin, epochOrigin } from './epoch-origin.ts';
 import { changeBetween, isSameEpoch, type RoleInEpoch, type Roles, readRoles } from './role-change.ts';
 
 const JOURNAL_KEY = 'own/hooks/journal';
@@ -42,22 +45,31 @@ export class HookJournal {
   /** Woken by each commit. */
   readonly changes: Waiters;
   readonly #dr: DrContext;
-  readonly #hooks: readonly HookSummary[];
+  readonly #edge: HookEdge;
   readonly #mutex = new Mutex();
   /** As it is stored: only the active node writes it. */
   #row: Row | undefined;
+  /** Read once: the restore of another cluster's snapshot seals the node. */
+  #restoredIn: readonly string[] = [];
   #roleChanges = 0;
 
   /** One for each time that a node becomes active. */
-  constructor(dr: DrContext, hooks: readonly HookSummary[]) {
+  constructor(dr: DrContext, edge: HookEdge) {
     this.changes = new Waiters(dr.deps.env.timers);
     this.#dr = dr;
-    this.#hooks = hooks;
+    this.#edge = edge;
   }
 
   /** Oldest first. */
   entries(): readonly Entry[] {
     return this.#row?.entries ?? [];
+  }
+
+  /** Of a DR epoch in this cluster's history. */
+  originOf({ set, epoch }: Pick<RoleInEpoch, 'set' | 'epoch'>): EpochOrigin {
+    const { deps, self } = this.#dr;
+    const history = deps.barrier.ledger.epochs().filter(({ counter }) => counter <= epoch);
+    return epochOrigin(history, self.identity(set).clusterId, this.#restoredIn);
   }
 
   /** Journals what has changed. It does not wait for a role change that is under way. */
@@ -88,7 +100,10 @@ export class HookJournal {
 
   async #write(change?: (delivery: Delivery, entry: Entry) => Delivery): Promise<void> {
     const { barrier } = this.#dr.deps;
-    this.#row ??= (await barrier.read((tx) => getJson<Row>(tx, JOURNAL_KEY))) ?? { roles: {}, entries: [] };
+    this.#row ??= await barrier.read(async (tx): Promise<Row> => {
+      this.#restoredIn = await epochsWithRestore(tx);
+      return (await getJson<Row>(tx, JOURNAL_KEY)) ?? { roles: {}, entries: [] };
+    });
     const now = await readRoles(this.#dr, this.#row.roles);
     const row = this.#withRole(this.#withRole(this.#row, 'dr', now.dr), 'performance', now.performance);
     if (row === this.#row && change === undefined) return;
@@ -105,15 +120,20 @@ export class HookJournal {
     this.changes.wake();
   }
 
+  /** A snapshot has no journal, and the restored primary may open its epoch before this row is first written. */
+  #roleInSnapshot(now: RoleInEpoch | undefined): RoleInEpoch | undefined {
+    return now?.role === 'primary' && this.originOf(now).restored ? { ...now, epochId: '' } : undefined;
+  }
+
   #withRole(row: Row, kind: ReplicationKind, now: RoleInEpoch | undefined): Row {
-    const before = row.roles[kind];
+    const before = row.roles[kind] ?? (kind === 'dr' ? this.#roleInSnapshot(now) : undefined);
     const roles = { ...row.roles, [kind]: now };
     if (before === undefined || now === undefined) return before === now ? row : { ...row, roles };
     const change = changeBetween(before, now);
     if (change === undefined) return row;
     const { clock, entropy } = this.#dr.deps.env;
     const type = `${kind}.${change}` as const;
-    const deliveries = this.#hooks
+    const deliveries = this.#edge.hooks
       .filter(({ events }) => events.includes(type))
       .map(({ name }): Delivery => ({ hook: name, state: 'pending', attempts: 0, error: null }));
     const sequence = (row.entries.at(-1)?.sequence ?? 0) + 1;

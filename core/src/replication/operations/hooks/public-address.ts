@@ -1,4 +1,4 @@
-/** Where the address that clients use leads now. The result is only shown: nothing acts on it. */
+/** Where the address that clients use leads now. The response is not authenticated, so it is shown, and can at most delay a hook. */
 
 import type { PublicAddressCheck } from '@holdfast/api/hooks';
 import { type Bytes, text } from '../../../base/bytes.ts';
@@ -25,6 +25,20 @@ export async function checkPublicAddress(
   );
   const summary = `${address.url} ${finding}.`;
   return { address: address.url, state, summary, checked_at: rfc3339(dr.deps.env.clock.now()) };
+}
+
+/** Whether clients reach another serving primary of this replication set, which this cluster's epoch would not fence. */
+export async function reachesRival(dr: DrContext, address: PublicAddress, signal: Signal): Promise<boolean> {
+  const reply = await address.readHealth(signal).catch(() => undefined);
+  if (reply === undefined || !SERVING_STATUSES.includes(reply.status)) return false;
+  const {
+    replication_dr_mode: mode,
+    replication_dr_set_id: set,
+    replication_dr_epoch: epoch,
+  } = fieldsOf(reply.body);
+  const { counter, id }: Fields = Object(epoch);
+  const own = drRole(dr);
+  return mode === 'primary' && set === own.set && id !== own.epochId && Number(counter) >= own.epoch;
 }
 
 function fieldsOf(body: Bytes): Fields {

@@ -9,9 +9,15 @@ import type { Signal } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { Performance } from '../../performance/performance.ts';
-import type { Hook, Outcome } from './edge.ts';
+import type { Hook, HookEdge, Outcome } from './edge.ts';
 import { type Delivery, type Entry, type HookJournal, isOpen } from './journal.ts';
 import { HEARTBEAT_AGE_MS_MAX, obstacleToClaim } from './primary-claim.ts';
+import { reachesRival } from './public-address.ts';
+
+const RIVAL_SERVES: Outcome = {
+  error: 'not run, because this cluster was restored and public_addr reaches another primary',
+  output: '',
+};
 
 const BACKOFF_MS_MIN = 1000;
 const BACKOFF_MS_MAX = 30_000;
@@ -28,24 +34,25 @@ const WAIT_MS_MAX = 600_000;
 export type SenderParts = {
   readonly dr: Dr;
   readonly performance: Performance;
+  readonly edge: HookEdge;
   readonly journal: HookJournal;
   /** The events up to this sequence number happened before this node became active. */
   readonly inherited: number;
   eventOf(entry: Entry): HookEvent;
 };
 
-type Due = { readonly entry: Entry; readonly delivery: Delivery };
+type Due = { readonly hook: Hook; readonly entry: Entry; readonly delivery: Delivery };
 
 export class HookSender {
-  readonly #hook: Hook;
+  readonly #name: string;
   readonly #parts: SenderParts;
 
-  constructor(hook: Hook, parts: SenderParts) {
-    this.#hook = hook;
+  constructor(name: string, parts: SenderParts) {
+    this.#name = name;
     this.#parts = parts;
   }
 
-  /** Ends when `signal` is aborted and the journal's waiters are woken. */
+  /** Ends when `signal` is aborted and the journal's waiters are woken. It is idle while no hook has its name. */
   async run(signal: Signal): Promise<void> {
     const { dr, journal } = this.#parts;
     while (!signal.aborted) {
@@ -56,7 +63,7 @@ export class HookSender {
       } catch (error) {
         if (signal.aborted) return;
         dr.log.write('warn', 'could not journal a hook; retrying', {
-          hook: this.#hook.name,
+          hook: this.#name,
           error: String(error),
         });
         await dr.deps.env.timers.sleep(BACKOFF_MS_MIN, signal);
@@ -64,33 +71,40 @@ export class HookSender {
     }
   }
 
+  #hook(): Hook | undefined {
+    return this.#parts.edge.hooks.find(({ name }) => name === this.#name);
+  }
+
   #next(): Due | undefined {
+    const hook = this.#hook();
+    if (hook === undefined) return undefined;
     for (const entry of this.#parts.journal.entries()) {
-      const delivery = entry.deliveries.find((one) => one.hook === this.#hook.name && isOpen(one));
-      if (delivery !== undefined) return { entry, delivery };
+      const delivery = entry.deliveries.find((one) => one.hook === this.#name && isOpen(one));
+      if (delivery !== undefined) return { hook, entry, delivery };
     }
     return undefined;
   }
 
-  /** One attempt, and the backoff after its failure. */
+  /** One attempt, and the backoff after its failure. A reload ends the waits, but not the attempt. */
   async #deliver(due: Due, signal: Signal): Promise<void> {
     const { dr, journal } = this.#parts;
-    const { entry, delivery } = due;
+    const { hook, entry, delivery } = due;
     const isOver = () => signal.aborted || this.#next()?.entry.sequence !== entry.sequence;
-    if (entry.role === 'primary') await this.#awaitClaim(due, isOver);
-    if (isOver()) return;
+    const isOutdated = () => isOver() || this.#hook() !== hook;
+    if (entry.role === 'primary') await this.#awaitClaim(due, isOutdated);
+    if (isOutdated()) return;
     const attempts = delivery.attempts + 1;
     const lastAttempt = dr.deps.env.clock.now();
     await this.#update(entry, (stored) => (isOpen(stored) ? { ...stored, attempts, lastAttempt } : stored));
     if (isOver()) return;
-    const outcome = await this.#attempt(entry, signal, () => attempts > 1 && isOver());
+    const outcome = await this.#attempt(due, signal, () => attempts > 1 && isOver());
     // The next active node repeats an attempt that was cut short, unless it was superseded.
     if (outcome === undefined) return;
     const { error } = outcome;
     const state = error === null ? 'delivered' : attempts < ATTEMPTS_MAX ? 'retrying' : 'failed';
     await this.#update(entry, (stored) => ({ ...stored, state, error }));
     this.#report(due, state, outcome);
-    await journal.changes.until(isOver, Math.min(BACKOFF_MS_MIN * 2 ** (attempts - 1), BACKOFF_MS_MAX));
+    await journal.changes.until(isOutdated, Math.min(BACKOFF_MS_MIN * 2 ** (attempts - 1), BACKOFF_MS_MAX));
   }
 
   async #awaitClaim({ entry, delivery }: Due, isOver: () => boolean): Promise<void> {
@@ -108,18 +122,29 @@ export class HookSender {
       if (error === undefined) return;
       if (error === shown || clock.monotonic() - since < HEARTBEAT_AGE_MS_MAX) continue;
       shown = error;
-      dr.log.write('warn', 'a hook is delayed', { hook: this.#hook.name, event: entry.type, reason: error });
+      dr.log.write('warn', 'a hook is delayed', { hook: this.#name, event: entry.type, reason: error });
       await this.#update(entry, (stored) => ({ ...stored, error }));
     }
   }
 
   /** Undefined when it was cancelled. */
-  async #attempt(entry: Entry, signal: Signal, isCancelled: () => boolean): Promise<Outcome | undefined> {
-    const { journal, eventOf } = this.#parts;
+  async #attempt(
+    { hook, entry }: Due,
+    signal: Signal,
+    isCancelled: () => boolean,
+  ): Promise<Outcome | undefined> {
+    const { dr, edge, journal, eventOf } = this.#parts;
     const attempt = createScope(signal);
     void journal.changes.until(() => attempt.signal.aborted || isCancelled(), WAIT_MS_MAX).then(attempt.end);
     try {
-      const outcome = await this.#hook.run(eventOf(entry), attempt.signal);
+      const event = eventOf(entry);
+      // A receiver accepts a restored primary whatever its epoch, so a mere copy must not draw the clients away.
+      if (event.restored && edge.publicAddress !== undefined) {
+        const hasRival = await reachesRival(dr, edge.publicAddress, attempt.signal);
+        if (attempt.signal.aborted || this.#next()?.entry.sequence !== entry.sequence) return undefined;
+        if (hasRival) return RIVAL_SERVES;
+      }
+      const outcome = await hook.run(event, attempt.signal);
       return attempt.signal.aborted ? undefined : outcome;
     } finally {
       await attempt.end();
@@ -128,12 +153,12 @@ export class HookSender {
   }
 
   #update({ sequence }: Entry, change: (stored: Delivery) => Delivery): Promise<void> {
-    return this.#parts.journal.update(sequence, this.#hook.name, change);
+    return this.#parts.journal.update(sequence, this.#name, change);
   }
 
   #report({ entry, delivery }: Due, state: Delivery['state'], { error, output }: Outcome): void {
     const { deps, log, observer } = this.#parts.dr;
-    const hook = this.#hook.name;
+    const hook = this.#name;
     const fields = { hook, event: entry.type, epoch: entry.epoch, state };
     deps.env.metrics.increment('vault.replication.hook.attempts', 1, {
       hook,

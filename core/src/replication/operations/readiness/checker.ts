@@ -20,6 +20,7 @@ import { storedPeerList } from '../facts/peer-registry.ts';
 import { promotionWaitMs } from '../facts/promotion-wait.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
+import { fitnessChecks } from './fitness-checks.ts';
 import { FormatCensus } from './format-census.ts';
 import { HostProbe } from './host-probe.ts';
 import { keyMaterialChecks, sharesNoticeOf } from './key-material-checks.ts';
@@ -33,12 +34,14 @@ export class ReadinessChecker {
   readonly #dr: Dr;
   readonly #backupChecks: OperationsDeps['backupChecks'];
   readonly #raftChecks: OperationsDeps['raftChecks'];
+  readonly #unfitCauses: OperationsDeps['unfitCauses'];
   readonly #census: FormatCensus;
   readonly #rekeys: StrandedRekeySearch;
 
   constructor(dr: Dr, deps: OperationsDeps) {
     this.#backupChecks = deps.backupChecks;
     this.#raftChecks = deps.raftChecks;
+    this.#unfitCauses = deps.unfitCauses;
     this.host = new HostProbe(dr, deps);
     this.#dr = dr;
     this.#census = new FormatCensus(dr);
@@ -77,6 +80,7 @@ export class ReadinessChecker {
     const bootstrapping = state.row().mode === 'bootstrapping';
     const stored = bootstrapping || deps.barrier.sealed() ? undefined : await this.#readStored();
     const checks = [
+      ...fitnessChecks(this.#unfitCauses?.() ?? [], deps.whySiteUnfit?.()),
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
       ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),

@@ -149,3 +149,17 @@ test('a device that does not answer times out', async () => {
   await assert.rejects(promote(b), /nfs\/ \(it did not open in time\)/);
   await world.close();
 });
+
+test('a device that opens slowly on an overloaded host needs no force', async () => {
+  let wait = async () => undefined as unknown;
+  const done = async () => undefined;
+  const openAuditDevice = () => wait().then(() => ({ write: done, reopen: done, close: done }));
+  const { world, a, b } = await pairInSync({ b: { openAuditDevice } });
+  wait = () => b.env.timers.sleep(8000);
+  const entry = { path: 'slow', type: 'file', description: '', options: {}, local: false };
+  await a.barrier.transact((tx) => addAuditEntry(tx, newAuditEntry(a.env, entry)));
+  await world.until('b has the device', () => b.inSync(a));
+  await promote(b);
+  assert.equal((await b.status())['mode'], 'primary');
+  await world.close();
+});

@@ -10,7 +10,13 @@ import type { Snapshot } from '../facts/snapshot.ts';
 import { go } from './check.ts';
 
 /** A replicated audit device, opened as a promotion would open it. */
-export type AuditProbe = { readonly path: string; readonly problem: string | undefined };
+export type AuditProbe = {
+  readonly path: string;
+  readonly problem: string | undefined;
+  readonly hasFilter?: boolean;
+  /** It timed out, and the result of the previous probe stands. */
+  readonly isLate?: boolean;
+};
 
 export type ProbeResults = {
   readonly audit: readonly AuditProbe[];
@@ -66,14 +72,17 @@ export function auditFailure(audit: readonly AuditProbe[]): string | undefined {
 
 function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
   const allFail = auditFailure(audit) !== undefined;
+  const onlyFiltered = auditFailure(audit.filter(({ hasFilter }) => !hasFilter)) !== undefined;
   return audit.map(({ path, problem }): Check => {
     if (problem === undefined) return go('audit', path, 'The audit device can be opened on this host.');
-    const reason = allFail
-      ? `The audit device cannot be opened on this host (${problem}). No other device works, so every request would fail after a promotion.`
-      : `The audit device cannot be opened on this host (${problem}). Other devices will receive the audit log.`;
+    const others = onlyFiltered
+      ? 'Only devices with a filter work, so all other requests would fail after a promotion.'
+      : 'Other devices will receive the audit log.';
+    const effect = allFail ? 'No other device works, so every request would fail after a promotion.' : others;
+    const reason = `The audit device cannot be opened on this host (${problem}). ${effect}`;
     const remedy =
       'Make its path writable or its collector reachable for this server, or enable another audit device on the primary and disable this one there.';
-    return { name: 'audit', subject: path, state: allFail ? 'stop' : 'warn', reason, remedy };
+    return { name: 'audit', subject: path, state: allFail || onlyFiltered ? 'stop' : 'warn', reason, remedy };
   });
 }
 

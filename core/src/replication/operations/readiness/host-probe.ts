@@ -8,6 +8,7 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
+import { probeDevice } from '../../../model/audit/probe.ts';
 import { listAuditEntries } from '../../../model/audit/table.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReplicationDeps } from '../../dr/deps.ts';
@@ -16,7 +17,7 @@ import type { Role } from '../../dr/role.ts';
 import type { RoleRow } from '../../dr/rows.ts';
 import type { HostFacts, OperationsDeps } from '../deps.ts';
 import { Tasks } from '../tasks.ts';
-import type { AuditProbe, ProbeResults } from './host-checks.ts';
+import { type AuditProbe, auditFailure, type ProbeResults } from './host-checks.ts';
 import { COMMIT_MS_MAX } from './readiness.ts';
 
 /** The time that this cluster spends in one mode. Results of one mode say nothing about the next. */
@@ -31,6 +32,9 @@ type Source = Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>;
 const PROBE_INTERVAL_MS = 60_000;
 /** A network disk may not respond at all. */
 const PROBE_MS_MAX = 5000;
+/** An overloaded host is slow too, so only this long a wait fails an audit device. */
+const AUDIT_MS_MAX = 20_000;
+const TIMED_OUT = 'it did not open in time';
 const TEST_WRITE_KEY = 'own/replication/dr/trial';
 
 export class HostProbe {
@@ -130,6 +134,7 @@ export class HostProbe {
       writes || before?.commit === 'failed' ? testWrite(deps) : before?.commit,
       serves || keyringOpensWithRootKey(deps).catch(() => true),
     ]);
+    if (auditFailure(audit.filter(({ hasFilter }) => !hasFilter))) this.#host.auditProbeFailed?.();
     period.results = { audit, host, commit, keyringOpens, time: deps.env.clock.now() };
     return period.results;
   }
@@ -137,18 +142,20 @@ export class HostProbe {
   async #probeAudit(before: ProbeResults | undefined): Promise<readonly AuditProbe[]> {
     const { env, barrier } = this.#dr.deps;
     const entries = await barrier.read(listAuditEntries);
-    const probes = entries.map(async ({ path, type, options }) => {
-      const opened = this.#host
-        .openAuditDevice?.(type, options)
-        .then((device) => device.close())
-        .then(() => undefined, publicReasonOf);
-      const problem = opened && (await withTimeout(env, opened, 'it did not open in time'));
-      const isLogged = before?.audit.some((probe) => probe.path === path && probe.problem !== undefined);
-      if (problem !== undefined && !isLogged) {
+    const open = this.#host.openAuditDevice;
+    const probes = entries.map(async (entry) => {
+      const { path } = entry;
+      const last = before?.audit.find((probe) => probe.path === path);
+      const isKnown = last !== undefined && !last.isLate;
+      const opened = open && probeDevice(open, entry).then(() => undefined, publicReasonOf);
+      const problem =
+        opened && (await withTimeout(env, opened, TIMED_OUT, isKnown ? PROBE_MS_MAX : AUDIT_MS_MAX));
+      if (problem === TIMED_OUT && isKnown && last.problem === undefined) return { ...last, isLate: true };
+      if (problem !== undefined && last?.problem === undefined) {
         const message = 'this DR secondary could not open an audit device of its primary';
         this.#dr.log.write('warn', message, { path, reason: problem });
       }
-      return { path, problem };
+      return { path, problem, hasFilter: Boolean(entry.options['filter']) };
     });
     return Promise.all(probes);
   }
@@ -190,9 +197,9 @@ function publicReasonOf(error: unknown): string {
   return error instanceof Refusal || error instanceof Fault ? error.message : 'it failed; see the server log';
 }
 
-async function withTimeout<T>(env: Env, work: Promise<T>, onTimeout: T): Promise<T> {
+async function withTimeout<T>(env: Env, work: Promise<T>, onTimeout: T, ms = PROBE_MS_MAX): Promise<T> {
   const deadline = createScope();
-  const timeout = env.timers.sleep(PROBE_MS_MAX, deadline.signal).then(
+  const timeout = env.timers.sleep(ms, deadline.signal).then(
     () => onTimeout,
     () => onTimeout,
   );

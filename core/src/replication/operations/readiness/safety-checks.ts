@@ -6,8 +6,9 @@ import { stop, warn } from './check.ts';
 export async function safetyChecks(guard: WriteGuard): Promise<readonly Check[]> {
   const blockage = await guard.blockage();
   if (blockage !== undefined) {
-    const remedy =
-      'Reconnect the secondaries. If none was promoted, "holdfast operator dr safety -suspend" resumes writes without them.';
+    const remedy = guard.isOnProbation()
+      ? 'Wait, or reconnect the secondaries.'
+      : 'Reconnect the secondaries. If none was promoted, "holdfast operator dr safety -suspend" resumes writes without them.';
     return [stop('link', 'writes', blockage, remedy)];
   }
   if (guard.suspension() === undefined) return [];

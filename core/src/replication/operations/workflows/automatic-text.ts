@@ -31,7 +31,8 @@ export function automaticRows(run: Run, claim: Claim): readonly (readonly string
   ];
 }
 
-function causeOf({ self, other }: Run, { delayMs }: Claim): string {
+function causeOf({ self, other }: Run, { delayMs, isUnfit }: Claim): string {
+  if (isUnfit) return `No node of ${nameOf(other)} could serve clients for ${durationText(delayMs)}.`;
   return `${nameOf(other)} renewed its write lease neither with ${nameOf(self)} nor at the witness for ${durationText(delayMs)}.`;
 }
 

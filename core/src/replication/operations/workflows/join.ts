@@ -47,7 +47,7 @@ export async function enroll(
 ): Promise<Link> {
   const agreed = request.automatic?.link;
   const was = dr.state.row();
-  if (agreed !== undefined && was.mode === 'primary') return linkThatAnswers(dr, was, agreed, undefined);
+  if (agreed !== undefined && was.mode !== 'disabled') return linkThatAnswers(dr, was, agreed, undefined);
   const token = request.connect.token || (await requestActivationToken(dr, peers, request, signal));
   const { setId, link } = await resolveToken(dr, { ...request.connect, token });
   const row = dr.state.row();
@@ -85,7 +85,7 @@ async function requestActivationToken(
 }
 
 /** Calls every known address with every credential, and picks the newest epoch that responds. */
-async function findPrimary(dr: DrContext, peers: readonly Peer[], parent: Signal): Promise<Found> {
+export async function findPrimary(dr: DrContext, peers: readonly Peer[], parent: Signal): Promise<Found> {
   const { deps } = dr;
   const addresses = addressesToTry(dr.state.row(), peers);
   const routes = routesTo(dr, addresses, await credentials(dr));
@@ -107,7 +107,7 @@ async function findPrimary(dr: DrContext, peers: readonly Peer[], parent: Signal
   );
 }
 
-function addressesToTry(row: RoleRow, peers: readonly Peer[]): readonly string[] {
+export function addressesToTry(row: RoleRow, peers: readonly Peer[]): readonly string[] {
   const link = row.mode === 'secondary' ? row.link : undefined;
   const all = [
     ...peers.flatMap((peer) => peer.clusterAddresses),

@@ -19,6 +19,8 @@ export type CurrentState = {
   readonly outdated: string | undefined;
   /** The clusters that do not follow this one yet. */
   readonly absent: readonly Peer[];
+  /** IDs of the secondaries that will follow by themselves. */
+  readonly inherited: readonly string[];
   /** The former primary has not connected since the promotion. */
   readonly awaitsFormer: boolean;
   /** What the performance secondaries of this cluster need after a failover. */
@@ -210,6 +212,10 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
       present.awaitsFormer &&
       !formerAbsent &&
       `Bring ${nameOf(run.other)} back. Once it is unsealed, it saves its unreplicated writes and follows this cluster by itself.`,
+    ...present.inherited.map(
+      (id) =>
+        `The DR secondary "${id}" follows by itself once it is up and unsealed. If it does not, ${command('auto-failover status')} there gives the reason. If it is gone for good, revoke it.`,
+    ),
     ...absent.map(
       (peer) => `Run ${command('follow')} on ${nameAndAddressOf(peer)}, once it is up and unsealed.`,
     ),

@@ -36,6 +36,7 @@ export async function readReports(
   const publicAddress =
     checksAddress && latest.finished !== undefined ? await hooks.publicAddress() : undefined;
   const absent = await notEnrolled(dr, peers);
+  const enrolled = latest.claim ? await dr.deps.barrier.read(listSecondaries) : [];
   const shortfall = await shortfallOf(dr);
   const shares = await readiness.sharesNotice(latest.started);
   const promotion = await dr.deps.barrier.read(lastPromotion);
@@ -47,6 +48,7 @@ export async function readReports(
   const present = {
     cooldownUntil: settings.mode === 'on' ? cooldownUntil : undefined,
     absent,
+    inherited: enrolled.filter(({ inherited }) => inherited).map(({ id }) => id),
     awaitsFormer,
     performanceSteps,
     shortfall,
@@ -96,7 +98,7 @@ async function pausedLinks({ deps, state }: DrContext): Promise<readonly string[
 async function shortfallOf({ state, guard }: Pick<Dr, 'state' | 'guard'>): Promise<string | undefined> {
   if (state.role() !== 'primary') return undefined;
   const blockage = await guard.blockage();
-  if (blockage !== undefined) return SAFETY_TEXT.blocked(blockage);
+  if (blockage !== undefined) return guard.isOnProbation() ? blockage : SAFETY_TEXT.blocked(blockage);
   return guard.suspension()?.reason === 'promotion' ? SAFETY_TEXT.suspendedByPromotion : undefined;
 }
 

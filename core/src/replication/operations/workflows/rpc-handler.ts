@@ -20,6 +20,7 @@ import {
   type PeerResponse,
   type RpcHandler,
   reply,
+  UNKNOWN_REQUEST,
 } from '../../dr/peer-rpc.ts';
 import { secondaryByPin } from '../../dr/primary/enrolment.ts';
 import { withAddressesOf } from '../../dr/protocol/dial.ts';
@@ -31,8 +32,8 @@ import { openRejoinToken } from '../../link/enroll/rejoin-token.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import type { Connection } from '../../link/network.ts';
 import { reasonOf } from '../../skeleton/words.ts';
-import { addObservations, readRecords } from '../auto-failover/records.ts';
-import { lastPromotion } from '../facts/former-primary.ts';
+import { readmit } from '../auto-failover/readmission.ts';
+import { addObservations, currentFailover } from '../auto-failover/records.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';
@@ -73,6 +74,8 @@ async function dispatch(
       return null;
     case 'rejoin':
       return rejoin(dr, from);
+    case 'readmit':
+      return readmit(dr, request);
     case 'observations':
       if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
       await addObservations(dr, request.observations);
@@ -83,7 +86,7 @@ async function dispatch(
     case 'carry-rekey':
       return carryRekey(dr, request, from);
     default:
-      throw badRequest('it does not know this request');
+      throw badRequest(UNKNOWN_REQUEST);
   }
 }
 
@@ -176,12 +179,10 @@ async function successorIn(
 }
 
 async function rejoin(dr: DrContext, from: Connection): Promise<PeerResponse> {
-  const { lastFailover } = await readRecords(dr);
-  const promotion = await dr.deps.barrier.read(lastPromotion);
-  if (lastFailover === null || lastFailover.epoch !== promotion?.epoch.counter)
-    return { refused: 'was promoted by an operator' };
+  const failover = await currentFailover(dr);
+  if (failover === undefined) return { refused: 'was promoted by an operator' };
   if ((await callerOf(dr, from)) === undefined) return { refused: 'has revoked this cluster' };
-  return { failover: lastFailover };
+  return { failover };
 }
 
 function callerOf({ deps }: DrContext, from: Connection) {

@@ -140,10 +140,12 @@ async function enrollStep({ dr, peers, request, signal }: StepContext, { run }: 
   return { link, run: { ...run, other: primaryIn(link) } };
 }
 
-async function joinStep({ dr }: StepContext, { link }: Progress): StepResult {
+async function joinStep({ dr, request }: StepContext, { link }: Progress): StepResult {
   if (link === undefined) return {};
+  // An operator's update-primary may have come in between, and takes precedence.
+  const check = request.automatic && request.authorize;
   // A fenced primary is demoted and linked in one commit, so it is never a secondary without a primary.
-  await (dr.state.role() === 'fenced' ? demote(dr, { link }) : followLink(dr, link));
+  await (dr.state.role() === 'fenced' ? demote(dr, { link }) : followLink(dr, link, check));
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 import { NeedsWriter, NotActive, NotServing, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
+import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
 import { type Core, roleState } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
 import {
@@ -97,7 +98,10 @@ function refusalFor(core: Core, reason: RefusalReason): Refusal {
     case 'active':
       return new Refusal(400, 'this path is not available on an active cluster');
     case 'lease-lapsed':
-      return new NotServing(503, OUT_OF_SERVICE);
+      return new NotServing(
+        503,
+        core.replication.guard.isOnProbation() ? SAFETY_TEXT.probation : OUT_OF_SERVICE,
+      );
     case 'successor-unreachable':
       return new NotServing(503, NO_SUCCESSOR);
   }

@@ -197,6 +197,8 @@ export async function systemNode(
       response: async () => undefined,
       localRecord: async () => undefined,
       devices: () => [],
+      isFailing: () => false,
+      test: async () => undefined,
       takesAtOnce: () => true,
       writeRelayed: async () => false,
     } as unknown as Core['audit'],

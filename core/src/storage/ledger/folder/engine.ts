@@ -77,6 +77,7 @@ export class FolderEngine implements StorageEngine {
       isOpen: (generation) => this.#stores.has(generation),
       hasRoom: async (bytes) => (await [...this.#stores.values()][0]?.hasRoom(bytes)) ?? true,
       checkRoom: (generation, bytes, need) => this.#checkRoom(generation, bytes, need),
+      sync: (generation) => this.storeOf(generation).sync(),
       openReceived: async (generation) => {
         this.#stores.set(generation, await GenerationStore.around(this.#home, generation));
       },

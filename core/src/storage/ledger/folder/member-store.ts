@@ -81,7 +81,7 @@ class FolderMemberStore implements MemberStore {
 
   /** NoRoom only concerns the sync mark. A failed sync of the WAL is a Fault. */
   async sync(generation: number): Promise<void> {
-    if (this.#folders.isOpen(generation)) await this.#folders.of(generation).sync().catch(unlessNoRoom);
+    if (this.#folders.isOpen(generation)) await this.#folders.sync(generation).catch(unlessNoRoom);
   }
 
   checkRoom(generation: number, bytes: number, need: Need): Promise<void> {

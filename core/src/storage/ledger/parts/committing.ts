@@ -4,7 +4,7 @@ import { Committer } from '../commit/committer.ts';
 import { Transaction } from '../commit/transaction.ts';
 import type { Upkeep } from '../layout/layout.ts';
 import type { Committing } from '../ledger.ts';
-import type { StateMachine } from '../state-machine.ts';
+import { type StateMachine, WRITE_TEST_BYTES } from '../state-machine.ts';
 import type { WriterAccess } from '../writer-access.ts';
 
 export type CommittingDeps = Pick<Committing, 'compact'> & {
@@ -21,6 +21,8 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
       committer.clock = clock;
     },
     idleSequence: () => machine.idleSequence(),
+    hasRoom: async () => (await machine.engine.folders?.hasRoom(4 * WRITE_TEST_BYTES)) ?? true,
+    wasRefused: () => machine.wasRefused,
     writerAccess: () => writerAccess(machine, committer),
     openEpoch: (epoch, transaction) => committer.commit(Transaction.of(transaction), epoch),
     freeze: (reason) => committer.freeze(reason),

@@ -1,0 +1,210 @@
+/**
+ * Whether this node should be the active one. An active node that suspects a fault asks its standby nodes, in the heartbeats, to test
+ * themselves.
+ *
+ * Invariants
+ *   -  The role moves only to a node that is strictly fitter by tests begun after the query. So a shared cause moves nothing.
+ *   -  Unfitness delays a campaign, and never prevents one: where nobody is fitter, a node serves what it can.
+ */
+import { NODE_ECHO_MS, PROCESS_PAUSE_MS } from '../../base/limits.ts';
+import {
+  CAUSES,
+  type Cause,
+  type FitnessQuery,
+  type FitnessReport,
+  isFitter,
+  isSameReport,
+  LOCAL_CAUSES,
+} from '../../model/ha/fitness.ts';
+import type { Echo, Member } from '../../model/ha/nodes.ts';
+import type { ClusterParts } from './election.ts';
+import type { ClusterState } from './state.ts';
+
+type Parts = Pick<ClusterParts, 'env' | 'storage' | 'consensus' | 'membership' | 'fitness' | 'exclusiveUse'>;
+
+/** Heartbeats in both directions, and the slowest test, ms. */
+const ANSWER_MS_MAX = 6000;
+/** Between the active node's heartbeats during that time, ms. */
+const ASKING_ECHO_MS = 250;
+/** Of a fitter node, from the last sign of an active one, times `performance_multiplier`, ms. */
+const HEAD_START_MS = 3000;
+/** After a hand-over that no other node took up, ms. */
+const RETRY_MS = 60_000;
+
+export class Candidacy {
+  readonly #parts: Parts;
+  readonly #state: () => ClusterState;
+  /** `about` names the suspicions. A new one needs new answers. */
+  #query: (FitnessQuery & { readonly about: readonly Cause[]; readonly at: number }) | undefined;
+  /** When a local cause last raised a query. */
+  #suspectedAt = Number.NEGATIVE_INFINITY;
+  #reported: FitnessReport | undefined;
+  #notBefore = Number.NEGATIVE_INFINITY;
+  #isHandingOver = false;
+  /** When this node was a standby again after its last hand-over. */
+  #handedOverAt = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: Parts, state: () => ClusterState) {
+    this.#parts = parts;
+    this.#state = state;
+  }
+
+  /** For the node that holds the lease, which must give it up unless this is undefined. */
+  whyResign(): string | undefined {
+    const { env, storage, fitness } = this.#parts;
+    const obstacle = storage.whyNotLead();
+    const [cause] = fitness.causes();
+    if (obstacle !== undefined || cause === undefined) return obstacle;
+    const { core } = this.#state().instance.vault;
+    // These would not survive the change of the active node.
+    const isBusy = core.replication.workflows.isRunning() || core.conversions?.isPending();
+    if (isBusy || !this.#hasSuccessor()) return undefined;
+    fitness.handedOver();
+    this.#isHandingOver = true;
+    this.#notBefore = env.clock.monotonic() + RETRY_MS;
+    return `${CAUSES[cause].reason}, and another node is fitter`;
+  }
+
+  /** From the resignation for a fitter node until this one stands by. */
+  isHandingOver(): boolean {
+    return this.#isHandingOver;
+  }
+
+  /** On the active node: a fitter node is known, or may still answer. */
+  mayHandOver(): boolean {
+    if (this.#hasSuccessor()) return true;
+    // An unfit primary gives up its grants, which raises a query about routes. Waiting for that would restart the failover delay.
+    const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < ANSWER_MS_MAX;
+    return isRecent && this.#isAwaitingAnswers() && this.#standbys().length > 0;
+  }
+
+  /** Whether this standby node leaves a free lease to a fitter one for now. One that has missed a heartbeat may be dead. */
+  yields(): boolean {
+    const { env, membership, consensus } = this.#parts;
+    const headStartMs = HEAD_START_MS * (consensus?.multiplier ?? 1);
+    if (env.clock.monotonic() - this.#handedOverAt < headStartMs) return true;
+    if ((membership.activeSeenAgoMs() ?? headStartMs) >= headStartMs) return false;
+    const { causes } = this.#report();
+    const query = this.#selfTests().query();
+    return membership
+      .otherNodes()
+      .filter(({ sealed, lastEchoAgoMs }) => !sealed && lastEchoAgoMs < 2 * NODE_ECHO_MS)
+      .some(
+        ({ fitness }) =>
+          isFitter(fitness?.causes ?? [], causes, this.#isSecondary()) ||
+          (query?.isAnswered === false && fitness?.answers === query.id),
+      );
+  }
+
+  /** For this node's next heartbeat. */
+  fields(): Pick<Echo, 'fitness' | 'fitnessQuery'> {
+    const query = this.#state().kind === 'standby' ? undefined : this.#currentQuery();
+    this.#reported = this.#report();
+    return {
+      fitness: this.#reported,
+      ...(query && { fitnessQuery: { id: query.id, routes: query.routes } }),
+    };
+  }
+
+  /** On a standby node, after each heartbeat. */
+  heard(): void {
+    if (this.#isHandingOver) this.#handedOverAt = this.#parts.env.clock.monotonic();
+    this.#isHandingOver = false;
+    this.#query = undefined;
+    const active = this.#parts.membership.otherNodes().find((node) => node.active);
+    if (active === undefined) return;
+    this.#notBefore = Number.NEGATIVE_INFINITY;
+    this.#selfTests().asked(active.fitnessQuery);
+  }
+
+  /** On a standby node: its next heartbeat should not wait. */
+  hasNews(): boolean {
+    return this.#reported !== undefined && !isSameReport(this.#reported, this.#report());
+  }
+
+  /** Until the active node's next heartbeat. */
+  echoMs(): number {
+    return this.#isAwaitingAnswers() ? ASKING_ECHO_MS : NODE_ECHO_MS;
+  }
+
+  #report(): FitnessReport {
+    const { fitness, storage, consensus } = this.#parts;
+    const query = this.#selfTests().query();
+    const causes = fitness
+      .doubts()
+      .filter(
+        (cause) =>
+          query?.routes !== false ||
+          !['witness', 'secondary', 'primary'].includes(cause) ||
+          fitness.isDistrusted(cause),
+      );
+    const answers = query?.isAnswered && storage.whyNotLead() === undefined && consensus?.isVoter() !== false;
+    return { causes, ...(answers && { answers: query.id }) };
+  }
+
+  #currentQuery() {
+    const { env, membership } = this.#parts;
+    const about = this.#selfTests().suspicions();
+    const last = this.#query;
+    // The role of a node that is reopening its storage is not running.
+    const routes =
+      about.length > 0 &&
+      (this.#state().kind === 'active' ? this.#selfTests().needsRoutes() : last?.routes === true);
+    const at = env.clock.monotonic();
+    if (about.some((cause) => LOCAL_CAUSES.includes(cause) && !last?.about.includes(cause)))
+      this.#suspectedAt = at;
+    if (about.length === 0) this.#query = undefined;
+    else if (
+      last === undefined ||
+      (routes && !last.routes) ||
+      about.some((cause) => !last.about.includes(cause))
+    )
+      this.#query = { id: `${membership.self.id} ${env.clock.now()}`, routes, about, at };
+    // Each test of the witness raises that suspicion anew, which must not void the answers.
+    else
+      this.#query = {
+        ...last,
+        routes,
+        about: last.about.filter((cause) => cause === 'witness' || about.includes(cause)),
+      };
+    return this.#query;
+  }
+
+  #isAwaitingAnswers(): boolean {
+    const query = this.#currentQuery();
+    return query !== undefined && this.#parts.env.clock.monotonic() - query.at < ANSWER_MS_MAX;
+  }
+
+  #hasSuccessor(): boolean {
+    const { env, consensus, fitness } = this.#parts;
+    const query = this.#currentQuery();
+    if (query === undefined || env.clock.monotonic() < this.#notBefore) return false;
+    const own = fitness.causes();
+    const sharesStorage = consensus === undefined || consensus.room?.().whyQuorumFull !== undefined;
+    const shared = own.filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
+    // Of an earlier version, only the disk is known.
+    const assumed = own.filter((cause) => cause !== 'storage' && cause !== 'disk');
+    return this.#standbys().some(
+      ({ id, fitness: report }) =>
+        (report === undefined || report.answers === query.id) &&
+        consensus?.canTakeOver?.(id) !== false &&
+        isFitter([...(report?.causes ?? assumed), ...shared], own, this.#isSecondary()),
+    );
+  }
+
+  #standbys(): readonly Member[] {
+    const { membership, exclusiveUse } = this.#parts;
+    if (exclusiveUse !== undefined) return [];
+    return membership
+      .otherNodes()
+      .filter(({ sealed, lastEchoAgoMs }) => sealed === false && lastEchoAgoMs < PROCESS_PAUSE_MS);
+  }
+
+  #selfTests() {
+    return this.#state().instance.vault.selfTests;
+  }
+
+  #isSecondary(): boolean {
+    return this.#state().instance.vault.core.replication.drMode() === 'secondary';
+  }
+}

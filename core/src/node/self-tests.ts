@@ -1,0 +1,329 @@
+/**
+ * The tests behind the `Fitness` of an unsealed node. A test repeats work that has failed, until it works again. A standby node does
+ * little work, so it also tests when its active node asks, and once a minute. A healthy node writes nothing for this.
+ *
+ * Only the tests of routes have a deadline: a slow disk is not a dead one.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Signal } from '../base/env.ts';
+import { uuid } from '../base/ids.ts';
+import type { Outside } from '../base/outside.ts';
+import { Fault } from '../base/refusal.ts';
+import { createScope, type Scope, withDeadline } from '../base/scope.ts';
+import {
+  ALL_CAUSES,
+  type Cause,
+  type Fitness,
+  type FitnessQuery,
+  LOCAL_CAUSES,
+  type Outcome,
+} from '../model/ha/fitness.ts';
+import type { WitnessStore } from '../replication/dr/witness/store.ts';
+import type { Core } from '../requests/kernel/core.ts';
+import { putJson } from '../storage/barrier/json-entry.ts';
+import { Backpressure, NoRoom } from '../storage/engine/engine.ts';
+import { WRITE_TEST_BYTES, WRITE_TEST_KEY } from '../storage/ledger/state-machine.ts';
+import type { HaMode } from './ha-mode.ts';
+
+export type SelfTestDeps = {
+  readonly core: Core;
+  readonly ha: HaMode;
+  readonly fitness: Fitness;
+  readonly outside: Outside;
+  readonly witness: WitnessStore | undefined;
+  /** Undefined while the node starts or changes its role. */
+  readonly position: () => 'active' | 'standby' | undefined;
+};
+
+/** One run of a test. `isWanted`: it is due even if nothing has failed. */
+type Run = { readonly isStandby: boolean; readonly isWanted: boolean };
+/** A cause that is left out keeps its state. */
+type Outcomes = { readonly [cause in Cause]?: Outcome };
+type Test = {
+  readonly run: (run: Run) => Promise<Outcomes>;
+  isRunning?: boolean;
+  wantedAt?: number;
+  answers?: string | undefined;
+};
+
+const TICK_MS = 1000;
+const ROUTINE_MS = 60_000;
+/** Grants come every second, and renewals at the witness every two, ms. */
+const LEASE_OVERDUE_MS = 2500;
+/** For one call out of the site, ms. It is the same on every node, so a slow witness makes none fitter. */
+const CALL_MS_MAX = 2000;
+/** A deadline that is noticed so much later was missed by this process, not by the network, ms. */
+const PAUSE_MS = 500;
+const DR_SECONDARY_STATUS = 472;
+
+export class SelfTests {
+  readonly #deps: SelfTestDeps;
+  readonly #tests: readonly Test[] = [
+    { run: (run) => this.#testAudit(run) },
+    { run: (run) => this.#testStorage(run) },
+    { run: (run) => this.#testRoutes(run) },
+  ];
+  #scope: Scope | undefined;
+  #query: FitnessQuery | undefined;
+  #isTestingRoutes = false;
+  #isAuditDue = false;
+
+  constructor(deps: SelfTestDeps) {
+    this.#deps = deps;
+  }
+
+  start(): void {
+    const { core, fitness } = this.#deps;
+    fitness.publish();
+    this.#scope = createScope();
+    this.#scope.run(
+      async (signal) => {
+        // After a hand-over, the cause must be reproduced before an operator repairs it.
+        if (ALL_CAUSES.some((cause) => fitness.isDistrusted(cause))) this.#startTests();
+        for (let ms = TICK_MS; ; ms += TICK_MS) {
+          await core.env.timers.sleep(TICK_MS, signal);
+          // A gauge that is not set again expires.
+          if (ms % ROUTINE_MS === 0) fitness.publish();
+          this.#startTests();
+        }
+      },
+      (error) => this.#inconclusive(error),
+    );
+  }
+
+  /** It does not wait, because a test may hang. */
+  stop(next: 'sealed' | 'retired'): void {
+    if (next === 'sealed') this.#deps.fitness.sealed();
+    void this.#scope?.end();
+    this.#scope = undefined;
+  }
+
+  /** On a standby node. */
+  asked(query: FitnessQuery | undefined): void {
+    const isNew = query !== undefined && query.id !== this.#query?.id;
+    this.#query = query;
+    if (isNew) this.#startTests();
+  }
+
+  /** On a DR secondary. That prevents an automatic failover, which another node may be able to run. */
+  auditProbeFailed(): void {
+    this.#isAuditDue = this.#usesWitness();
+  }
+
+  /** The current query, and whether every test has run since. */
+  query(): (FitnessQuery & { readonly isAnswered: boolean }) | undefined {
+    const query = this.#query;
+    return query && { ...query, isAnswered: this.#tests.every(({ answers }) => answers === query.id) };
+  }
+
+  /** On the active node. A lost route shows only by a timeout, and the standby nodes test theirs meanwhile. */
+  suspicions(): readonly Cause[] {
+    return ALL_CAUSES.filter(
+      (cause) => this.#deps.fitness.isFailing(cause) || (cause === 'witness' && this.#isTestingRoutes),
+    );
+  }
+
+  /** On the active node: whether its successor would need a route out of the site. */
+  needsRoutes(): boolean {
+    const { replication } = this.#deps.core;
+    if (replication.drMode() === 'secondary') return this.#usesWitness();
+    const lease = replication.guard.lease();
+    if (lease?.state !== 'held') return lease?.state === 'lapsed';
+    const fresh = lease.grants.filter(({ remainingMs }) => lease.ttlMs - remainingMs < LEASE_OVERDUE_MS);
+    return fresh.length < lease.required;
+  }
+
+  /** Why requests fail on this active node, unless another node of its cluster may yet serve them. */
+  siteCause(): Cause | undefined {
+    const { fitness, ha, position } = this.#deps;
+    const cause = fitness.causes().find((each) => LOCAL_CAUSES.includes(each));
+    return cause !== undefined && position() === 'active' && !ha.mayHandOver?.() ? cause : undefined;
+  }
+
+  #startTests(): void {
+    const { core, position } = this.#deps;
+    const at = position();
+    if (at === undefined || core.barrier.sealed()) return;
+    if (at === 'active') this.#query = undefined;
+    for (const test of this.#tests) {
+      if (test.isRunning) continue;
+      this.#scope?.run(
+        (signal) => this.#run(test, at === 'standby', signal),
+        (error) => this.#inconclusive(error),
+      );
+    }
+  }
+
+  async #run(test: Test, isStandby: boolean, signal: Signal): Promise<void> {
+    const { core, ha, fitness, position } = this.#deps;
+    const [now, query] = [core.env.clock.monotonic(), this.#query];
+    test.wantedAt ??= now;
+    const isWanted = query !== undefined || now - test.wantedAt >= ROUTINE_MS;
+    if (isWanted) test.wantedAt = now;
+    test.isRunning = true;
+    const outcomes = await test.run({ isStandby, isWanted }).finally(() => {
+      test.isRunning = false;
+    });
+    if (signal.aborted || position() !== (isStandby ? 'standby' : 'active')) return;
+    for (const cause of ALL_CAUSES) {
+      const outcome = outcomes[cause];
+      const hasLasted = cause === 'witness' && !isStandby && core.replication.drMode() === 'primary';
+      if (outcome !== undefined) fitness.note(cause, outcome, { isStandby, hasLasted });
+    }
+    test.answers = query?.id;
+    ha.tested?.();
+  }
+
+  async #testAudit({ isStandby, isWanted }: Run): Promise<Outcomes> {
+    const { core, fitness } = this.#deps;
+    const { audit, replication } = core;
+    if (replication.drMode() === 'bootstrapping') return { audit: 'skipped' };
+    if (audit.isFailing()) fitness.suspectsAudit = true;
+    const isSuspect = fitness.suspectsAudit || fitness.isFailing('audit') || this.#isAuditDue;
+    this.#isAuditDue = false;
+    if (!isSuspect && !(isWanted && (isStandby || audit.isStopped))) return {};
+    const problem = await audit.test(fitness.suspectsAudit ? 'write' : 'open');
+    if (problem === undefined) fitness.suspectsAudit = false;
+    return { audit: outcomeOf(problem) };
+  }
+
+  async #testStorage({ isStandby }: Run): Promise<Outcomes> {
+    const { core, ha, fitness } = this.#deps;
+    const { ledger } = core.barrier;
+    const room = ha.raftRoom?.();
+    // A commit makes these same checks first.
+    const problem = room?.whyQuorumFull ?? ((await ledger.hasRoom()) ? undefined : 'no space left on device');
+    if (problem !== undefined) return { storage: { problem }, commits: 'skipped', disk: 'skipped' };
+    const disk = outcomeOf(room?.isShort ? 'only the reserve of Raft storage is free' : undefined);
+    const storage = 'passed';
+    if (isStandby || !(fitness.suspectsCommits || ledger.wasRefused()))
+      return { storage, commits: 'skipped', disk };
+    try {
+      const value = String(core.env.clock.now()).padEnd(WRITE_TEST_BYTES);
+      await core.barrier.transact(async (tx) => putJson(tx, WRITE_TEST_KEY, value));
+    } catch (error) {
+      if (error instanceof Backpressure) return { storage, disk };
+      if (error instanceof NoRoom) return { storage: { problem: error.why }, disk: 'skipped' };
+      // The failure ends this vault, whose outcomes are then dropped.
+      if (error instanceof Fault && fitness.suspectsCommits)
+        fitness.note('commits', { problem: error.message });
+      throw error;
+    }
+    fitness.suspectsCommits = false;
+    return { storage, commits: 'passed', disk };
+  }
+
+  async #testRoutes({ isStandby, isWanted }: Run): Promise<Outcomes> {
+    const { core, fitness } = this.#deps;
+    if (!isStandby) return this.#testRoutesOfActive();
+    const isAsked = this.#query?.routes === true;
+    const writes = isAsked || fitness.isFailing('witness');
+    const isRoutine = isWanted && this.#query === undefined;
+    const witness =
+      this.#usesWitness() && (writes || isRoutine) ? await this.#testWitness(writes) : 'skipped';
+    const needsGrant =
+      witness !== 'passed' &&
+      core.replication.drMode() === 'primary' &&
+      (isAsked || fitness.isDistrusted('secondary'));
+    const mustGrant =
+      typeof witness !== 'string' &&
+      core.replication.drMode() === 'secondary' &&
+      (isAsked || fitness.isDistrusted('primary'));
+    return {
+      witness,
+      secondary: needsGrant ? await this.#testPeer('secondary') : 'skipped',
+      primary: mustGrant ? await this.#testPeer('primary') : 'skipped',
+    };
+  }
+
+  async #testRoutesOfActive(): Promise<Outcomes> {
+    const { core, ha, fitness } = this.#deps;
+    const skipped = { witness: 'skipped', secondary: 'skipped', primary: 'skipped' } as const;
+    if (!this.#missesRoutes() || !ha.otherNodes?.().length) return skipped;
+    const needsGrant =
+      core.replication.guard.lease()?.state === 'lapsed' &&
+      (!this.#usesWitness() || fitness.isFailing('witness'));
+    this.#isTestingRoutes = this.#usesWitness();
+    const [witness, secondary, primary] = await Promise.all([
+      this.#usesWitness() ? this.#testWitness(true) : skipped.witness,
+      needsGrant ? this.#testPeer('secondary') : skipped.secondary,
+      this.#testPrimaryOfActive(),
+    ]).finally(() => {
+      this.#isTestingRoutes = false;
+    });
+    return this.#missesRoutes() && witness !== 'passed' ? { witness, secondary, primary } : skipped;
+  }
+
+  /** Without the witness, a primary serves only on the grants of its secondary's active node. */
+  async #testPrimaryOfActive(): Promise<Outcome> {
+    const { core, fitness } = this.#deps;
+    if (core.replication.drMode() !== 'secondary' || !fitness.isFailing('witness')) return 'skipped';
+    const status = await core.replication.status();
+    const isConnected = 'connection_state' in status && status.connection_state === 'ready';
+    return isConnected ? 'skipped' : this.#testPeer('primary');
+  }
+
+  /** Whether the active node's real calls out of the site fail. A primary needs no witness while it gets grants. */
+  #missesRoutes(): boolean {
+    const { replication } = this.#deps.core;
+    if (replication.drMode() === 'secondary')
+      return this.#usesWitness() && replication.witness.view().witness?.state === 'unreachable';
+    const lease = replication.guard.lease();
+    if (lease?.state !== 'held') return lease?.state === 'lapsed';
+    return lease.ttlMs - lease.remainingMs >= LEASE_OVERDUE_MS;
+  }
+
+  #usesWitness(): boolean {
+    const { replication } = this.#deps.core;
+    return replication.drSetId() !== undefined && replication.witness.view().settings.mode === 'on';
+  }
+
+  /** It uses this cluster's record for test writes, never that of the replication set. A conflict is a response too. */
+  async #testWitness(writes: boolean): Promise<Outcome> {
+    const { core, witness } = this.#deps;
+    if (witness === undefined) return { problem: 'the configuration has no witness block' };
+    const name = `check-${core.identity()?.clusterId}`;
+    let version: string | undefined;
+    const read = await this.#call(async (signal) => {
+      version = (await witness.read(name, signal))?.version;
+    });
+    if (read !== 'passed' || !writes) return read;
+    return this.#call((signal) => witness.swap(name, version, uuid(core.env.entropy), signal));
+  }
+
+  /** Only the active nodes have a link, so the peer's API stands in for it. The request carries no secret. */
+  async #testPeer(role: 'primary' | 'secondary'): Promise<Outcome> {
+    const { core, outside } = this.#deps;
+    const ask = (address: string) =>
+      this.#call(async (signal) => {
+        const url = `${address.replace(/\/+$/, '')}/v1/sys/health`;
+        const { status } = await outside.http({ method: 'GET', url, unverified: true }, signal);
+        if ((status === DR_SECONDARY_STATUS) !== (role === 'secondary'))
+          throw new Fault(`${url} responded with status ${status}`);
+      });
+    const outcomes = await Promise.all((await core.replication.peerAddresses()).map(ask));
+    return outcomes.includes('passed') ? 'passed' : (outcomes[0] ?? 'skipped');
+  }
+
+  /** Rejects if this process was paused. */
+  async #call(work: (signal: Signal) => Promise<unknown>): Promise<Outcome> {
+    const { clock, timers } = this.#deps.core.env;
+    const begun = clock.monotonic();
+    try {
+      await withDeadline(timers, CALL_MS_MAX, 'timed out', work);
+      return 'passed';
+    } catch (error) {
+      if (clock.monotonic() - begun > CALL_MS_MAX + PAUSE_MS) throw error;
+      return { problem: messageOf(error) };
+    }
+  }
+
+  #inconclusive(error: unknown): void {
+    const log = this.#deps.core.env.log.named('core');
+    log.write('debug', 'a self-test was inconclusive; retrying', { reason: messageOf(error) });
+  }
+}
+
+function outcomeOf(problem: string | undefined): Outcome {
+  return problem === undefined ? 'passed' : { problem };
+}

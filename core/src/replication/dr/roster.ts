@@ -1,0 +1,193 @@
+/**
+ * The roster: the secondaries that a primary passes on to the successor of an automatic failover (decision 125). Unlike the
+ * registry it is replicated. A revocation changes both in one commit while the pair is disarmed, and the pair arms again only
+ * when the designated secondary has that WAL entry.
+ *
+ * Invariants
+ *   R23  A roster counts only in the epoch and under the build that wrote it: an earlier release revokes without updating it.
+ *        A snapshot restore deletes it.
+ */
+
+import { sameJson } from '../../base/json.ts';
+import { HEARTBEAT_MS } from '../../base/limits.ts';
+import { repeat } from '../../base/repeat.ts';
+import { orAborted, type Scope } from '../../base/scope.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { createSecondaryLeaf } from '../link/enroll/ca.ts';
+import { loadCertificate, type StoredKeyPair, storeCertificate } from '../link/enroll/credentials.ts';
+import { RETIRED_MAX } from '../link/primary-link.ts';
+import { buildOf } from '../link/program.ts';
+import { rotationOf } from '../link/rotation.ts';
+import type { DrContext } from './context.ts';
+import { type KnownSecondary, listSecondaries } from './known-secondaries.ts';
+import type { DrParts } from './parts.ts';
+import { failoverIn, type PrimaryRow, type SuccessorCertificate } from './rows.ts';
+import { keyFor, openKey, type SuccessionKey } from './succession-key.ts';
+import { TICK_MS } from './witness/timing.ts';
+
+export const ROSTER_KEY = 'local/replication/dr/roster';
+
+type Member = {
+  readonly id: string;
+  readonly clusterId: string;
+  /** More than one during a renewal of its credentials. */
+  readonly packageKeys: readonly string[];
+  /** False while it has not followed this primary, whose record at the witness then does not list it. */
+  readonly hasFollowed: boolean;
+};
+
+type Roster = {
+  readonly epochId: string;
+  readonly software: string;
+  readonly members: readonly Member[];
+  /** One for each CA that a member may trust, newest first. */
+  readonly certificates: readonly SuccessorCertificate[];
+  /** Absent from the revocation of its holder until the next one is published. */
+  readonly successionKey?: SuccessionKey | undefined;
+};
+
+export type Inheritance = Pick<Roster, 'certificates'> & {
+  readonly secondaries: readonly KnownSecondary[];
+  readonly keys: readonly StoredKeyPair[];
+};
+
+/** On a primary, until `scope` ends. A pair without a further secondary has no roster. */
+export function keepRoster(dr: DrParts, scope: Scope): void {
+  const { deps, state, guard, log } = dr;
+  const { clock, timers } = deps.env;
+  if (deps.witness === undefined) return;
+  let checked: string | undefined;
+  repeat(scope, timers, TICK_MS, {
+    async run(signal) {
+      const row = state.row();
+      if (row.mode !== 'primary' || failoverIn(row)?.mode !== 'on' || row.copyOf !== undefined) return;
+      if (state.role() !== 'primary' || state.settled() !== undefined || !guard.mayWrite()) return;
+      // New settings and a new secondary are published at once, and renewed credentials within a heartbeat.
+      const subject = `${row.autoFailover?.revision} ${guard.promotable()} ${Math.floor(clock.monotonic() / HEARTBEAT_MS)}`;
+      if (subject === checked) return;
+      checked = subject;
+      await orAborted(publish(dr, row), signal);
+    },
+    failed: (error) =>
+      log.write('debug', 'could not replicate the list of secondaries; retrying', { error: String(error) }),
+  });
+}
+
+/** In the transaction of a revocation. */
+export async function removeFromRoster(tx: Tx, id: string): Promise<void> {
+  const roster = await getJson<Roster>(tx, ROSTER_KEY);
+  if (roster === undefined) return;
+  // Not only `id`: the roster may still name that cluster by an enrolment which this one has replaced.
+  const members = membersOf(await listSecondaries(tx)).filter((member) => member.id !== id);
+  if (!sameJson(members, roster.members))
+    putJson(tx, ROSTER_KEY, { ...roster, members, successionKey: unrevokedKey(roster, members) });
+}
+
+/** On a secondary: the last one that its primary has replicated. */
+export async function readSuccessionKey(tx: ReadTx): Promise<SuccessionKey | undefined> {
+  return (await getJson<Roster>(tx, ROSTER_KEY))?.successionKey;
+}
+
+/** At an automatic promotion. `witnessed` are the secondaries in the claimed record, and `former` is the old primary. */
+export async function inheritanceOf(
+  { deps, state, log }: DrContext,
+  witnessed: readonly string[],
+  former: KnownSecondary | undefined,
+): Promise<Inheritance | undefined> {
+  const { barrier, env } = deps;
+  const roster = await barrier
+    .read((tx) => getJson<Roster>(tx, ROSTER_KEY))
+    // A damaged roster must not prevent the failover. The report then names the clusters that need `follow`.
+    .catch((error: unknown) => {
+      log.write('warn', 'could not read the list of secondaries', { error: String(error) });
+      return undefined;
+    });
+  if (roster?.epochId !== barrier.ledger.head().epoch.id) return undefined;
+  if (roster.software !== state.view().contact?.software) return undefined;
+  const now = env.clock.now();
+  const secondaries = roster.members
+    .filter(({ id, clusterId }) => id !== former?.id && clusterId !== deps.identity()?.clusterId)
+    .filter(({ clusterId, hasFollowed }) => !hasFollowed || witnessed.includes(clusterId))
+    .map(({ id, clusterId, packageKeys }) => ({
+      id,
+      // No certificate has this pin. One of the former CA must not count here.
+      pin: '',
+      created: now,
+      expires: now,
+      usedBy: clusterId,
+      rotation: rotationOf(barrier),
+      inherited: { packageKeys },
+    }));
+  const row = state.row();
+  if (secondaries.length === 0 || row.mode !== 'secondary' || row.link === undefined) return undefined;
+  const keys = openKey(env.crypto, roster.successionKey, row.link.packageKey);
+  return keys.length === 0 ? undefined : { secondaries, certificates: roster.certificates, keys };
+}
+
+async function publish(dr: DrParts, row: PrimaryRow): Promise<void> {
+  const { env, barrier } = dr.deps;
+  const stored = await barrier.read((tx) => getJson<Roster>(tx, ROSTER_KEY));
+  const isFurther = ({ clusterId }: Member) => clusterId !== row.autoFailover?.secondaryClusterId;
+  if (stored === undefined && !membersOf(await barrier.read(listSecondaries)).some(isFurther)) return;
+  const authority = row.authority.certificate;
+  const own = stored?.certificates.find((one) => one.authority === authority) ?? {
+    authority,
+    identity: storeCertificate(await createSecondaryLeaf(env, loadCertificate(row.authority), 'successor')),
+  };
+  const current = (tx: ReadTx) => rosterOf(dr, tx, row, [own, ...(row.successorCertificates ?? [])]);
+  if (sameJson((await barrier.read(current)).roster, stored)) return;
+  await barrier.transact(async (tx) => {
+    const { roster, successionKeys } = await current(tx);
+    putJson(tx, ROSTER_KEY, roster);
+    await dr.store.amendIn(tx, 'primary', (latest) => ({ ...latest, successionKeys }));
+  });
+}
+
+async function rosterOf(
+  { deps }: DrContext,
+  tx: ReadTx,
+  row: PrimaryRow,
+  certificates: Roster['certificates'],
+): Promise<{ readonly roster: Roster; readonly successionKeys: readonly StoredKeyPair[] }> {
+  const members = membersOf(await listSecondaries(tx));
+  const holder = row.autoFailover?.secondaryClusterId ?? '';
+  const before = unrevokedKey(await getJson<Roster>(tx, ROSTER_KEY), members);
+  const { key, pairs } = keyFor(
+    deps.env.crypto,
+    holder,
+    packageKeysOf(holder, members),
+    before,
+    row.successionKeys ?? [],
+  );
+  const roster = {
+    epochId: deps.barrier.ledger.head().epoch.id,
+    software: buildOf(deps.config),
+    members,
+    certificates: certificates.slice(0, members.every(({ hasFollowed }) => hasFollowed) ? 1 : RETIRED_MAX),
+    successionKey: key,
+  };
+  return { roster, successionKeys: pairs };
+}
+
+/** A key ends with any package key that could open it: by a revocation, or by the renewal after a root key rotation. */
+function unrevokedKey(roster: Roster | undefined, members: readonly Member[]): SuccessionKey | undefined {
+  const key = roster?.successionKey;
+  if (key === undefined) return undefined;
+  const enrolled = packageKeysOf(key.holder, members);
+  return Object.keys(key.sealed).every((to) => enrolled.includes(to)) ? key : undefined;
+}
+
+function packageKeysOf(clusterId: string, members: readonly Member[]): readonly string[] {
+  return members.flatMap((member) => (member.clusterId === clusterId ? member.packageKeys : []));
+}
+
+function membersOf(known: readonly KnownSecondary[]): readonly Member[] {
+  return known.flatMap(({ id, usedBy, proves, packageKey, offers = [], inherited }): Member[] => {
+    if (usedBy === undefined) return [];
+    if (inherited) return [{ id, clusterId: usedBy, packageKeys: inherited.packageKeys, hasFollowed: false }];
+    if (!proves || packageKey === undefined) return [];
+    const packageKeys = [packageKey, ...offers.map((offer) => offer.packageKey)];
+    return [{ id, clusterId: usedBy, packageKeys, hasFollowed: true }];
+  });
+}

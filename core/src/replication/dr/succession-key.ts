@@ -1,0 +1,79 @@
+/**
+ * How a secondary knows the successor of an automatic failover from a revoked cluster, which has the root key and a certificate too.
+ * The roster publishes an X25519 key, whose private half only the primary and its designated secondary have.
+ */
+import { equalConstantTime, text, toBase64, toHex, utf8, wipe } from '../../base/bytes.ts';
+import type { Crypto } from '../../base/crypto.ts';
+import { openBox, sealTo } from '../../base/sealed-box.ts';
+import { loadBytes, loadPair, type StoredKeyPair, storeKeyPair } from '../link/enroll/credentials.ts';
+import { RETIRED_MAX } from '../link/primary-link.ts';
+
+export type SuccessionKey = {
+  readonly publicKey: string;
+  /** Cluster ID of the designated secondary. */
+  readonly holder: string;
+  /** By its package keys: this key pair and the earlier ones, which an absent secondary still expects. */
+  readonly sealed: Readonly<Record<string, string>>;
+};
+
+/** One for each failover that a secondary may miss, and as many for changes of the designated secondary. */
+const KEYS_MAX = 2 * RETIRED_MAX;
+const LABEL = utf8('holdfast replication successor proof v1');
+const PROOF_BYTES = 32;
+
+/** `before` if it is current. `pairs` are the primary's, newest first. Another `holder` gets a new key. */
+export function keyFor(
+  crypto: Crypto,
+  holder: string,
+  packageKeys: readonly string[],
+  before: SuccessionKey | undefined,
+  pairs: readonly StoredKeyPair[],
+): { readonly key: SuccessionKey; readonly pairs: readonly StoredKeyPair[] } {
+  if (before?.holder !== holder || before.publicKey !== pairs[0]?.publicKey) {
+    const pair = storeKeyPair(crypto.x25519Generate());
+    const key = { publicKey: pair.publicKey, holder, sealed: {} };
+    return keyFor(crypto, holder, packageKeys, key, [pair, ...pairs].slice(0, KEYS_MAX));
+  }
+  const seal = (to: string) =>
+    toBase64(sealTo(crypto, loadBytes(to), 'succession', utf8(JSON.stringify(pairs))));
+  const sealed = Object.fromEntries(packageKeys.map((to) => [to, before.sealed[to] ?? seal(to)]));
+  return { key: { ...before, sealed }, pairs };
+}
+
+/** Empty on any cluster but the holder. */
+export function openKey(
+  crypto: Crypto,
+  key: SuccessionKey | undefined,
+  packageKey: StoredKeyPair,
+): readonly StoredKeyPair[] {
+  const box = key?.sealed[packageKey.publicKey];
+  const opened = box && openBox(crypto, loadPair(packageKey), 'succession', loadBytes(box));
+  return opened ? JSON.parse(text(opened)) : [];
+}
+
+/** One key is a succession key and the other a secondary's package key, so only their two owners can compute this. */
+export function successorProof(
+  crypto: Crypto,
+  own: StoredKeyPair,
+  other: string,
+  activation: string,
+): string {
+  const shared = crypto.x25519Shared(loadBytes(own.privateKey), loadBytes(other));
+  const proof = crypto.hkdf(shared, crypto.sha256(utf8(activation)), LABEL, PROOF_BYTES);
+  wipe(shared);
+  return toHex(proof);
+}
+
+export function provesSuccessor(
+  crypto: Crypto,
+  packageKey: StoredKeyPair,
+  key: SuccessionKey | undefined,
+  {
+    activation,
+    successorProofs,
+  }: { readonly activation: string; readonly successorProofs: readonly string[] },
+): boolean {
+  if (key === undefined) return false;
+  const expected = utf8(successorProof(crypto, packageKey, key.publicKey, activation));
+  return successorProofs.some((proof) => equalConstantTime(utf8(proof), expected));
+}

@@ -1,0 +1,47 @@
+/**
+ * Whether a renewal counts (rule 9). A witness that was restored from a backup may have lost the claim of a cluster that serves by
+ * now. So a primary whose lease has lapsed first renews for one `ttl`, in which that cluster fences it or loses its own lease.
+ */
+import type { Clock } from '../../../base/env.ts';
+import type { Moment } from '../primary/session-view.ts';
+import { ageMs, momentOf } from '../safety/quorum.ts';
+import { leaseMsMax, RESTORE_MS_MIN } from './timing.ts';
+
+export class Continuity {
+  readonly #clock: Clock;
+  #held: Moment | undefined;
+  /** Unix time in ms. */
+  #inheritedEnd = 0;
+  /** This node's writes in a row: when the first one landed (monotonic), and the last one. */
+  #run: { readonly since: number; readonly stamp: string; readonly requested: Moment } | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  noteHeld(): void {
+    this.#held = momentOf(this.#clock);
+  }
+
+  /** The end of the lease that an earlier active node of this cluster has stored. */
+  inherit(leaseEnd: number): void {
+    this.#inheritedEnd = leaseEnd;
+  }
+
+  /** For a write over `stamp` that is requested now. */
+  begin(stamp: string | undefined, ttlMs: number): { readonly counts: boolean; landed(stamp: string): void } {
+    const clock = this.#clock;
+    const [run, requested] = [this.#run, momentOf(clock)];
+    const since = run?.stamp === stamp && ageMs(clock, run?.requested) < ttlMs ? run?.since : undefined;
+    const inheritedMs = this.#inheritedEnd - requested.time;
+    return {
+      counts:
+        ageMs(clock, this.#held) < RESTORE_MS_MIN ||
+        (inheritedMs > -RESTORE_MS_MIN && inheritedMs <= ttlMs) ||
+        (since !== undefined && requested.monotonic - since >= leaseMsMax({ ttlMs })),
+      landed: (written) => {
+        this.#run = { since: since ?? clock.monotonic(), stamp: written, requested };
+      },
+    };
+  }
+}

@@ -1,0 +1,26 @@
+/** Whether the record lets the designated secondary claim (rule 6). Pure. */
+import { positionOf, type WitnessRecord } from './record.ts';
+import type { FailoverSettings } from './settings.ts';
+import { REASON } from './texts.ts';
+
+export type Claimant = {
+  readonly clusterId: string;
+  readonly primaryClusterId: string | undefined;
+  readonly settings: FailoverSettings;
+  readonly epochIds: readonly string[];
+  readonly durable: number;
+  /** The last heartbeat named the primary's last write to the record. */
+  readonly hasPermit: boolean;
+};
+
+export function whyIneligible(record: WitnessRecord, claimant: Claimant): string | undefined {
+  const { clusterId } = claimant;
+  if (record.holder !== claimant.primaryClusterId) return REASON.otherHolder;
+  if (record.claims.some((claim) => claim.clusterId !== clusterId)) return REASON.claimed;
+  // A primary of 0.3.0 stores no position. Any of its writes frees it.
+  if (record.required === undefined) return claimant.hasPermit ? undefined : REASON.voided;
+  const position = positionOf(record);
+  if (position === 'open' || record.settings.revision !== claimant.settings.revision) return REASON.voided;
+  const isReached = claimant.epochIds.includes(record.epoch.id) && claimant.durable >= position;
+  return isReached ? undefined : REASON.outdated(position);
+}

@@ -1,0 +1,83 @@
+/** How long the primary has been silent, on the link and at the witness, as one node of a secondary sees it (rules 6 and 7). */
+import type { Clock } from '../../../base/env.ts';
+import type { Reading } from './client.ts';
+import type { FailoverSettings } from './settings.ts';
+import { CALL_MS_MAX } from './store.ts';
+import { leaseMsMax, objectionMs, RESTORE_MS_MIN } from './timing.ts';
+
+/** Times are monotonic. A new active node knows nothing of the time before it. */
+export class Silence {
+  readonly #clock: Clock;
+  #grantedAt: number;
+  /** When a renewal was last seen, unless that asked for a takeover. */
+  #renewedAt = Number.NEGATIVE_INFINITY;
+  #last: { readonly stamp: string; readonly isUnfit: boolean } | undefined;
+  /** Since then the record has been read without a gap, and nobody else has written it. */
+  #unchangedSince = Number.POSITIVE_INFINITY;
+  #readAt = Number.NEGATIVE_INFINITY;
+  #mayBeCopy = true;
+  #claimedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#grantedAt = clock.monotonic();
+  }
+
+  /** Of the last write before this node's claim. */
+  get stamp(): string | undefined {
+    return this.#last?.stamp;
+  }
+
+  get grantedAt(): number {
+    return this.#grantedAt;
+  }
+
+  get renewedAt(): number {
+    return this.#renewedAt;
+  }
+
+  restart(): void {
+    this.#grantedAt = this.#clock.monotonic();
+  }
+
+  heard(): void {
+    this.#mayBeCopy = false;
+  }
+
+  /** A node that has never heard the primary may be a copy, to which an idle pair looks silent. Its original withdraws the claim. */
+  claimed(): void {
+    if (this.#mayBeCopy) this.#claimedAt = this.#clock.monotonic();
+  }
+
+  /** For each read, except those that show this node's claim, which proves that nobody has renewed. */
+  note(reading: Reading): void {
+    const now = this.#clock.monotonic();
+    const hasGap = now - this.#readAt > RESTORE_MS_MIN + CALL_MS_MAX;
+    this.#readAt = reading.kind === 'ok' ? now : Number.NEGATIVE_INFINITY;
+    if (reading.kind !== 'ok') return;
+    const { stamp, record } = reading;
+    const isNew = stamp !== this.#last?.stamp;
+    if (isNew || hasGap) this.#unchangedSince = now;
+    if (isNew && !record.unfit) this.#renewedAt = now;
+    this.#last = { stamp, isUnfit: record.unfit === true };
+  }
+
+  /** An unfit primary renews until the claim, which therefore comes early. */
+  claimAt(settings: FailoverSettings): number {
+    const earlyMs = this.#last?.isUnfit ? Math.min(leaseMsMax(settings), settings.delayMs / 2) : 0;
+    return this.outageAt(settings) - earlyMs;
+  }
+
+  outageAt({ delayMs }: FailoverSettings): number {
+    return Math.max(this.#grantedAt, this.#renewedAt) + delayMs;
+  }
+
+  /** By then every grant and every renewal has ended. */
+  promoteAt(settings: FailoverSettings): number {
+    return Math.max(
+      this.outageAt(settings),
+      this.#unchangedSince + leaseMsMax(settings),
+      this.#claimedAt + objectionMs(settings),
+    );
+  }
+}

@@ -1,0 +1,24 @@
+/**
+ * A cluster that is restored on a new server counts on from the epoch of its snapshot, and repeats numbers that a receiver has
+ * seen. These facts let the receiver tell it from a former primary. Pure.
+ */
+import type { HookEvent } from '@holdfast/api/hooks';
+import type { Epoch } from '../../../storage/ledger/ledger.ts';
+
+export type EpochOrigin = Required<Pick<HookEvent, 'epoch_time_ms' | 'restored'>>;
+
+/** Of the last epoch in `history`, as the cluster `clusterId` reports it. It has restored data in the epochs `restoredIn`. */
+export function epochOrigin(
+  history: readonly Epoch[],
+  clusterId: string,
+  restoredIn: readonly string[],
+): EpochOrigin {
+  const [before, last] = [history.at(-2), history.at(-1)];
+  // A restore in place keeps the history, and happens in an epoch of the same cluster.
+  const isTakenOver = before !== undefined && before.clusterId !== clusterId && last?.clusterId === clusterId;
+  return {
+    // A successor whose clock is behind must not look older than its predecessor.
+    epoch_time_ms: history.reduce((earlier, { time }) => Math.max(earlier + 1, time), 0),
+    restored: isTakenOver && restoredIn.includes(before.id),
+  };
+}

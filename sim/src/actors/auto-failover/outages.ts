@@ -1,0 +1,111 @@
+/** A compound outage of two Raft sites: two to four lasting faults, seconds apart. R56 judges what follows. */
+import { OUTAGES } from '../../checkers/r56-whoever-may-serve-does.ts';
+import type { Random } from '../../world/random.ts';
+import type { SeveralNodes } from '../../world/several-nodes.ts';
+import { LOST, REFUSED, RESTORE_MS } from '../../world/witness.ts';
+import type { World } from '../../world/world.ts';
+import { acknowledges, cutLinks, enable, recover } from './pair.ts';
+
+type Target = {
+  readonly world: World;
+  readonly random: Random;
+  readonly site: SeveralNodes;
+  /** Mostly the active one. */
+  readonly node: string;
+  readonly restoreWitness: () => void;
+};
+
+const TTL_MS = 4000;
+const DELAY_MS = 8000;
+const WRITE_MS = 600;
+
+/** A fault has stopped changing when its result resolves. */
+const FAULTS: Readonly<Record<string, (target: Target) => unknown>> = {
+  'a node dies': ({ site, node }) => site.kill(node),
+  'a node is paused': ({ site, node }) => site.nodes.get(node)?.process.pause(),
+  'the power fails': ({ site }) => site.crash(true),
+  async 'the power fails and returns'({ world, random, site }) {
+    site.crash(true);
+    await world.scheduler.sleep(random.between(500, 4000));
+    void site.boot();
+  },
+  'one disk fills up': ({ site, node }) => Object.assign(site.raft.diskOf(node).knobs, { full: true }),
+  'one disk fails': ({ site, node }) => Object.assign(site.raft.diskOf(node).knobs, { failChance: 1 }),
+  'all disks fill up'({ site }) {
+    for (const { knobs } of site.raft.disks.values()) knobs.full = true;
+  },
+  'one audit device fails': ({ site, node }) => site.auditFailsOn.add(node),
+  'all audit devices fail'({ site }) {
+    for (const name of site.names) site.auditFailsOn.add(name);
+  },
+  'the key service fails, and a node restarts'({ site, node }) {
+    site.staysSealed = true;
+    if (!site.nodes.has(node)) return;
+    site.kill(node);
+    site.startNode(node);
+  },
+  'the link is cut': ({ world, site }) => cutLinks(world, site),
+  'the link is cut outbound': ({ world, site: { name } }) =>
+    world.network.setUp(name, name === 'a' ? 'b' : 'a', false),
+  'the witness is down': ({ world, random }) => world.witness.obstruct({}, random.pick([LOST, REFUSED])),
+  'a site loses the witness': ({ world, random, site }) =>
+    world.witness.obstruct({ site: site.name, way: random.pick(['request', 'reply'] as const) }),
+  'a node loses the witness': ({ world, node }) => world.witness.obstruct({ node }),
+  async 'the witness is restored'({ world: { witness, scheduler, failovers }, restoreWitness }) {
+    const reconnect = witness.obstruct({}, REFUSED);
+    await scheduler.sleep(RESTORE_MS);
+    // R49 does not hold in every outage whose restore undoes a failover. A race covers that.
+    if (failovers.promotions.length === 0) restoreWitness();
+    reconnect();
+  },
+};
+
+export async function compoundOutage(world: World, random: Random): Promise<void> {
+  const { failovers, scheduler } = world;
+  const maxLossMs = random.pick([0, 3000, 300_000]);
+  await enable(world, random, { ttlMs: TTL_MS, delayMs: DELAY_MS, maxLossMs });
+  failovers.begin('outage', OUTAGES.all);
+  const isBusy = random.chance(0.5);
+  const writing = isBusy && writeUntilServed(world);
+  const faults = await strike(world, random);
+  failovers.begin(
+    'aftermath',
+    `${faults.join('; ')} (${isBusy ? 'busy' : 'idle'}, max_loss ${maxLossMs} ms)`,
+  );
+  await scheduler.sleep(TTL_MS);
+  await (writing || writeUntilServed(world));
+  // A store that has failed a sync needs a restart.
+  for (const site of world.several)
+    for (const [name, { knobs }] of site.raft.disks) if (knobs.failChance > 0) site.kill(name);
+  await recover(world);
+}
+
+async function strike(world: World, random: Random): Promise<readonly string[]> {
+  const restoreWitness = world.witness.backUp();
+  const struck: Promise<string>[] = [];
+  for (let left = 2 + random.below(3); left > 0; left--) {
+    await world.scheduler.sleep(random.between(500, 5000));
+    const site = random.pick([...world.several, ...world.several.slice(0, 1)]);
+    const anyNode = random.pick(site.names);
+    const node = (random.chance(0.8) && site.active?.name) || anyNode;
+    const [name, fault] = random.pick(Object.entries(FAULTS));
+    const what = `${name} at ${node}`;
+    world.note('fault', what);
+    struck.push(Promise.resolve(fault({ world, random, site, node, restoreWitness })).then(() => what));
+  }
+  return Promise.all(struck);
+}
+
+/** The load balancer follows the promotions. A write counts only once every lease from before the last fault has ended. */
+async function writeUntilServed(world: World): Promise<void> {
+  const { failovers, scheduler } = world;
+  for (; ; await scheduler.sleep(WRITE_MS)) {
+    const { episode, primary } = failovers;
+    if (episode?.kind !== 'outage' && episode?.kind !== 'aftermath') return;
+    const counts = episode.kind === 'aftermath' && world.now - episode.begun > TTL_MS;
+    void acknowledges(world, primary).then((isAcknowledged) => {
+      if (isAcknowledged && counts && failovers.episode === episode)
+        failovers.begin('faults', 'clients write again');
+    });
+  }
+}

@@ -1,0 +1,111 @@
+/** Which of two Raft sites could serve within the guarantees. It knows the faults and the WALs, and reads no status of the product. */
+import type { Fact } from '../world/history.ts';
+import type { Node, SeveralNodes } from '../world/several-nodes.ts';
+import type { World } from '../world/world.ts';
+
+/** A write that is unconfirmed for 1 s may disarm the pair. A new active node first waits 3 s for its secondary. Both less a margin. */
+const LAG_MS = 500;
+const REGAIN_MS = 2500;
+/** The last write before a fault may be on the secondary's disk, and still be unconfirmed. */
+const IN_FLIGHT_MS = 700;
+/** From the secondary's catching up until both it and the witness have stored the arming. */
+const ARMING_MS = 4000;
+
+/** The nodes that could answer a client, if their site were allowed to. */
+export function fitNodes(site: SeveralNodes): readonly Node[] {
+  return storingNodes(site).filter(({ name }) => !site.auditFailsOn.has(name));
+}
+
+export class OutageOracle {
+  readonly #world: World;
+  readonly #primary: SeveralNodes;
+  readonly #secondary: SeveralNodes;
+  #unconfirmed: Fact[] = [];
+  #active: Node | undefined;
+  /** Until the secondary has confirmed a write of the new active node, `max_loss` is 0. */
+  #electedAt: number | undefined;
+  /** Defined while the primary may have disarmed for a write: since when the pair has been able to arm again. */
+  #rearmingSince: number | undefined;
+
+  /** The pair is armed. */
+  constructor(world: World, primary: SeveralNodes, secondary: SeveralNodes) {
+    this.#world = world;
+    this.#primary = primary;
+    this.#secondary = secondary;
+    this.#active = primary.active;
+  }
+
+  written(facts: readonly Fact[]): void {
+    this.#unconfirmed.push(...facts.filter(({ origin }) => origin === this.#primary.name));
+  }
+
+  /** Call it often. */
+  look(): void {
+    const { now, witness } = this.#world;
+    const { active, name } = this.#primary;
+    if (active !== this.#active) [this.#active, this.#electedAt] = [active, now];
+    this.#confirm();
+    const hasWitness = active !== undefined && witness.isReachable(name, active.name);
+    const mayDisarm = active !== undefined && (hasWitness || this.#isLinked()) && this.#exceedsLoss();
+    const mayArm =
+      hasWitness && this.#isLinked() && this.#electedAt === undefined && this.#isSecondaryReady();
+    if (mayDisarm || (this.#rearmingSince !== undefined && !mayArm)) this.#rearmingSince = now;
+    else if (now - (this.#rearmingSince ?? now) >= ARMING_MS) this.#rearmingSince = undefined;
+  }
+
+  /** Undefined if nobody is allowed to. */
+  whoCouldServe(): SeveralNodes | undefined {
+    const { failovers, witness } = this.#world;
+    const [primary, secondary] = [this.#primary, this.#secondary];
+    // The cooldown rules out a second failover.
+    if (failovers.primary === secondary) return this.#reachesWitness(secondary) ? secondary : undefined;
+    if (fitNodes(primary).length > 0 && this.#isLinked()) return primary;
+    if (this.#reachesWitness(primary) && !witness.isClaimed) return primary;
+    return this.#reachesWitness(secondary) && this.#rearmingSince === undefined ? secondary : undefined;
+  }
+
+  #confirm(): void {
+    const { history } = this.#world;
+    const head = history.standing(this.#secondary.name)?.head;
+    if (head === undefined || !this.#isLinked()) return;
+    const last = this.#unconfirmed.findLast((fact) => history.holds(head, fact));
+    if (last === undefined) return;
+    this.#unconfirmed = this.#unconfirmed.filter(({ index }) => index > last.index);
+    if (last.time >= (this.#electedAt ?? 0)) this.#electedAt = undefined;
+  }
+
+  #exceedsLoss(): boolean {
+    const { now, failovers } = this.#world;
+    const [first, last] = [this.#unconfirmed[0], this.#unconfirmed.at(-1)];
+    if (first === undefined || last === undefined) return false;
+    if (this.#electedAt !== undefined) return now - this.#electedAt >= REGAIN_MS;
+    const maxLossMs = Math.min(...failovers.possible('maxLossMs'));
+    return now - first.time >= LAG_MS && last.time - first.time + IN_FLIGHT_MS >= maxLossMs;
+  }
+
+  #isLinked(): boolean {
+    const { network } = this.#world;
+    const [a, b] = [this.#primary.name, this.#secondary.name];
+    return network.link(a, b).up && network.link(b, a).up && storingNodes(this.#secondary).length > 0;
+  }
+
+  #isSecondaryReady(): boolean {
+    const site = this.#secondary;
+    return fitNodes(site).some(
+      (node) => node.isActive && this.#world.witness.isReachable(site.name, node.name),
+    );
+  }
+
+  #reachesWitness(site: SeveralNodes): boolean {
+    return fitNodes(site).some(({ name }) => this.#world.witness.isReachable(site.name, name));
+  }
+}
+
+/** The unsealed nodes of a majority that runs and has working disks. */
+function storingNodes({ nodes, names, raft, staysSealed }: SeveralNodes): readonly Node[] {
+  const working = [...nodes.values()].filter(({ name, process }) => {
+    const { full, failChance } = raft.diskOf(name).knobs;
+    return !process.paused && !full && failChance === 0;
+  });
+  return 2 * working.length > names.length ? working.filter(({ isOpen }) => isOpen || !staysSealed) : [];
+}

@@ -1,0 +1,231 @@
+/** The production deployment on a network of namespaces, with a witness and a key service. HAProxy runs on the clients' host. */
+import assert from 'node:assert/strict';
+import { chmodSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { type Cluster, eventually } from '../../../tools/cluster/cluster.ts';
+import { type Deployment, startProduction } from '../../../tools/cluster/production.ts';
+import { insist, type Site } from '../../../tools/cluster/site.ts';
+import { needEtcd, needPrograms } from '../../../tools/need.ts';
+import { startSite, transitSeal } from '../../acceptance/site.ts';
+import { DR } from '../../acceptance/switchover-load.ts';
+import { CLIENTS } from '../inside.ts';
+import type { Lan } from '../namespaces.ts';
+import { Wire, type WireOptions } from '../wire.ts';
+import { EtcdWitness, WITNESS_HOST } from '../witness/etcd-witness.ts';
+import { hostsOf, keepEvidence, preparePair, type Settings } from '../witness/pair.ts';
+import { APP_POLICY, type Entrance, READ_PATH } from '../witness/traffic.ts';
+import type { World } from '../world.ts';
+import { Host } from './host.ts';
+
+export const KEY_HOST = 'kms';
+/** `delay` leaves time for an election. Some outages end the primary within `max_loss` of their first fault, and some do not. */
+export const SETTINGS: Settings = { ttl: 5, delay: 9, max_loss: 8 };
+export const APP = { user: 'app', password: 'correct horse' };
+
+const SITES = ['east', 'west'] as const;
+const NODES = 3;
+const ANSWER_MS_MAX = 15_000;
+const STATUS_MS_MAX = 4000;
+
+/** As `preparePair`. */
+export function prepareProduction(): readonly string[] {
+  needPrograms('haproxy', 'strace');
+  return [...preparePair(NODES), KEY_HOST];
+}
+
+export class ProductionPair {
+  readonly lan: Lan;
+  readonly witness: EtcdWitness;
+  /** As `arm` saw them last. */
+  primary: Cluster;
+  secondary: Cluster;
+  appToken = '';
+  readonly #deployment: Deployment;
+  /** By address. */
+  readonly #hosts: ReadonlyMap<string, Host>;
+
+  private constructor(
+    lan: Lan,
+    witness: EtcdWitness,
+    deployment: Deployment,
+    hosts: ReadonlyMap<string, Host>,
+  ) {
+    this.lan = lan;
+    this.witness = witness;
+    this.#deployment = deployment;
+    this.#hosts = hosts;
+    [this.primary, this.secondary] = deployment.sites;
+  }
+
+  /** Returns it armed. */
+  static async start(world: World, lan: Lan): Promise<ProductionPair> {
+    const { witness, seal } = await startThirdSite(world, lan);
+    const names = SITES.map((site) => hostsOf(site, NODES));
+    const hosts = new Map(names.flat().map((name) => [lan.address(name), new Host(world, name)]));
+    const deployment = await startProduction(world, {
+      names: SITES,
+      seal: { stanza: seal },
+      // With the default second device, on standard output, a full log disk would fail no request.
+      description: `${witness.stanza}
+audit_files = ["/var/log/holdfast/audit.log"]
+config {
+  enable_response_header_raft_node_id = true
+  ${world.settings.extraConfig}
+}`,
+      network: {
+        hosts: names.map((site) => site.map((name) => lan.address(name))),
+        balancer: lan.address(CLIENTS),
+        prepare(address, root) {
+          const host = hosts.get(address) ?? assert.fail(address);
+          host.attachDisks(root);
+          return lan.enter(host.name);
+        },
+      },
+    });
+    const pair = new ProductionPair(lan, witness, deployment, hosts);
+    await pair.ask('POST', 'sys/mounts/secret', { type: 'kv-v2' });
+    await pair.ask('POST', 'sys/mounts/transit', { type: 'transit' });
+    await pair.ask('POST', READ_PATH, { data: { value: 'constant' } });
+    await pair.ask('PUT', 'sys/policies/acl/app', { policy: APP_POLICY });
+    await pair.ask('POST', `auth/userpass/users/${APP.user}`, {
+      password: APP.password,
+      token_policies: 'app',
+    });
+    pair.appToken = await deployment.logIn(APP.user, APP.password);
+    await eventually(() => pair.ask('POST', `${DR}/auto-failover`, { mode: 'on', ...SETTINGS }));
+    await pair.arm();
+    return pair;
+  }
+
+  get servers(): readonly Site[] {
+    return this.#deployment.sites.flatMap(({ servers }) => servers);
+  }
+
+  hostOf({ node }: Site): Host {
+    return this.#hosts.get(node.host) ?? assert.fail(node.host);
+  }
+
+  /** An administrator's request to the primary. */
+  async ask(method: string, path: string, body?: object): Promise<AnyJson> {
+    return insist(await this.primary.active(), path, body, method);
+  }
+
+  /** Waits until all nodes are healthy and the pair is armed. Its only command ends the cooldown after a failover. */
+  async arm(): Promise<void> {
+    await eventually(async () => {
+      await Promise.all(this.#deployment.sites.map((site) => site.healthy()));
+      const statusOf = async (site: Cluster) => (await site.operate('GET', `${DR}/status`)).data;
+      const states = await Promise.all([this.primary, this.secondary].map(statusOf));
+      const text = JSON.stringify(
+        states.map(({ role, state, auto_failover }) => [role, state, auto_failover]),
+      );
+      assert.ok(
+        states.some((one) => one.state === 'stream-wals' && one.connection_state === 'ready'),
+        `no site follows the other: ${text}`,
+      );
+      if (states[0].mode !== 'primary') {
+        await this.secondary.operate('POST', `${DR}/auto-failover/resume`, {});
+        [this.primary, this.secondary] = [this.secondary, this.primary];
+      }
+      assert.ok(
+        states.every(({ auto_failover: { armed, witness } }) => armed && witness.state === 'reachable'),
+        `the pair is not armed: ${text}`,
+      );
+      for (const server of this.servers) {
+        const status = await server.must('GET', 'sys/seal-status');
+        assert.ok(
+          !status.sealed && !status.unfit,
+          `${server.node.name} has not recovered: ${JSON.stringify(status)}`,
+        );
+      }
+    });
+  }
+
+  /** To HAProxy by default. */
+  connect(options: Partial<WireOptions> = {}): Wire {
+    const { publicAddress, caFile } = this.#deployment;
+    const address = new URL(publicAddress).host;
+    return new Wire({
+      address,
+      caFile,
+      timeoutMs: ANSWER_MS_MAX,
+      socketsMax: Number.POSITIVE_INFINITY,
+      ...options,
+    });
+  }
+
+  /** HAProxy chooses a node for each connection, so each request has its own. */
+  balancedEntrance(): Entrance {
+    const siteOf: Entrance['siteOf'] = (answer) =>
+      this.#deployment.sites.find(({ servers }) =>
+        servers.some(({ node }) => node.host === answer?.headers['x-vault-raft-node-id']),
+      )?.name ?? 'HAProxy';
+    return { wires: [this.connect({ keepAlive: false })], token: this.appToken, siteOf };
+  }
+
+  /** HAProxy would hide a second writer. */
+  directEntrance({ name, servers }: Cluster): Entrance {
+    const wires = servers.map(({ node }) => this.connect({ address: new URL(node.address).host }));
+    return { wires, token: this.appToken, siteOf: () => name };
+  }
+
+  /** What `status`, `auto-failover status` and `readiness` tell the operator on call. Undefined if no node responds. */
+  async messages(): Promise<readonly string[] | undefined> {
+    const read = async (path: string, token = this.#deployment.onCallToken) => {
+      const calls = this.servers.map((server) =>
+        server.call('GET', path, undefined, { token, timeoutMs: STATUS_MS_MAX }),
+      );
+      return (await Promise.allSettled(calls)).flatMap((call) =>
+        call.status === 'fulfilled' ? [call.value.json] : [],
+      );
+    };
+    const [seals, views, readiness] = await Promise.all([
+      read('sys/seal-status', ''),
+      read(`${DR}/auto-failover`),
+      read(`${DR}/verdict`),
+    ]);
+    if (seals.length === 0) return undefined;
+    const checks = readiness.flatMap(({ data }) => data?.checks ?? []).filter(({ state }) => state !== 'go');
+    const texts = [
+      ...views.flatMap(({ data, errors }) => data?.reason ?? errors),
+      ...seals.flatMap((one) => [
+        one.storage_problem,
+        JSON.stringify(one.unfit),
+        one.sealed && `sealed: ${one.seal_state}`,
+      ]),
+      ...checks.map(({ reason, remedy }) => `${reason} ${remedy}`),
+    ];
+    return [...new Set(texts.filter(Boolean))];
+  }
+
+  rotateAuditLogs(): void {
+    for (const host of this.#hosts.values()) host.rotateAuditLog();
+  }
+
+  keepEvidence(history: object): string {
+    return keepEvidence(this.servers, history);
+  }
+}
+
+/** A description needs verified TLS, and may hold no token. The servers' user reads both from a shared folder. */
+async function startThirdSite(world: World, lan: Lan) {
+  const folder = world.folder('third-site');
+  const tls = await writeTlsFiles(folder, { hosts: [lan.address(WITNESS_HOST)] });
+  const witness = new EtcdWitness(world, lan, needEtcd(), tls);
+  await witness.start();
+  const service = await startSite(world, KEY_HOST, {
+    storage: 'inmem',
+    authority: tls.authority,
+    host: lan.address(KEY_HOST),
+    launch: { prefix: lan.enter(KEY_HOST) },
+  });
+  const tokenFile = join(folder, 'token');
+  writeFileSync(tokenFile, service.rootToken);
+  for (const path of [folder, tokenFile, tls.caFile]) chmodSync(path, 0o755);
+  const seal = (await transitSeal(service))
+    .replace(service.rootToken, `file://${tokenFile}`)
+    .replace(service.node.tls.caFile, tls.caFile);
+  return { witness, seal };
+}
