@@ -16,7 +16,7 @@ import { stopwatch } from '../base/stopwatch.ts';
 import type { ReplicationLifecycle } from '../replication/control.ts';
 import { servesForMs } from '../replication/dr/safety/stop-reads.ts';
 import { isOutdated } from '../replication/link/enroll/node-material.ts';
-import { type Core, roleState } from '../requests/kernel/core.ts';
+import { type Core, type RoleState, roleState } from '../requests/kernel/core.ts';
 import { inactiveMounts } from '../requests/kernel/mounts/instances.ts';
 import type { Gate } from '../requests/kernel/routing/gate.ts';
 import type { HandlerTable } from '../requests/kernel/routing/handler-table.ts';
@@ -57,7 +57,7 @@ export class Node {
   readonly #log: Log;
   #state: State;
   #isRenewingTls = false;
-  #roleAtStop: NodeState = 'sealed';
+  #lastRole: RoleState | undefined;
 
   constructor(deps: NodeDeps, initialized: boolean) {
     this.#deps = deps;
@@ -70,8 +70,7 @@ export class Node {
   #become(next: State): void {
     assertTransition(this.#state.kind, next.kind);
     const before = this.cluster()?.identity?.clusterName;
-    if (this.isRunning() && this.unloadedRole() === undefined)
-      this.#roleAtStop = roleState(this.#core.replication);
+    if (this.isRunning() && this.#hasRole()) this.#lastRole = roleState(this.#core.replication);
     this.#state = next;
     // The metrics keep the name for the time when this node is sealed.
     const cluster = this.cluster()?.identity?.clusterName;
@@ -414,11 +413,16 @@ export class Node {
     return this.isServing() ? roleState(this.#core.replication) : this.#ha.idleState;
   }
 
-  /** What this node passes for while its DR role is not loaded, and so reads as `disabled`. Undefined at other times. */
-  unloadedRole(): NodeState | undefined {
+  /** By the DR role of its cluster, or the last one of a node that has stopped. Undefined until it has loaded one. */
+  knownRole(): RoleState | undefined {
+    if (this.#hasRole()) return roleState(this.#core.replication);
+    return this.#state.kind === 'unsealing' ? undefined : this.#lastRole;
+  }
+
+  /** A DR role that is not loaded reads as `disabled`. */
+  #hasRole(): boolean {
     const { kind } = this.#state;
-    if (kind === 'unsealing') return 'sealed';
-    return kind === 'stopped' || kind === 'sealing' || kind === 'retired' ? this.#roleAtStop : undefined;
+    return kind !== 'unsealing' && kind !== 'stopped' && kind !== 'sealing' && kind !== 'retired';
   }
 
   /** Whether this node answers for its cluster. A role change only delays requests. */

@@ -260,7 +260,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     nodeState: () =>
       standInState(deps.standIn?.()) ?? (conversions?.isPending() ? 'sealed' : node.reportedState()),
     servesReads: () => node.servesReads(),
-    unloadedRole: () => node.unloadedRole(),
+    knownRole: () => node.knownRole(),
     activeSince: () => node.activeSince(),
     roleChange: () => node.roleChange(),
     sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),

@@ -144,8 +144,8 @@ export interface Core {
   roleChange?(): Promise<void> | undefined;
   /** Whether this node is a standby that serves reads now. */
   servesReads?(): boolean;
-  /** What a standby passes for before it has loaded its DR role, and after it has dropped it. */
-  unloadedRole?(): NodeState | undefined;
+  /** Undefined until this node has loaded its DR role. It outlasts a stop. */
+  knownRole(): RoleState | undefined;
   readonly ha: HaState;
   /** Absent on a lone Raft node, and with other storage. */
   readonly raft?: RaftCluster;
@@ -166,11 +166,13 @@ export interface Core {
 /** What the active node of this cluster is: on a standby as far as it knows. */
 export function clusterState(core: Core): Exclude<NodeState, 'standby'> {
   const state = core.nodeState();
-  return state === 'standby' ? roleState(core.replication) : state;
+  return state === 'standby' ? (core.knownRole() ?? roleState(core.replication)) : state;
 }
 
+export type RoleState = 'active' | 'dr-secondary' | 'fenced';
+
 /** The state of a serving node, by the DR role of its cluster. */
-export function roleState(replication: ReplicationControl): 'active' | 'dr-secondary' | 'fenced' {
+export function roleState(replication: ReplicationControl): RoleState {
   if (replication.fenced()) return 'fenced';
   const mode = replication.drMode();
   return mode === 'secondary' || mode === 'bootstrapping' ? 'dr-secondary' : 'active';

@@ -80,7 +80,7 @@ function passesFor(core: Core, standing: Standing, fields: HealthFields): Health
   if (state !== 'standby' || cluster !== 'active') return cluster;
   if (servesReads) return flagValue(fields.perfstandbyok) ? 'active' : 'performance-standby';
   return flagValue(fields.standbyok) || (performanceStandby && flagValue(fields.perfstandbyok))
-    ? (core.unloadedRole?.() ?? 'active')
+    ? (core.knownRole() ?? 'sealed')
     : 'standby';
 }
 

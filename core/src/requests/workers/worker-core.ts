@@ -80,6 +80,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
     epochs: () => facts.epochs,
     identity: () => facts.identity,
     nodeState: () => facts.node,
+    knownRole: () => undefined,
     servesReads: () => facts.node === 'standby',
   });
 }

@@ -32,7 +32,7 @@ import { createCeremonies } from '../../../storage/seal/ceremonies/token-ceremon
 import { Seal } from '../../../storage/seal/seal.ts';
 import { memoryBarrier } from '../../../storage/seal/testing/memory-barrier.ts';
 import { createInFlight } from '../../kernel/bulkheads/in-flight.ts';
-import type { Core, CoreConfig } from '../../kernel/core.ts';
+import { type Core, type CoreConfig, roleState } from '../../kernel/core.ts';
 import { EventBus } from '../../kernel/events/bus.ts';
 import { createPipeline } from '../../kernel/main-thread.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
@@ -225,6 +225,7 @@ export async function systemNode(
       if (!initialized) return 'uninitialized';
       return barrier.sealed() ? 'sealed' : role;
     },
+    knownRole: () => roleState(core.replication),
     identity: () => (barrier.sealed() ? undefined : { clusterId: 'c1', clusterName: 'vault-cluster-c1' }),
     activeSince: () => (barrier.sealed() ? undefined : Date.UTC(2024, 0, 2)),
     async stepDown() {
