@@ -9,8 +9,10 @@ import { watchKeys } from './key-facts.ts';
 /** A response that told a client of a WAL entry: its own write, or the key that it has used. */
 type Promised = { readonly fact: Fact; readonly answered: number; readonly isKey: boolean };
 
-/** The manual's "about 10 s": the advance of the position, a poll of the witness, and the start from the image. */
-const OLD_DISK_MS_MAX = 13_000;
+/** The position advances at least this often, and every `max_loss`/2. */
+const ADVANCE_MS_MAX = 10_000;
+/** A poll of the witness, and the start from the image. */
+const OLD_DISK_SLACK_MS = 3000;
 
 /** The manual excepts two rollbacks that the primary has not noticed: of the secondary to a recent image, and of the witness. */
 export const R51: Invariant = {
@@ -73,7 +75,8 @@ function checkLoss(
   if (first === undefined) return;
   world.count('automatic failover with a loss');
   const imageAgeMs = (rolledBackAt ?? 0) - first.fact.time;
-  if (imageAgeMs > 0 && imageAgeMs < OLD_DISK_MS_MAX) return;
+  const advanceMs = Math.max(...failovers.possible('maxLossMs', first.fact.time, first.answered)) / 2;
+  if (imageAgeMs > 0 && imageAgeMs < Math.min(advanceMs, ADVANCE_MS_MAX) + OLD_DISK_SLACK_MS) return;
   for (const { fact, answered, isKey } of lost) {
     const boundMs = isKey ? 0 : Math.max(...failovers.possible('maxLossMs', fact.time, answered));
     const spanMs = Math.max(0, fact.time - first.answered);

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isPrimary, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
-test('both sites report a witness that only reads until a write succeeds, and their test writes void no permit', async () => {
+test('both sites report a witness that only reads until a write succeeds, and their test writes leave the record alone', async () => {
   const { a, b, witness, pass } = await witnessedPair();
   const states = () => Promise.all([a, b].map((site) => site.status('auto_failover.witness.state')));
-  const [record] = witness.a.records;
   witness.a.link = witness.b.link = 'read-only';
   await pass(65_000);
   assert.deepEqual(await states(), ['unreachable', 'unreachable']);
@@ -15,6 +14,9 @@ test('both sites report a witness that only reads until a write succeeds, and th
   await pass(4000);
   assert.deepEqual(await states(), ['reachable', 'reachable']);
   assert.deepEqual([viewOf(a).armed, viewOf(a).secondaryWitnessError], [true, undefined]);
+  await pass(4000);
+  const [record] = witness.a.records;
+  await pass(65_000);
   assert.deepEqual([[...witness.a.records][0], witness.a.records.size], [record, 3]);
 });
 

@@ -5,7 +5,6 @@ import { MemoryRaft } from '../../../cluster/testing/memory-raft.ts';
 import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 import type { MemoryWitness } from './testing/memory-witness.ts';
 import { REASON } from './texts.ts';
-import { ADVANCE_MS } from './timing.ts';
 
 /** Gives a function that restores the backup. */
 function backUp({ records }: MemoryWitness): () => void {
@@ -37,16 +36,18 @@ test('a secondary that was disarmed without the witness remembers that after a r
   assert.equal(viewOf(b).reason, REASON.byHand(REASON.disarmed));
 });
 
-test('an old disk of the secondary does not reach the required position', async () => {
-  const { sites, a, b, pass, write, restart } = await witnessedPair();
-  const image = b.volume.crashed();
-  await write(a);
-  await pass(ADVANCE_MS + TTL_MS);
-  await sites.settle(a.vault.close());
-  await restart(b, image);
-  await pass(2 * DELAY_MS);
-  assert.match(viewOf(b).reason, /lacks WAL entry/);
-});
+for (const maxLossMs of [0, 6000]) {
+  test(`an old disk of the secondary does not reach the required position at max_loss=${maxLossMs}ms`, async () => {
+    const { sites, a, b, pass, write, restart } = await witnessedPair({ maxLossMs });
+    const image = b.volume.crashed();
+    await write(a);
+    await pass(maxLossMs || TTL_MS / 2);
+    await sites.settle(a.vault.close());
+    await restart(b, image);
+    await pass(2 * DELAY_MS);
+    assert.match(viewOf(b).reason, /lacks WAL entry/);
+  });
+}
 
 for (const loss of ['site', 'witness'] as const) {
   test(`while another secondary is down, a primary that loses its ${loss} is replaced`, async () => {
@@ -163,4 +164,15 @@ test('a copy of the secondary that reaches only the witness does not replace an 
   await sites.until('claimed', () => viewOf(copy).witness?.claim !== undefined);
   await pass(4 * DELAY_MS);
   assert.deepEqual([isPrimary(copy), await write(a)], [false, 200]);
+});
+
+test('nor does a copy whose original has lost the witness', async () => {
+  const { sites, a, b, witness, pass, write } = await witnessedPair();
+  const copy = await sites.add('c');
+  witness.b.link = 'down';
+  sites.network.cut(a.address, copy.address);
+  await sites.settle(copy.restart(b.volume.crashed()));
+  await sites.settle(copy.write('sys/unseal', { key: b.keys.unseal }));
+  await pass(4 * DELAY_MS);
+  assert.deepEqual([viewOf(copy).witness?.state, isPrimary(copy), await write(a)], ['ok', false, 200]);
 });

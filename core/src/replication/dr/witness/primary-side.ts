@@ -73,7 +73,9 @@ export class PrimarySide implements LeaseWitness {
       arming: this.#arming,
       signal: scope.signal,
       mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#yields()),
-      needsLease: () => this.#silentGrantors().length > 0,
+      mustRenew: () =>
+        this.#silentGrantors().length > 0 ||
+        (Boolean(this.#designated()?.failover?.witnessError) && !this.#usesPermit()),
       isUnfit: () => (this.#arming.intent === 'open' ? this.#whyUnfit() !== undefined : this.#yields()),
       confirmed: () => this.#currentBacklog().confirmed,
       mayAdvance: () => !this.#usesPermit(),

@@ -25,7 +25,7 @@ import type { WitnessParts } from './parts.ts';
 import { type Position, positionOf, type Standing, standingOf, type WitnessRecord } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
-import { ADVANCE_MS } from './timing.ts';
+import { advanceMs } from './timing.ts';
 
 /** The secondary reports a write within a few polls. */
 const STAMPS_MAX = 16;
@@ -35,8 +35,8 @@ export type RenewerDeps = WitnessParts & {
   readonly arming: Arming;
   readonly signal: Signal;
   readonly mayRenew: () => boolean;
-  /** The grants alone do not hold the lease, or may soon not. */
-  readonly needsLease: () => boolean;
+  /** The grants alone do not hold the lease, or may soon not; or the secondary could not withdraw the claim of a copy of it. */
+  readonly mustRenew: () => boolean;
   readonly isUnfit: () => boolean;
   /** The highest WAL index that the designated secondary has confirmed. */
   readonly confirmed: () => number;
@@ -77,10 +77,10 @@ export class Renewer {
 
   /** The next poll has something to write. */
   get isDue(): boolean {
-    const { arming, deps, needsLease, isUnfit, confirmed, mayAdvance } = this.#deps;
+    const { arming, deps, mustRenew, isUnfit, confirmed, mayAdvance } = this.#deps;
     const { required, unfit } = this.#written?.record ?? {};
     if (this.stamp === undefined || arming.intent !== 'armed' || typeof required !== 'number') return true;
-    if (needsLease() || isUnfit() || unfit) return true;
+    if (mustRenew() || isUnfit() || unfit) return true;
     return mayAdvance() && confirmed() > required && deps.env.clock.monotonic() >= this.#advanceAt;
   }
 
@@ -250,7 +250,7 @@ export class Renewer {
     run.landed(result.stamp);
     if (isFirst || run.counts) this.#renewal = { ...requested, ttlMs };
     if (position !== 'open') this.#armedStamps = [result.stamp, ...this.#armedStamps].slice(0, STAMPS_MAX);
-    this.#advanceAt = requested.monotonic + ADVANCE_MS;
+    this.#advanceAt = requested.monotonic + advanceMs(fields.settings);
     this.#term = fields.term;
     this.#written = result;
     this.#record = result.record;

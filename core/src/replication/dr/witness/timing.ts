@@ -17,8 +17,6 @@ export const BRIEF_MS_MAX = 500;
 export const SWAP_ATTEMPTS_MAX = 5;
 /** A witness that is restored from a backup is unavailable for at least this long, plus the timeout of a call. */
 export const RESTORE_MS_MIN = 3000;
-/** Between two advances of the required position. A secondary's disk image that lacks less than this passes for current. */
-export const ADVANCE_MS = 10_000;
 
 /** The longest that a lease can last on the clock of another site. */
 export function leaseMsMax({ ttlMs }: Pick<FailoverSettings, 'ttlMs'>): number {
@@ -33,6 +31,11 @@ export function redialMs({ delayMs }: FailoverSettings): number {
 /** Between two renewals, or two reads of the record. */
 export function pollMs({ ttlMs }: FailoverSettings): number {
   return Math.min(2000, ttlMs / 4);
+}
+
+/** Between two advances of the required position. A secondary's disk image that lacks less than this, and a poll, passes for current. */
+export function advanceMs({ maxLossMs }: FailoverSettings): number {
+  return Math.min(maxLossMs / 2, 10_000);
 }
 
 /** Within this time a running secondary withdraws a claim that a copy of it has made. */
