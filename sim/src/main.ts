@@ -14,13 +14,14 @@ import { PROCESSES, runMany } from './workers.ts';
 import { type Scenario, SETUPS } from './world/scenario.ts';
 
 const DEFAULT_SEEDS = '1..200';
+const PROGRESS_MS = 60_000;
 
 const USAGE = `npm run sim -- [--seed N | --seeds A..B | --minutes M | --kept] [--profile NAME]
 
 Runs the real core in pretended worlds and checks every promise in them. Ends with 1 when one is broken.
 
   --seed N           one world, a line per event
-  --seeds A..B       worlds A to B, a line per failure; ${DEFAULT_SEEDS} by default
+  --seeds A..B       worlds A to B, a line per failure and per minute; ${DEFAULT_SEEDS} by default
   --minutes M        new worlds until the time is over
   --kept             the kept worlds of sim/seeds instead of drawn ones
   --profile NAME     what happens in them; "--profile list" shows all
@@ -160,6 +161,7 @@ async function main(): Promise<void> {
   const show = values.seed === undefined ? undefined : (line: string) => console.log(line);
   const outages = { all: 0, unserved: 0 };
   const failed: Result[] = [];
+  let reported = begun;
   const take = (result: Result): boolean => {
     total.worlds += 1;
     total.events += result.events;
@@ -171,6 +173,11 @@ async function main(): Promise<void> {
       total.failed += 1;
       failed.push(result);
       showFailure(result);
+    }
+    if (performance.now() - reported >= PROGRESS_MS) {
+      reported = performance.now();
+      const seconds = Math.round((reported - begun) / 1000);
+      console.log(`after ${seconds} s: ${total.worlds} done, ${total.failed} failed`);
     }
     return !(values['fail-fast'] && total.failed > 0);
   };
