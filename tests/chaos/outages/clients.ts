@@ -36,11 +36,15 @@ export class Clients {
     return [...this.balanced.requests, ...this.#direct.requests];
   }
 
+  async stop(): Promise<void> {
+    await Promise.all([this.balanced.stop(), this.#direct.stop()]);
+  }
+
   /** Call it when the pair is armed. Throws Broken with the checker's complaints. */
   async finish(ending: Ending): Promise<void> {
     const { world, pair, history } = this.#stage;
     await this.balanced.servedBy(pair.primary.name);
-    await Promise.all([this.balanced.stop(), this.#direct.stop()]);
+    await this.stop();
     const { a, b, requests } = this;
     const found = await readBack(pair, requests);
     const evidence = { a, b, ending, maxLossMs: SETTINGS.max_loss * 1000, periods: [], requests, ...found };

@@ -62,7 +62,7 @@ export class Injector {
 
   /** Ends when the pair is armed again. Like systemd, it starts the servers that have exited, and restarts no other. */
   async repair(world: World): Promise<void> {
-    for (const repair of this.#repairs.splice(0).reverse()) await repair();
+    while (this.#repairs.length > 0) await this.#repairs.pop()?.();
     const startExited = () => Promise.all(this.#servers.map(({ node }) => node.running || node.start()));
     await startExited();
     const stop = world.beside(() => startExited().then(() => sleep(SUPERVISE_MS)));

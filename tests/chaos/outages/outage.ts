@@ -1,7 +1,6 @@
 /** One compound outage: its faults, the wait for service or for an explanation, the repair, and the checker's verdict. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
-import { Broken } from '../check.ts';
 import { isStored } from '../witness/judge.ts';
 import { Clients, type Stage } from './clients.ts';
 import { Injector } from './injector.ts';
@@ -10,7 +9,8 @@ import type { Plan } from './plan.ts';
 import { SETTINGS } from './production-pair.ts';
 
 export type Finding = {
-  readonly expected: Expectation['kind'];
+  /** Undefined if the outage ended in an error. */
+  readonly expected: Expectation['kind'] | undefined;
   readonly isServed: boolean;
   readonly held: boolean;
   readonly text: string;
@@ -25,7 +25,7 @@ const PROMOTION_MS = SETTLE_MS + 5000;
 const PATIENCE_MS = 2 * BOUND_MS;
 const POLL_MS = 500;
 
-/** Throws Broken if safety is violated, or the pair does not recover. After any other finding the deployment can go on. */
+/** Throws only if the pair does not recover. After any finding the deployment can go on. */
 export async function runOutage(stage: Stage, plan: Plan): Promise<Finding> {
   const { world, pair } = stage;
   const injector = await Injector.of(pair);
@@ -45,7 +45,11 @@ export async function runOutage(stage: Stage, plan: Plan): Promise<Finding> {
     await clients.finish(mayFailOver(plan.faults) ? 'either' : 'no failover');
     return finding;
   } catch (error) {
-    throw new Broken(withEvidence(messageOf(error)));
+    const text = messageOf(error);
+    world.say(`  ${withEvidence(`FAILED: ${text}`)}`);
+    await clients.stop();
+    await injector.repair(world);
+    return { expected: undefined, isServed: false, held: false, text };
   }
 }
 

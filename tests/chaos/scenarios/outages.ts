@@ -1,4 +1,5 @@
 /** C19 on the production deployment: compound outages with a liveness oracle, and overload. */
+import { messageOf } from '@holdfast/api/values';
 import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
 import type { Lan } from '../namespaces.ts';
@@ -47,13 +48,18 @@ async function runOutages(stage: Stage, rounds: number, kinds: readonly Kind[]):
   const { world, pair, history } = stage;
   const findings: (Finding & { readonly seed: number })[] = [];
   let failovers = 0;
-  for (let seed = world.seed; seed < world.seed + rounds; seed++) {
-    const [plan, { primary }] = [planOf(seed, kinds), pair];
-    world.say(`seed ${seed}: ${formatPlan(plan)}`);
-    findings.push({ seed, ...(await runOutage(stage, plan)) });
-    if (pair.primary !== primary) failovers += 1;
+  const problems: string[] = [];
+  try {
+    for (let seed = world.seed; seed < world.seed + rounds; seed++) {
+      const [plan, { primary }] = [planOf(seed, kinds), pair];
+      world.say(`seed ${seed}: ${formatPlan(plan)}`);
+      findings.push({ seed, ...(await runOutage(stage, plan)) });
+      if (pair.primary !== primary) failovers += 1;
+    }
+    await checkNothingLost(world, await pair.primary.active(), history);
+  } catch (error) {
+    problems.push(`stopped after ${findings.length} of ${rounds} outages: ${messageOf(error)}`);
   }
-  await checkNothingLost(world, await pair.primary.active(), history);
   const of = (kind: Finding['expected']) => findings.filter(({ expected }) => expected === kind);
   const notes = [
     `${failovers} failovers`,
@@ -62,6 +68,7 @@ async function runOutages(stage: Stage, rounds: number, kinds: readonly Kind[]):
     `${of('undecided').length} were undecided, and a site served in ${of('undecided').filter(({ isServed }) => isServed).length} of those`,
   ].join('; ');
   const failed = findings.filter(({ held }) => !held).map(({ seed }) => seed);
-  if (failed.length > 0) throw new Broken(`failed seeds: ${failed.join(', ')}; ${notes}`);
+  if (failed.length > 0) problems.push(`failed seeds: ${failed.join(', ')}`);
+  if (problems.length > 0) throw new Broken([...problems, notes].join('; '));
   return notes;
 }
