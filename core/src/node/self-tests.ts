@@ -268,6 +268,8 @@ export class SelfTests {
     const { replication } = this.#deps.core;
     if (replication.drMode() === 'secondary')
       return this.#usesWitness() && replication.witness.view().witness?.state === 'unreachable';
+    // A hand-over for the sake of a route would restart the failover delay.
+    if (this.siteCause() !== undefined && replication.witness.awaitsTakeover()) return false;
     const lease = replication.guard.lease();
     if (lease?.state !== 'held') return lease?.state === 'lapsed';
     return lease.ttlMs - lease.remainingMs >= LEASE_OVERDUE_MS;

@@ -50,7 +50,7 @@ export interface ReplicationControl {
   readonly hooks: Pick<Hooks, 'status' | 'test' | 'reload'>;
   /** The write lease and synchronous mode. */
   readonly guard: WriteGuard;
-  readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing' | 'disarmForSeal'>;
+  readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing' | 'disarmForSeal' | 'awaitsTakeover'>;
   readonly autoFailover: Pick<FailoverDriver, 'configure' | 'status' | 'fields'>;
   /** What becomes of clients' requests during a switchover, and after it. */
   readonly forwarding: Forwarding;

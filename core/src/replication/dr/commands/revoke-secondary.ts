@@ -33,11 +33,11 @@ export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promi
 }
 
 /** Whether the designated secondary may still take over with a roster that lists `clusterId`. */
-function couldBeInherited({ state, witness, deps }: Dr, clusterId: string | undefined): boolean {
+function couldBeInherited({ state, guard, deps }: Dr, clusterId: string | undefined): boolean {
   const settings = failoverIn(state.row());
   if (settings?.mode !== 'on' || clusterId === undefined || clusterId === settings.secondaryClusterId)
     return false;
-  return witness.forLease()?.isWithinLoss(deps.barrier.ledger.head().index, 0) !== true;
+  return !guard.isWithinLoss(deps.barrier.ledger.head().index);
 }
 
 /** Until the witness knows of the revocation, that cluster can be promoted. So the write lease still needs its grant. */

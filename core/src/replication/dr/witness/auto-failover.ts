@@ -75,6 +75,11 @@ export class AutoFailover {
     };
   }
 
+  /** This primary is unfit, and lets its lease lapse on purpose. */
+  awaitsTakeover(): boolean {
+    return this.#primary()?.awaitsTakeover() === true;
+  }
+
   /** One bounded read. */
   async checkWitness(signal: Signal): Promise<WitnessView | undefined> {
     await this.#client.read(signal);

@@ -6,11 +6,16 @@ import { ageMs, momentOf } from '../safety/quorum.ts';
 /** Entries share the time of the first in their span, which only makes them look older. */
 const SPAN_MS = 50;
 const SPANS_MAX = 4096;
+/** Added to an inherited age: the former active node served on after it had stored that, and its clock may differ. */
+const MARGIN_MS = 5000;
+
+/** What the next active node inherits. `time` is Unix time in ms. */
+export type BacklogSummary = { readonly confirmed: number; readonly oldestMs: number; readonly time: number };
 
 export class Backlog {
   readonly #clock: Clock;
-  /** Oldest first. `since` is unknown for what was written before this role started. */
-  readonly #spans: { lastIndex: number; readonly since: Moment | undefined }[];
+  /** Oldest first. `since` is unknown for what was written before this role started, unless it is inherited. */
+  readonly #spans: { lastIndex: number; since: Moment | undefined }[];
   #confirmed = -1;
 
   constructor(clock: Clock, headIndex: number) {
@@ -34,6 +39,23 @@ export class Backlog {
   confirm(index: number): void {
     this.#confirmed = Math.max(this.#confirmed, index);
     while (this.#spans[0] !== undefined && this.#spans[0].lastIndex <= index) this.#spans.shift();
+  }
+
+  /** Undefined while the age is unknown. */
+  summary(): BacklogSummary | undefined {
+    const oldestMs = Math.ceil(this.oldestMs());
+    return Number.isFinite(oldestMs)
+      ? { confirmed: this.#confirmed, oldestMs, time: this.#clock.now() }
+      : undefined;
+  }
+
+  /** A clock that is behind can hide only the time between two active nodes, in which no write was acknowledged. */
+  inherit({ confirmed, oldestMs, time }: BacklogSummary): void {
+    this.confirm(confirmed);
+    const [oldest, now] = [this.#spans[0], momentOf(this.#clock)];
+    if (oldest === undefined || now.time < time - MARGIN_MS) return;
+    const ms = oldestMs + Math.max(0, now.time - time) + MARGIN_MS;
+    oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
   }
 
   /** An unknown age is too old. */

@@ -32,3 +32,14 @@ test('a refused claim shows at once, and a test write that hangs does not hold u
   await pass(2000);
   assert.equal(isPrimary(b), true);
 });
+
+test('a route that is lost during the probe of a new active node shows as soon as in a read', async () => {
+  const { b, witness, pass, restart } = await witnessedPair();
+  witness.b.swap = () => {
+    witness.b.link = 'down';
+    return new Promise(() => undefined);
+  };
+  await restart(b);
+  await pass(6000);
+  assert.equal(viewOf(b).witness?.state, 'unreachable');
+});

@@ -99,12 +99,16 @@ export class WitnessClient {
   /** Tests compare-and-swap with the credentials of this node. Undefined if it works. */
   async probe(
     signal: Signal,
+    callMsMax = PROBE_MS_MAX,
   ): Promise<Failed | { readonly kind: 'flawed'; readonly error: string } | undefined> {
+    const { entropy, timers } = this.#parts.deps.env;
     const failure = await this.#call(signal, PROBE_MS_MAX, async (store, deadline) => {
-      const error = await probeWitness(store, this.#parts.deps.env.entropy, deadline);
+      const error = await probeWitness(store, entropy, deadline, (call) =>
+        withDeadline(timers, callMsMax, 'timed out', () => call),
+      );
       return error === undefined ? undefined : { kind: 'flawed' as const, error };
     });
-    if (failure === undefined) this.#noteWrite(undefined);
+    if (failure?.kind !== 'flawed') this.#noteWrite(failure?.error);
     return failure;
   }
 

@@ -5,12 +5,19 @@ import { orAborted } from '../../../base/scope.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Mode } from '../role.ts';
 import { readRole } from '../role-store.ts';
+import type { BacklogSummary } from './backlog.ts';
 import type { WitnessParts } from './parts.ts';
 
 const CHECK_KEY = 'own/replication/dr/commit-check';
 const INTERVAL_MS = 2000;
 /** Longer than a slow disk or an election of the storage holds up a commit. */
 const STALL_MS = 5000;
+
+type Row = {
+  readonly leaseEnd?: number;
+  /** `scope` names the epoch and the designated secondary. */
+  readonly backlog?: (BacklogSummary & { readonly scope: string }) | undefined;
+};
 
 /**
  * Rejects unless this is the active node of a cluster whose stored mode is `mode`. It stores when the write lease ends, for the next
@@ -20,15 +27,14 @@ export function proveActive(
   { deps, guard }: WitnessParts,
   mode: Mode,
   signal: Signal,
-  assuredMs = 0,
+  { assuredMs = 0, backlog }: { readonly assuredMs?: number } & Pick<Row, 'backlog'> = {},
 ): Promise<number> {
   const committed = deps.barrier.transact(async (tx) => {
     if ((await readRole(tx)).mode !== mode) throw new Fault(`this cluster is no longer a ${mode}`);
-    const before =
-      mode === 'primary' ? await getJson<{ readonly leaseEnd?: number }>(tx, CHECK_KEY) : undefined;
+    const before = mode === 'primary' ? await getJson<Row>(tx, CHECK_KEY) : undefined;
     const [time, leftMs] = [deps.env.clock.now(), Math.max(assuredMs, guard.lease()?.remainingMs ?? 0)];
     const leaseEnd = leftMs > 0 ? time + leftMs : (before?.leaseEnd ?? 0);
-    putJson(tx, CHECK_KEY, { time, leaseEnd });
+    putJson(tx, CHECK_KEY, { time, leaseEnd, backlog: backlog ?? before?.backlog });
     return leaseEnd;
   });
   return orAborted(committed, signal);
@@ -52,15 +58,27 @@ export class CommitCheck {
     this.#waitingSince = undefined;
   }
 
+  /** As an earlier active node has stored it. */
+  async storedBacklog(): Promise<BacklogSummary | undefined> {
+    const row = await this.#parts.deps.barrier.read((tx) => getJson<Row>(tx, CHECK_KEY));
+    return row?.backlog?.scope === this.#backlogScope() ? row.backlog : undefined;
+  }
+
   /** A failure shows in `isStalled`. */
-  async runIfDue(signal: Signal): Promise<void> {
+  async runIfDue(signal: Signal, summary: BacklogSummary | undefined): Promise<void> {
     if (this.#now() < this.#dueAt) return;
     this.#dueAt = this.#now() + INTERVAL_MS;
     this.#waitingSince ??= this.#now();
-    await proveActive(this.#parts, 'primary', signal).then(
+    const backlog = summary && { ...summary, scope: this.#backlogScope() };
+    await proveActive(this.#parts, 'primary', signal, { backlog }).then(
       () => this.committed(),
       () => undefined,
     );
+  }
+
+  #backlogScope(): string {
+    const { deps, settings } = this.#parts;
+    return `${deps.barrier.ledger.epochs().at(-1)?.id} ${settings().secondaryClusterId}`;
   }
 
   #now(): number {

@@ -14,17 +14,31 @@ function backUp({ records }: MemoryWitness): () => void {
   };
 }
 
-test('a cut link, a write within max_loss and a restart of each site leave the secondary eligible', async () => {
+test('a cut link, writes within max_loss and a restart of each site leave the secondary eligible', async () => {
   const { sites, a, b, cut, pass, write, restart } = await witnessedPair({ maxLossMs: 300_000 });
   cut();
   assert.equal(await write(a), 200);
   await restart(a);
+  await pass(DELAY_MS);
+  assert.equal(await write(a), 200);
   await pass(2 * DELAY_MS);
   assert.deepEqual([isPrimary(b), viewOf(b).armed], [false, true]);
   await sites.settle(a.vault.close());
   await restart(b);
   await sites.until('promoted', () => isPrimary(b));
   assert.equal(await write(b), 200);
+});
+
+test('a restart of the primary does not reset the age of its unconfirmed writes', async () => {
+  const { a, b, cut, pass, write, restart } = await witnessedPair({ maxLossMs: 40_000 });
+  cut();
+  assert.equal(await write(a), 200);
+  await pass(25_000);
+  await restart(a);
+  await pass(15_000);
+  assert.equal(await write(a), 200);
+  await pass(TTL_MS);
+  assert.equal(viewOf(b).reason, REASON.voided);
 });
 
 test('a secondary that was disarmed without the witness remembers that after a restart', async () => {
@@ -121,6 +135,28 @@ for (const link of ['up', 'down'] as const) {
     assert.equal(await write(link === 'up' ? b : a), 200);
   });
 }
+
+test('nor does it after the former primary was revoked, beside a further secondary', async () => {
+  const { sites, a, b, witness, armed, isolate, pass, write } = await witnessedPair();
+  const c = await sites.add('c');
+  await sites.enable(a, c);
+  await pass(TTL_MS);
+  await armed();
+  const restore = backUp(witness.a);
+  isolate();
+  sites.network.cut(a.address, c.address);
+  await sites.until('promoted', () => isPrimary(b));
+  await pass(3 * DELAY_MS);
+  await sites.settle(
+    b.write('sys/replication/dr/primary/revoke-secondary', { id: viewOf(b).settings.secondary }),
+  );
+  await pass(TTL_MS);
+  assert.equal(await write(b), 200);
+  restore();
+  [witness.a.link, witness.b.link] = ['up', 'down'];
+  await pass(3 * DELAY_MS);
+  assert.deepEqual([await write(a), await write(b)], [200, 503]);
+});
 
 test('a lost witness is replaced while the primary serves', async () => {
   const { sites, a, b, witness, configure, armed, isolate, pass, write } = await witnessedPair();

@@ -23,7 +23,7 @@ import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
-import { dropRivals, recoverSettings, updateSecondaryId } from './upkeep.ts';
+import { dropRivals, noteRejoined, recoverSettings } from './upkeep.ts';
 
 /** What a pong requests. */
 export type Asked = {
@@ -104,15 +104,19 @@ export class PrimarySide implements LeaseWitness {
       this.#backlog?.entries.written(index);
     });
     this.signal.addEventListener('abort', unwatch, { once: true });
+    this.#scope.run(async (signal) => {
+      const stored = await orAborted(this.#commits.storedBacklog(), signal);
+      if (stored !== undefined) this.#currentBacklog().inherit(stored);
+    }, this.#failed);
     const everyTick = (run: (signal: Signal) => Promise<void>) =>
       repeat(this.#scope, deps.env.timers, TICK_MS, { run, failed: this.#failed });
     everyTick(async () => this.#tick());
     everyTick(async (signal) => {
       if (settings().mode === 'off' || store.role() !== 'primary') return;
-      await this.#commits.runIfDue(signal);
+      await this.#commits.runIfDue(signal, this.#currentBacklog().summary());
       if (this.#commits.isStalled()) return;
       await orAborted(dropRivals(this.#parts, this.#mayDropRivals), signal);
-      await orAborted(updateSecondaryId(this.#parts, this.#designated()), signal);
+      await orAborted(noteRejoined(this.#parts, this.#designated()), signal);
     });
     this.#tick();
   }
@@ -174,11 +178,16 @@ export class PrimarySide implements LeaseWitness {
     return this.renewer.error === REASON.probation || !this.#hasPolled;
   }
 
-  /** The clusters that could be promoted. Without any it is the designated one, so that the lease depends on the witness. */
+  /**
+   * The clusters that could be promoted. Without any it is the designated one, so that the lease depends on the witness. A designated
+   * former primary that has not rejoined counts even when it is revoked: it would serve on a witness that has lost the failover.
+   */
   grantors(): readonly string[] {
     const { guard, settings, clusterId } = this.#parts;
-    const { rivals, secondaryClusterId } = settings();
-    const enrolled = guard.promotable().length > 0 ? guard.promotable() : [secondaryClusterId];
+    const { rivals, absentPrimary, secondaryClusterId } = settings();
+    const promotable = guard.promotable();
+    const wasPrimary = absentPrimary === secondaryClusterId;
+    const enrolled = wasPrimary || promotable.length === 0 ? [...promotable, secondaryClusterId] : promotable;
     const claimants = this.renewer.record?.claims.map((claim) => claim.clusterId) ?? [];
     return [...new Set([...enrolled, ...[...rivals, ...claimants].filter((id) => id !== clusterId())])];
   }
@@ -243,6 +252,11 @@ export class PrimarySide implements LeaseWitness {
     });
   }
 
+  /** It asks a connected secondary for no grants, so that this takes over. */
+  awaitsTakeover(): boolean {
+    return this.#designated()?.connected === true && this.#yields();
+  }
+
   /** Undefined when the designated secondary is known to be eligible. */
   whyNotArmed(): string | undefined {
     const { armedStamps, error } = this.renewer;
@@ -256,7 +270,8 @@ export class PrimarySide implements LeaseWitness {
     if (cause !== undefined) return cause;
     const obstacle = whyLeftBehind(facts) ?? whyNotArm(facts);
     if (armedStamps.length === 0) return error ?? obstacle ?? REASON.unconfirmed;
-    if (obstacle === REASON.absent && !this.#isFree()) return REASON.undecided(obstacle);
+    if ((obstacle === REASON.absent || obstacle === REASON.lagging) && !this.#isFree())
+      return REASON.undecided(obstacle);
     return (
       obstacle ?? (this.#isConfirmed && this.#arming.isStoredAtSecondary ? undefined : REASON.unconfirmed)
     );

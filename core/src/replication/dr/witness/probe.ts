@@ -20,14 +20,15 @@ export async function probeWitness(
   store: WitnessStore,
   entropy: Entropy,
   signal: Signal,
+  bounded: <T>(call: Promise<T>) => Promise<T> = (call) => call,
 ): Promise<string | undefined> {
   const name = `probe-${uuid(entropy)}`;
   try {
     const flaw = await flawOf({
-      read: () => store.read(name, signal),
+      read: () => bounded(store.read(name, signal)),
       async swap(from) {
         const value = uuid(entropy);
-        const version = await store.swap(name, from?.version, value, signal);
+        const version = await bounded(store.swap(name, from?.version, value, signal));
         return version === undefined ? undefined : { value, version };
       },
     });

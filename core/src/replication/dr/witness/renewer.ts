@@ -198,7 +198,7 @@ export class Renewer {
   async #nextTerm(from: Reading): Promise<number> {
     // An election may follow a promotion before the first lease is stored.
     const assuredMs = from.kind === 'ok' && (await this.#succeeds(from)) ? this.#deps.settings().ttlMs : 0;
-    this.#continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, assuredMs));
+    this.#continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, { assuredMs }));
     this.#term = undefined;
     return (from.kind === 'ok' ? from.record.term : 0) + 1;
   }

@@ -25,6 +25,7 @@ import type { WitnessParts } from './parts.ts';
 import { type WitnessRecord, withClaim, withoutClaim } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { Silence } from './silence.ts';
+import { CALL_MS_MAX } from './store.ts';
 import { REASON } from './texts.ts';
 import { pollMs, silenceMsMax, TICK_MS } from './timing.ts';
 import type { Claim } from './view.ts';
@@ -269,7 +270,8 @@ export class SecondarySide {
   async #probe(recordId: string): Promise<string> {
     if (this.#probed !== undefined && (this.#probed.flaw === '' || this.#probed.recordId === recordId))
       return this.#probed.flaw;
-    const failure = await this.#client.probe(this.signal);
+    // It holds up the polls, so a lost route must show as soon as in a read.
+    const failure = await this.#client.probe(this.signal, CALL_MS_MAX);
     if (failure?.kind === 'unreachable') return failure.error;
     this.#probed = { recordId, flaw: failure?.error ?? '' };
     return this.#probed.flaw;

@@ -38,6 +38,8 @@ export type FailoverSettings = Chosen & {
   readonly isTtlChosen: boolean;
   /** Cluster IDs whose grants the lease needs until the next renewal, enrolled or not. On a secondary: its primary's grantors. */
   readonly rivals: readonly string[];
+  /** The cluster ID of the former primary, until it rejoins. */
+  readonly absentPrimary?: string | undefined;
   /**
    * On the designated secondary: the primary has armed it under this revision. A node of 0.3.0 drops the field before it answers a
    * heartbeat, so that answer frees the primary too.
@@ -92,6 +94,7 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
     ...(clusterId === before.secondaryClusterId && {
       secondary: '',
       secondaryClusterId: before.primaryClusterId,
+      absentPrimary: before.primaryClusterId,
     }),
     primaryClusterId: clusterId,
     armedRevision: undefined,

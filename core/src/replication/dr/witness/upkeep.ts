@@ -12,15 +12,16 @@ export async function dropRivals({ store, settings }: WitnessParts, isDue: () =>
   );
 }
 
-/** After a promotion or a rejoin the designated secondary has a new ID. */
-export async function updateSecondaryId(
+/** After a promotion or a rejoin the designated secondary has a new ID. If it is the former primary, it knows this epoch by then. */
+export async function noteRejoined(
   { store, settings }: WitnessParts,
   session: SessionView | undefined,
 ): Promise<void> {
-  if (!session?.connected || session.id === settings().secondary) return;
+  const { secondary, absentPrimary } = settings();
+  if (!session?.connected || (session.id === secondary && absentPrimary === undefined)) return;
   await store.amend('primary', ({ autoFailover, ...row }) =>
     autoFailover?.secondaryClusterId === session.clusterId
-      ? { ...row, autoFailover: { ...autoFailover, secondary: session.id } }
+      ? { ...row, autoFailover: { ...autoFailover, secondary: session.id, absentPrimary: undefined } }
       : undefined,
   );
 }

@@ -77,7 +77,7 @@ function armedCheck({ armed, reason, settings }: FailoverView): Check {
       'auto-failover',
       '',
       `Automatic failover is not armed: ${reason}.`,
-      'Until the pair is armed, a failover needs an operator.',
+      'Until the pair is armed, a failover may need an operator. The status of the secondary says whether it would take over.',
     );
   return go(
     'auto-failover',
