@@ -13,6 +13,8 @@ export type AutoFailoverStatus = {
   readonly ttl: number;
   readonly cooldown: number;
   readonly stop_reads: boolean;
+  /** A server of 0.3.0 omits it, which means true. */
+  readonly lossless_renewals?: boolean;
   readonly paused: boolean;
   /** The secondary would take over if the primary were lost now. */
   readonly armed: boolean;

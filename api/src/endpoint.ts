@@ -178,7 +178,7 @@ export type Endpoint = {
    * have issued.
    */
   readonly revokes?: 'token' | 'certificate';
-  /** It extends a token or a lease. The client would learn of its loss only at the old expiry, so no automatic failover loses it. */
+  /** It extends a token or a lease. The client would learn of its loss only at the old expiry: see `lossless_renewals`. */
   readonly renews?: true;
 };
 

@@ -46,6 +46,11 @@ it is false. On a DR secondary and on a fenced primary a read needs no token.`,
       description:
         'A primary whose write lease has lapsed also refuses reads and fails its health checks. Initially true.',
     },
+    lossless_renewals: {
+      type: 'bool',
+      description:
+        'A failover never loses the renewal of a token or lease, so one renewal disarms a pair whose network link is cut. If false, renewals can be lost like other writes. Initially true.',
+    },
     paused: { type: 'bool', description: 'Keep the settings, but do not fail over.' },
   },
   operations: {

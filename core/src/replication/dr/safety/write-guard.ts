@@ -35,8 +35,8 @@ export class Uncovered extends Refusal {}
 export type Demand = {
   readonly path: string;
   readonly secondaries: number | undefined;
-  /** Under automatic failover the write is treated as with `max_loss` 0. */
-  readonly isLossless?: true;
+  /** Of a token or lease. With `lossless_renewals`, automatic failover treats it as with `max_loss` 0. */
+  readonly isRenewal?: true;
 };
 
 export type WriteLease = WriteLeaseSettings & {
@@ -139,8 +139,10 @@ export class WriteGuard {
   /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
   async confirm(demands: readonly Demand[]): Promise<string | undefined> {
     if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
-    if (this.#failover() !== undefined) {
-      await this.confirmWithinLoss(demands.some(({ isLossless }) => isLossless));
+    const failover = this.#failover();
+    if (failover !== undefined) {
+      const isLossless = failover.losslessRenewals !== false && demands.some(({ isRenewal }) => isRenewal);
+      await this.confirmWithinLoss(isLossless);
       if (!(await this.#untilWitnessed(() => this.mayWrite())))
         throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     }

@@ -157,8 +157,9 @@ function store(parts: WitnessParts, autoFailover: FailoverSettings): Promise<voi
   });
 }
 
-function describe({ mode, paused, delayMs, maxLossMs }: FailoverSettings): string {
+function describe({ mode, paused, delayMs, maxLossMs, losslessRenewals }: FailoverSettings): string {
   if (mode === 'off') return 'Automatic failover is off.';
   const terms = `mode ${mode}, delay ${goDuration(delayMs)}, max_loss ${goDuration(maxLossMs)}`;
-  return `Automatic failover ${paused ? 'is paused' : 'was configured'}: ${terms}.`;
+  const renewals = losslessRenewals === false ? ', lossless_renewals false' : '';
+  return `Automatic failover ${paused ? 'is paused' : 'was configured'}: ${terms}${renewals}.`;
 }

@@ -4,6 +4,7 @@ import {
   appended,
   flag,
   list,
+  mapped,
   number,
   type Of,
   oneOf,
@@ -12,7 +13,7 @@ import {
   text,
   whole,
 } from '../../link/frames/fields.ts';
-import { FAILOVER_MODES } from './settings.ts';
+import { FAILOVER_MODES, type FailoverSettings } from './settings.ts';
 
 const REASON = shown(300);
 /** The secondaries of a primary, and those of the one before it. */
@@ -21,8 +22,7 @@ const RIVALS_MAX = 2 * SECONDARIES_MAX;
 /** No stamp looks like these, so a secondary of 0.3.0 takes them for void permits. */
 export const PERMITS = { open: '', unchanged: 'unchanged', armed: 'armed' } as const;
 
-/** In a pong. */
-export const FAILOVER_TERMS = struct({
+const SENT_TERMS = struct({
   settings: struct({
     mode: oneOf('mode of automatic failover', FAILOVER_MODES),
     secondary: text,
@@ -50,8 +50,21 @@ export const FAILOVER_TERMS = struct({
   takesUnstored: appended(flag, false),
   /** For the status of the secondary, since that of the primary may not respond. */
   isUnfit: appended(flag, false),
+  /** One of the settings. It comes last because 0.3.0 reads the fields that follow them. */
+  losslessRenewals: appended(flag, true),
 });
-export type FailoverTerms = Of<typeof FAILOVER_TERMS>;
+type SentTerms = Of<typeof SENT_TERMS>;
+export type FailoverTerms = Omit<SentTerms, 'settings' | 'losslessRenewals'> & {
+  readonly settings: FailoverSettings;
+};
+
+/** In a pong. */
+export const FAILOVER_TERMS = mapped<SentTerms, FailoverTerms>(
+  SENT_TERMS,
+  (terms) => ({ ...terms, losslessRenewals: terms.settings.losslessRenewals }),
+  ({ losslessRenewals, ...terms }) =>
+    losslessRenewals === false ? { ...terms, settings: { ...terms.settings, losslessRenewals } } : terms,
+);
 
 /** In a ping. */
 export const FAILOVER_REPORT = struct({

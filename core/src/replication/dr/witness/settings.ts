@@ -21,6 +21,8 @@ type Chosen = {
   readonly ttlMs: number;
   readonly cooldownMs: number;
   readonly stopReads: boolean;
+  /** Stored only if false, so that the default equals what 0.3.0 stores and sends. */
+  readonly losslessRenewals?: boolean | undefined;
   readonly paused: boolean;
 };
 
@@ -82,6 +84,7 @@ export function changed(before: FailoverSettings, change: SettingsChange): Failo
     revision: before.revision + 1,
     isTtlChosen,
     ...(!isTtlChosen && { ttlMs: ttlMsFor(change.delayMs ?? before.delayMs) }),
+    ...(change.losslessRenewals && { losslessRenewals: undefined }),
     ...(endsCooldown && { cooldownUntil: 0 }),
     ...(change.mode === 'off' && { paused: false }),
   };

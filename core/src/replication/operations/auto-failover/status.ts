@@ -27,6 +27,7 @@ export function statusOf(
     ttl: settings.ttlMs / 1000,
     cooldown: settings.cooldownMs / 1000,
     stop_reads: settings.stopReads,
+    lossless_renewals: settings.losslessRenewals ?? true,
     paused: settings.paused,
     armed: view.armed && !isObserving,
     reason: isObserving ? OBSERVING : view.reason,

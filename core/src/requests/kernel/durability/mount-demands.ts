@@ -34,7 +34,7 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
 export async function demandsOf(pass: Pass): Promise<readonly Demand[]> {
   const demands = await demandsOfMounts(pass);
   return pass.target.route.endpoint.renews
-    ? demands.map((demand) => ({ ...demand, isLossless: true }))
+    ? demands.map((demand) => ({ ...demand, isRenewal: true }))
     : demands;
 }
 

@@ -23,6 +23,7 @@ const LABELS = {
   ttl: 'Write lease TTL',
   cooldown: 'Cooldown',
   stop_reads: 'Stop reads',
+  lossless_renewals: 'Lossless renewals',
 };
 
 const DURATIONS = ['delay', 'max_loss', 'ttl', 'cooldown'] as const;
@@ -36,14 +37,14 @@ const MODES = [
 export function SettingsCard({ status }: { readonly status: AutoFailoverStatus }) {
   const { screen } = useCluster();
   const whyNot = useWhyNotMay(screen === 'app' ? [PATH] : []);
-  const { mode, secondary, stop_reads } = status;
+  const { mode, secondary, stop_reads, lossless_renewals = true } = status;
   const durations = Object.fromEntries(
     DURATIONS.map((name) => [name, status[name] === 0 ? '0' : shownDuration(status[name])]),
   );
   return (
     <SummaryCard
       endpoint={endpoint}
-      data={{ mode, secondary, stop_reads, ...durations }}
+      data={{ mode, secondary, stop_reads, lossless_renewals, ...durations }}
       fields={[]}
       facts={rowsOf(status)}
       why={
@@ -63,6 +64,7 @@ function rowsOf(status: AutoFailoverStatus): readonly Row[] {
     { term: LABELS.secondary, value: status.secondary || 'Not chosen' },
     ...DURATIONS.map((name) => ({ term: LABELS[name], value: durationText(status[name]) })),
     { term: LABELS.stop_reads, value: status.stop_reads ? 'Yes' : 'No' },
+    { term: LABELS.lossless_renewals, value: status.lossless_renewals === false ? 'No' : 'Yes' },
   ];
 }
 
@@ -91,7 +93,7 @@ function SettingsForm({ editing, initial }: { readonly editing: Editing; readonl
       labels={LABELS}
       required={DURATIONS}
       elsewhere={['mode', 'secondary']}
-      more={['ttl', 'cooldown', 'stop_reads']}
+      more={['ttl', 'cooldown', 'stop_reads', 'lossless_renewals']}
     >
       <RadioCards {...bound('mode')} options={MODES} />
       <SelectField

@@ -16,6 +16,11 @@ const SETTINGS = flags({
     nonEmpty: true,
     usage: 'How long the secondary waits after its last contact with the primary. Initially 30s.',
   },
+  'lossless-renewals': {
+    kind: 'optional-bool',
+    usage:
+      'A failover never loses the renewal of a token or lease, so one renewal disarms a pair whose network link is cut. If false, renewals can be lost like other writes. Initially true.',
+  },
   'max-loss': {
     kind: 'duration',
     nonEmpty: true,

@@ -51,6 +51,7 @@ function settingRows(status: AutoFailoverStatus): Rows {
     ['Write Lease TTL', seconds(status.ttl)],
     ['Cooldown', seconds(status.cooldown)],
     ['Stop Reads', String(status.stop_reads)],
+    ['Lossless Renewals', String(status.lossless_renewals ?? true)],
   ];
 }
 

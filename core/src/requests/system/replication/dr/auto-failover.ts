@@ -34,6 +34,7 @@ export const autoFailoverRoutes = [
         ...(fields.ttl !== undefined && { ttlMs: Math.ceil(fields.ttl) }),
         ...(fields.cooldown !== undefined && { cooldownMs: Math.ceil(fields.cooldown) }),
         ...(fields.stop_reads !== undefined && { stopReads: fields.stop_reads }),
+        ...(fields.lossless_renewals !== undefined && { losslessRenewals: fields.lossless_renewals }),
         ...(fields.paused !== undefined && { paused: fields.paused }),
       });
       return { data };
