@@ -85,14 +85,29 @@ for (const [text, kind, when = '', more] of OUTAGES) {
   });
 }
 
-test('a primary that keeps its active node and its lease must not be replaced', () => {
+test('a primary that needs only step-downs and one election must not be replaced', () => {
   for (const text of [
     'link a, reboot b',
     'witness-down, crash a1, crash b1',
     'key-service a, witness-link a',
+    'audit-full a0',
+    'audit-full a0, audit-full a1, witness-link a',
+    'hang a0, link a',
+    'witness-link a0, link a',
+    'disk-full a0, crash a0, audit-full a2',
+    'reboot a1, crash a1',
   ])
     assert.equal(mayFailOver(faultsOf(text)), false, text);
-  for (const text of ['hang a0', 'crash a1, disk-full a2', 'witness-link a0, link a0'])
+  for (const text of [
+    'audit-full a',
+    'reboot a',
+    'reboot a0, hang a0',
+    'crash a0, audit-full a1, audit-full a2',
+    'crash a0, witness-link a1, link b',
+    'crash a1, disk-full a2',
+    'witness-link a, link a0',
+    'witness-link a0, link a, hang a0',
+  ])
     assert.equal(mayFailOver(faultsOf(text)), true, text);
 });
 

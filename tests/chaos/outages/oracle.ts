@@ -36,7 +36,8 @@ const QUORUM = 2;
 /** A primary may disarm for a request that has waited this long. */
 const LAG_MS = 1000;
 const FATAL: readonly Kind[] = ['crash', 'hang', 'power-loss', 'disk-error'];
-const LOCAL: readonly Kind[] = [...FATAL, 'reboot', 'disk-full', 'audit-full'];
+const OF_VOTE: readonly Kind[] = [...FATAL, 'reboot', 'disk-full'];
+const LOCAL: readonly Kind[] = [...OF_VOTE, 'audit-full'];
 const OF_WITNESS: readonly Kind[] = ['witness-link', 'witness-down'];
 
 export function expectationOf(facts: Facts): Expectation {
@@ -59,9 +60,23 @@ export function expectationOf(facts: Facts): Expectation {
   };
 }
 
-/** False if the faults left A's active node its quorum and its write lease, without an election. */
+/** False if step-downs and one election, for which `delay` leaves time, give A an active node that works and gets the write lease. */
 export function mayFailOver(faults: readonly Fault[]): boolean {
-  return disturbs(faults, A, LOCAL) || (has(faults, 'a0', OF_WITNESS) && disturbsReplication(faults));
+  const voters = A.filter((node) => !has(faults, node, OF_VOTE));
+  if (voters.length < QUORUM || voters.every((node) => has(faults, node, ['audit-full']))) return true;
+  const candidates = has(faults, 'a0', LOCAL) ? A : A.slice(0, 1);
+  // A rebooted node may win the election, and fail again before it has reached B.
+  const failsTwice = faults.some((fault, at) =>
+    candidates.some((node) => has([fault], node, ['reboot']) && has(faults.slice(at + 1), node, OF_VOTE)),
+  );
+  // A node finds out that it has lost both routes only by timeouts, after which `delay` leaves time for one step-down.
+  const isOneStep = A.every(
+    (node) => !has(faults, node, node === 'a0' ? OF_VOTE : [...LOCAL, ...OF_WITNESS]),
+  );
+  return (
+    failsTwice ||
+    (!isOneStep && candidates.some((node) => has(faults, node, OF_WITNESS)) && disturbsReplication(faults))
+  );
 }
 
 /** The first of `messages` that names the cause and a command. No command helps while no node works. */
@@ -125,7 +140,7 @@ function mayHaveDisarmed({ faults, hasKeys, maxLossMs }: Facts): boolean {
   const end = firstAfterWhich(faults, (some) => !new Nodes(some, true).getsLease(A, B));
   if (end === undefined) return true;
   const earlier = faults.slice(0, faults.indexOf(end));
-  // A new active node does not know the age of the writes that B lacks.
+  // A new active node overestimates the age of the writes that B lacks, by nearly all of this `max_loss`.
   const isNew = disturbs(earlier, A, [...LOCAL, 'witness-link']);
   return end.toMs - start.fromMs >= (hasKeys || isNew ? LAG_MS : maxLossMs - LAG_MS);
 }
