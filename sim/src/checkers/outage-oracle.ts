@@ -8,6 +8,8 @@ const LAG_MS = 500;
 const REGAIN_MS = 2500;
 /** The last write before a fault may be on the secondary's disk, and still be unconfirmed. */
 const IN_FLIGHT_MS = 700;
+/** What a new active node may add to the age of the unconfirmed writes: its margin, and the age of the stored figure. */
+const INHERITED_MS = 8000;
 /** From the secondary's catching up until both it and the witness have stored the arming. */
 const ARMING_MS = 4000;
 
@@ -22,8 +24,10 @@ export class OutageOracle {
   readonly #secondary: SeveralNodes;
   #unconfirmed: Fact[] = [];
   #active: Node | undefined;
-  /** Until the secondary has confirmed a write of the new active node, `max_loss` is 0. */
+  /** Until the secondary has confirmed a write of the new active node, that node only estimates the age of the backlog. */
   #electedAt: number | undefined;
+  /** The wait for the secondary begins with the leader lease. A roll call can delay the node's activation by 2 s more. */
+  #leader: { readonly id: string | undefined; readonly since: number } | undefined;
   /** Defined while the primary may have disarmed for a write: since when the pair has been able to arm again. */
   #rearmingSince: number | undefined;
 
@@ -44,6 +48,8 @@ export class OutageOracle {
     const { now, witness } = this.#world;
     const { active, name } = this.#primary;
     if (active !== this.#active) [this.#active, this.#electedAt] = [active, now];
+    const id = this.#primary.database.holder()?.id;
+    if (id !== this.#leader?.id) this.#leader = { id, since: now };
     this.#confirm();
     const hasWitness = active !== undefined && witness.isReachable(name, active.name);
     const mayDisarm = active !== undefined && (hasWitness || this.#isLinked()) && this.#exceedsLoss();
@@ -78,15 +84,16 @@ export class OutageOracle {
     const { now, failovers } = this.#world;
     const [first, last] = [this.#unconfirmed[0], this.#unconfirmed.at(-1)];
     if (first === undefined || last === undefined) return false;
-    if (this.#electedAt !== undefined) return now - this.#electedAt >= REGAIN_MS;
     const maxLossMs = Math.min(...failovers.possible('maxLossMs'));
+    if (this.#electedAt !== undefined)
+      return (
+        now - (this.#leader?.since ?? 0) >= REGAIN_MS && last.time - first.time + INHERITED_MS >= maxLossMs
+      );
     return now - first.time >= LAG_MS && last.time - first.time + IN_FLIGHT_MS >= maxLossMs;
   }
 
   #isLinked(): boolean {
-    const { network } = this.#world;
-    const [a, b] = [this.#primary.name, this.#secondary.name];
-    return network.link(a, b).up && network.link(b, a).up && storingNodes(this.#secondary).length > 0;
+    return isLinked(this.#world, this.#primary, this.#secondary);
   }
 
   #isSecondaryReady(): boolean {
@@ -101,11 +108,70 @@ export class OutageOracle {
   }
 }
 
+/** Whether step-downs and one election, for which `delay` leaves time, have been enough to keep the primary serving. */
+export class StepDownOracle {
+  readonly #world: World;
+  readonly #primary: SeveralNodes;
+  readonly #secondary: SeveralNodes;
+  readonly #grantor: Node | undefined;
+  /** Every process that the primary has had. One that restarts can fail again. */
+  readonly #processes = new Set<Node>();
+  readonly #withoutWitness = new Set<string>();
+  #hasLostGrants = false;
+  #hasLostNodes = false;
+
+  constructor(world: World, primary: SeveralNodes, secondary: SeveralNodes) {
+    this.#world = world;
+    this.#primary = primary;
+    this.#secondary = secondary;
+    this.#grantor = secondary.active;
+  }
+
+  /** A node finds out that it has lost both routes only by timeouts, after which `delay` leaves no time for an election or a second step-down. */
+  get mayFailOver(): boolean {
+    const intact = fitNodes(this.#primary).filter(({ name }) => !this.#withoutWitness.has(name));
+    const hasLostRoutes = this.#withoutWitness.size > 0 && this.#hasLostGrants;
+    return (
+      this.#hasLostNodes ||
+      (hasLostRoutes &&
+        (this.#processes.size - intact.length > 1 ||
+          votingNodes(this.#primary).length < this.#processes.size))
+    );
+  }
+
+  /** Call it often. */
+  look(): void {
+    const [world, primary, secondary] = [this.#world, this.#primary, this.#secondary];
+    for (const node of primary.nodes.values()) this.#processes.add(node);
+    this.#hasLostNodes ||=
+      this.#processes.size - votingNodes(primary).length > 1 || fitNodes(primary).length === 0;
+    for (const name of primary.names)
+      if (!world.witness.isReachable(primary.name, name)) this.#withoutWitness.add(name);
+    this.#hasLostGrants ||=
+      !isLinked(world, primary, secondary) ||
+      !fitNodes(secondary).some((node) => node === this.#grantor && node.isActive);
+  }
+}
+
+function isLinked({ network }: World, { name }: SeveralNodes, secondary: SeveralNodes): boolean {
+  return (
+    network.link(name, secondary.name).up &&
+    network.link(secondary.name, name).up &&
+    storingNodes(secondary).length > 0
+  );
+}
+
 /** The unsealed nodes of a majority that runs and has working disks. */
-function storingNodes({ nodes, names, raft, staysSealed }: SeveralNodes): readonly Node[] {
-  const working = [...nodes.values()].filter(({ name, process }) => {
+function storingNodes(site: SeveralNodes): readonly Node[] {
+  const voting = votingNodes(site);
+  return 2 * voting.length > site.names.length
+    ? voting.filter(({ isOpen }) => isOpen || !site.staysSealed)
+    : [];
+}
+
+function votingNodes({ nodes, raft }: SeveralNodes): readonly Node[] {
+  return [...nodes.values()].filter(({ name, process }) => {
     const { full, failChance } = raft.diskOf(name).knobs;
     return !process.paused && !full && failChance === 0;
   });
-  return 2 * working.length > names.length ? working.filter(({ isOpen }) => isOpen || !staysSealed) : [];
 }

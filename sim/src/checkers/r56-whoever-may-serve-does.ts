@@ -1,20 +1,21 @@
 import { statusOf } from '../actors/auto-failover/pair.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
-import { fitNodes, OutageOracle } from './outage-oracle.ts';
+import { fitNodes, OutageOracle, StepDownOracle } from './outage-oracle.ts';
 
 export const OUTAGES = { all: 'outage', unserved: 'outage in which nobody was allowed to serve' } as const;
 
 const BEYOND_DELAY_MS = 15_000;
 const LOOK_MS = 200;
-/** A request may come in at a node that does not respond. */
+/** A request may come in at a node that does not respond, or be the first to find its audit device broken, which starts a step-down. */
 const STATUS_READS_MAX = 8;
+const STATUS_RETRY_MS = 1000;
 
 /** A story ends an `aftermath` when a client has written. Otherwise this checker does. */
 export const R56: Invariant = {
   id: 'R56',
   sentence:
-    'Once faults stop changing, a write succeeds within `delay` plus 15 s if a site could serve within the guarantees. Otherwise the status of each intact site names the cause and a command.',
+    'Once faults stop changing, a write succeeds within `delay` plus 15 s if a site could serve within the guarantees. Otherwise the status of each intact site names the cause and a command. No failover happens where a step-down is enough.',
   watch(world) {
     if (world.scenario.store === 'raft') void watchOutage(world);
     return {};
@@ -27,12 +28,25 @@ async function watchOutage(world: World): Promise<void> {
   const [primary, secondary] = world.several;
   if (!world.busy || primary === undefined || secondary === undefined) return;
   const oracle = new OutageOracle(world, primary, secondary);
-  world.observe({ committed: ({ fresh }) => oracle.written(fresh) });
+  const stepDowns = new StepDownOracle(world, primary, secondary);
+  world.observe({
+    committed({ fresh }) {
+      oracle.written(fresh);
+      const { kind, what } = failovers.episode ?? {};
+      if (
+        (kind === 'outage' || kind === 'aftermath') &&
+        failovers.automaticIn(fresh) &&
+        !stepDowns.mayFailOver
+      )
+        world.violate('R56', `${secondary.name} took over although a step-down was enough after: ${what}`);
+    },
+  });
   const limitMs = Math.max(...failovers.possible('delayMs')) + BEYOND_DELAY_MS;
   for (; ; await scheduler.sleep(LOOK_MS)) {
     const { kind, begun = 0 } = failovers.episode ?? {};
     if (kind !== 'outage' && kind !== 'aftermath') return;
     oracle.look();
+    stepDowns.look();
     if (kind === 'aftermath' && world.now - begun > limitMs) return judge(world, oracle);
   }
 }
@@ -43,8 +57,10 @@ async function judge(world: World, oracle: OutageOracle): Promise<void> {
   if (able !== undefined) return world.violate('R56', `${able.name} could serve after: ${episode?.what}`);
   for (const site of world.several.filter((each) => fitNodes(each).length > 0)) {
     let reason: string | undefined;
-    for (let left = STATUS_READS_MAX; reason === undefined && left > 0; left--)
+    for (let left = STATUS_READS_MAX; reason === undefined && left > 0; left--) {
       ({ reason } = await statusOf(site));
+      if (reason === undefined) await world.scheduler.sleep(STATUS_RETRY_MS);
+    }
     if (world.failovers.episode !== episode) return;
     if (!/\w\W*\. .* run "holdfast /.test(reason ?? ''))
       return world.violate('R56', `${site.name} names no command ("${reason}") after: ${episode?.what}`);

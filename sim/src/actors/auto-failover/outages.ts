@@ -1,4 +1,5 @@
 /** A compound outage of two Raft sites: two to four lasting faults, seconds apart. R56 judges what follows. */
+import { fitNodes } from '../../checkers/outage-oracle.ts';
 import { OUTAGES } from '../../checkers/r56-whoever-may-serve-does.ts';
 import type { Random } from '../../world/random.ts';
 import type { SeveralNodes } from '../../world/several-nodes.ts';
@@ -51,12 +52,15 @@ const FAULTS: Readonly<Record<string, (target: Target) => unknown>> = {
   'a site loses the witness': ({ world, random, site }) =>
     world.witness.obstruct({ site: site.name, way: random.pick(['request', 'reply'] as const) }),
   'a node loses the witness': ({ world, node }) => world.witness.obstruct({ node }),
-  async 'the witness is restored'({ world: { witness, scheduler, failovers }, restoreWitness }) {
+  async 'the witness is restored'({ world: { witness, scheduler, failovers, several }, restoreWitness }) {
     const reconnect = witness.obstruct({}, REFUSED);
     await scheduler.sleep(RESTORE_MS);
-    // R49 does not hold in every outage whose restore undoes a failover. A race covers that.
-    if (failovers.promotions.length === 0) restoreWitness();
     reconnect();
+    // A failover that only the witness and a lost primary knew of is forgotten: see "Rollbacks" in docs/auto-failover.md.
+    const corrects = (site: SeveralNodes) =>
+      site === failovers.primary &&
+      fitNodes(site).some((node) => node.isActive && witness.isReachable(site.name, node.name));
+    if (failovers.promotions.length === 0 || several.some(corrects)) restoreWitness();
   },
 };
 
