@@ -34,8 +34,8 @@ export const sysImportJournal = declare({
   path: 'import/journal/{section}',
   inNamespaces: true,
   synopsis: 'Stores the journal of an import.',
-  description:
-    'Keeps a short text for each imported item, by which a later run knows what changed on either server.',
+  description: `Keeps a short text for each imported item, by which a later run knows what changed on either server.
+On a generated deployment or a self-initialized cluster, a read also returns "setup": "generated" or "self-initialized".`,
   fields: {
     section: { type: 'string', in: 'path', description: 'Names one kind of items of one mount.' },
     entries: {

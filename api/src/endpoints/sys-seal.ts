@@ -60,6 +60,12 @@ the shares are recovery keys. Unless they are strict, a threshold of them can de
       description:
         'With an auto seal: the recovery keys cannot decrypt the data, as in Vault. Losing the service key then loses the data and all backups.',
     },
+    generated_deployment: {
+      type: 'bool',
+      default: false,
+      description:
+        'Marks the cluster as a generated deployment, whose operators keep their access in an import.',
+    },
     prepared_shares: {
       type: 'list',
       sensitive: true,

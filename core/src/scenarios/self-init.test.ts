@@ -45,6 +45,7 @@ test('only an unfinished storage uses a feature that earlier versions refuse', a
   assert.deepEqual(a.vault.core.barrier.ledger.features(), ['local-unfinished-initialization']);
   await selfInitWith(sites, a, 'auth/token/create-orphan');
   assert.deepEqual(a.vault.core.barrier.ledger.features(), []);
+  assert.equal((await a.read('sys/import/journal/none')).at('data.setup'), 'self-initialized');
 });
 
 test('the first recovery keys need sudo in the root namespace, also after a failover, and a restore keeps them', async () => {

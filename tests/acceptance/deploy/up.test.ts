@@ -59,6 +59,7 @@ async function assertComplete(pair: Pair, rootTokens: ReadonlySet<string>): Prom
   const read = async (path: string, node = a, token = admin) =>
     (await node.call('GET', path, undefined, { token })).json.data;
   assert.deepEqual(Object.keys(await read('sys/audit')).sort(), ['file-2/', 'file/']);
+  assert.equal((await read('sys/import/journal/none')).setup, 'generated');
   assert.equal((await read('identity/oidc/config')).issuer, 'https://vault.test:8200');
   assert.match((await read('identity/oidc/provider/default')).issuer, /^https:\/\/vault.test:8200/);
   assert.deepEqual((await read(`${DR}/status`)).known_secondaries, ['b']);

@@ -47,6 +47,7 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
     strict: fields.recovery_strict,
     preparedShares: fields.prepared_shares?.map(decodeShare),
     preparedRootToken,
+    isGenerated: fields.generated_deployment,
   });
   const [hex, base64] = [shares.map(toHex), shares.map(toBase64)];
   shares.forEach(wipe);

@@ -109,6 +109,7 @@ export const systemKeys: KeyTable = keyTable([
   { keys: 'local/core/set-read-only', class: 'cluster', path: 'replication/performance/status' },
   { keys: 'shared/core/features/', class: 'cluster', path: 'features' },
   { keys: 'local/core/features/', class: 'cluster', path: 'features' },
+  { keys: 'shared/core/setup', class: 'cluster', path: 'init' },
   { keys: 'shared/core/version-history', class: 'cluster', path: 'version-history' },
   {
     keys: 'shared/import/',

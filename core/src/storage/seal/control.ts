@@ -63,6 +63,8 @@ export type InitOptions = ShareOptions & {
   readonly strict?: boolean;
   /** Present in a self-initialization. Nobody gets the shares then. */
   readonly selfInitBy?: SelfInitRun;
+  /** The cluster belongs to a generated deployment. */
+  readonly isGenerated?: boolean;
 };
 
 export type InitResult = {

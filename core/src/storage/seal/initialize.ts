@@ -14,6 +14,7 @@ import {
 import { putJson } from '../barrier/json-entry.ts';
 import type { InitOptions, InitResult, SealHooks } from './control.ts';
 import { markUnfinished } from './self-init-marker.ts';
+import { putSetup } from './setup.ts';
 import { makeShareSet } from './share-set.ts';
 
 /** `wrappedRootKey` is undefined under a Shamir seal. */
@@ -42,6 +43,7 @@ export async function initialize(
   await barrier.initialize(rootKey, async (tx) => {
     putJson(tx, SEAL_CONFIG_KEY, { ...set.config, ...(selfInitBy && { unissued: true }) });
     if (selfInitBy) markUnfinished(tx, selfInitBy);
+    if (selfInitBy || options.isGenerated) putSetup(tx, selfInitBy ? 'self-initialized' : 'generated');
     tx.put(SEALED_ROOT_KEY, set.sealedRootKey);
     if (wrappedRootKey !== undefined) tx.put(WRAPPED_ROOT_KEY, wrappedRootKey);
     await hooks.prepare(tx);

@@ -5,6 +5,8 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { getSetup } from '../../../storage/seal/setup.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { idOf } from './given.ts';
 
@@ -30,7 +32,15 @@ export const journalRoute = systemRoute(sysImportJournal, {
       await pace();
     }
     const next = hashes[ENTRIES_MAX - 1] ?? '';
-    return { data: { entries: Object.fromEntries(entries), next, refuses_unsupported_fields: true } };
+    const setup = await getSetup(inNamespace(tx, undefined));
+    return {
+      data: {
+        entries: Object.fromEntries(entries),
+        next,
+        refuses_unsupported_fields: true,
+        ...(setup && { setup }),
+      },
+    };
   },
   async update({ tx, env, fields }) {
     const entries = Object.entries(fields.entries ?? {});

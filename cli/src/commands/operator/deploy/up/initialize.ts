@@ -56,6 +56,7 @@ async function sendInit({ run, site, state }: Cluster): Promise<void> {
     [`${kind}_threshold`]: threshold,
     prepared_shares: keys.shares,
     prepared_root_token: keys.rootToken,
+    generated_deployment: true,
   };
   try {
     const made = await run.options.send<InitResponse>({ address: keys.address, path: 'sys/init', body });
