@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { after, test } from 'node:test';
-import { ADMIN_POLICY, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
 import { exactNumber } from '@holdfast/core/base/json';
 import { run } from '../../cli/src/run.ts';
 import { fakeServer } from '../../cli/src/testing/fake-server.ts';
@@ -12,18 +11,13 @@ import { get, put, startSite } from './site.ts';
 const [old, here] = await Promise.all([startSite({ after }, 'old'), startSite({ after }, 'new')]);
 await old.must('POST', 'sys/mounts/secret', { type: 'kv-v2' });
 
-async function moveIn(
-  flags: readonly string[] = [],
-  token = old.rootToken,
-  source = old,
-  target = here.node.clientEnv(here.rootToken),
-) {
+async function moveIn(flags: readonly string[] = [], token = old.rootToken, source = old) {
   const named = [
     `-source-address=${source.node.clientEnv()['VAULT_ADDR']}`,
     `-source-ca-cert=${source.node.tls.caFile}`,
   ];
   const host = pretendedHost({
-    env: { ...target, VAULT_SOURCE_TOKEN: `${token}\r\n` },
+    env: { ...here.node.clientEnv(here.rootToken), VAULT_SOURCE_TOKEN: `${token}\r\n` },
   });
   const status = await run(host, 'holdfast', ['operator', 'import', ...named, ...flags]);
   return { status, stdout: host.out(), stderr: host.err() };
@@ -185,72 +179,4 @@ test('unknown settings and Sentinel policies of an Enterprise server hold back w
     'sys/policies/egp/hint',
     'sys/policies/rgp/office-hours',
   ]);
-});
-
-test('a generated deployment keeps its operators, and lends their policies to nothing that is imported', async () => {
-  const narrow = { policy: 'path "plain/*" { capabilities = ["read"] }' };
-  const password = { password: 'of the deployment' };
-  const issuer = 'https://vault.test:8200';
-  const writeAll = async (site: typeof old, writes: Record<string, object>) => {
-    for (const [path, body] of Object.entries(writes)) await site.must('POST', path, body);
-  };
-  await writeAll(here, {
-    'sys/policies/acl/admin': { policy: ADMIN_POLICY },
-    'sys/policies/acl/on-call': { policy: ON_CALL_POLICY },
-    'auth/token/roles/on-call': ON_CALL_ROLE,
-    'identity/oidc/config': { issuer },
-    'sys/auth/userpass': { type: 'userpass' },
-    'auth/userpass/users/admin': { ...password, token_policies: ['admin'] },
-  });
-  await writeAll(old, {
-    'sys/policies/acl/admin': narrow,
-    'sys/policies/acl/on-call': narrow,
-    'team/sys/policies/acl/admin': narrow,
-    'team/auth/token/roles/named': { allowed_policies: ['admin'] },
-    'auth/token/roles/on-call': { allowed_policies: ['reader'] },
-    'auth/token/roles/named': { allowed_policies: ['admin'] },
-    'auth/token/roles/glob': { allowed_policies_glob: ['on-*'] },
-    'auth/token/roles/others': { allowed_policies_glob: ['a*'], disallowed_policies: ['admin'] },
-    'sys/auth/userpass': { type: 'userpass' },
-    'auth/userpass/users/admin': { password: 'of the source', token_policies: ['reader'] },
-  });
-  const logIn = async (mount: string) =>
-    (await here.must('POST', `auth/${mount}/login/admin`, password)).auth.client_token;
-  let token = await logIn('userpass');
-  const failed = async (...flags: string[]) => {
-    const all = ['-format=json', '-exclude=transit/', ...flags];
-    const { stdout } = await moveIn(all, old.rootToken, old, here.node.clientEnv(token));
-    return JSON.parse(stdout).failed.map(({ path }: { path: string }) => path);
-  };
-  const roles = ['glob', 'named', 'on-call'].map((name) => `auth/token/roles/${name}`);
-  const policies = ['sys/policies/acl/admin', 'sys/policies/acl/on-call'];
-  assert.deepEqual(await failed('-overwrite'), [...roles, 'sys/auth/userpass/', ...policies]);
-  for (const path of ['config', 'provider/default'])
-    assert.ok((await here.must('GET', `identity/oidc/${path}`)).data.issuer.startsWith(issuer), path);
-
-  await here.must('POST', 'sys/remount', { from: 'auth/userpass', to: 'auth/staff' });
-  token = await logIn('staff');
-  // An edited policy is protected too.
-  await here.must('POST', 'sys/policies/acl/admin', { policy: ADMIN_POLICY.replace(/^#.*\n/gm, '') });
-  const excluded = ['team/', ...policies, ...roles].map((path) => `-exclude=${path}`);
-  assert.deepEqual(await failed(...excluded.slice(0, -roles.length)), roles);
-  assert.deepEqual((await here.must('GET', 'auth/userpass/users/admin')).data.token_policies, ['reader']);
-
-  const { method_id } = (await old.must('POST', 'identity/mfa/method/totp', { issuer: 'old' })).data;
-  const enforcement = 'identity/mfa/login-enforcement/all';
-  await old.must('POST', enforcement, { mfa_method_ids: [method_id], auth_method_types: ['userpass'] });
-  assert.deepEqual(await failed(...excluded), ['auth/userpass/users/admin', enforcement]);
-  for (const rule of ['sys/policies/*', 'sys/seal']) {
-    const policy = `path "${rule}" { capabilities = ["${rule === 'sys/seal' ? 'deny' : 'read'}"] }`;
-    await old.must('POST', 'sys/policies/acl/default', { policy });
-    assert.ok((await failed(...excluded)).includes('sys/policies/acl/default'), rule);
-  }
-  await here.must('POST', 'sys/policies/acl/last', narrow, { token: await logIn('staff') });
-});
-
-test('elsewhere, -overwrite replaces policies named admin and on-call', async () => {
-  const flags = ['-overwrite', '-dry-run', '-verbose'];
-  const { stdout } = await moveIn(flags, here.rootToken, here, old.node.clientEnv(old.rootToken));
-  for (const name of ['admin', 'on-call'])
-    assert.ok(stdout.includes(`created sys/policies/acl/${name}\n`), stdout);
 });

@@ -19,7 +19,15 @@ import { totp } from './parts/totp.ts';
 import { transit } from './parts/transit.ts';
 import { RawStorage } from './raw-storage.ts';
 import { reconcile, settle } from './reconcile.ts';
-import { excludedHere, type Item, isExcluded, type Place, type Section, type Sections } from './section.ts';
+import {
+  excludedHere,
+  type Item,
+  isExcluded,
+  isGuardedLogin,
+  type Place,
+  type Section,
+  type Sections,
+} from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
 import { checkSettings } from './settings.ts';
 
@@ -282,8 +290,7 @@ function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Moun
   const own = here.get(path);
   const at = `sys/${table.folder}${path}`;
   if (sys.report.isMissing(at)) {
-    if (own === undefined || (table.prefix !== '' && sys.holds.operators?.logins.has(path))) return undefined;
-    if (sys.ownAccess?.logsInAt(mount)) return undefined;
+    if (own === undefined || isGuardedLogin(sys, mount)) return undefined;
     sys.holds.hold(mount, at);
   }
   const isReady = own

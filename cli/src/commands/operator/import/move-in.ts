@@ -2,7 +2,8 @@
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail, RequestError } from '../../../failure.ts';
-import { textOf } from '../../../output/tree.ts';
+import { mapOf, textOf } from '../../../output/tree.ts';
+import { guardsOf } from './guards.ts';
 import {
   Holds,
   holdDescendantsForMfa,
@@ -13,8 +14,6 @@ import {
 } from './holds.ts';
 import { bringMounts } from './mounts.ts';
 import { bringNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
-import { operatorsOf } from './operators.ts';
-import { OwnAccess } from './own-access.ts';
 import { identity } from './parts/identity.ts';
 import { policies, quotas, reportCredentials, reportTheRest, settingsOf } from './parts/system.ts';
 import { storageOf } from './raw-storage.ts';
@@ -45,15 +44,14 @@ export async function moveIn(call: BaseCall, from: Client, to: Client, options: 
   const namespaces = { source: from.namespace, target: to.namespace };
   const report = new Report(call, { ...options, fromHoldfast, namespaces });
   const begun = { ...options, source, target, report, origin, isPlanned: false };
-  await orFail('Error checking the servers', check(begun, cluster)).catch(
+  const setup = await orFail('Error checking the servers', check(begun, cluster)).catch(
     hinting(/namespace (?:not found|\S+ does not exist)/, NO_DESTINATION),
   );
   const storage = options.readsRaw
     ? await orFail('Error reading the source server', storageOf(source))
     : undefined;
-  const operators = await orFail('Error checking the servers', operatorsOf(source, target, origin));
-  const ownAccess = await orFail('Error checking the servers', OwnAccess.of(begun));
-  const run: Run = { ...begun, storage, ownAccess, holds: new Holds(report, operators) };
+  const { guards, operators } = await orFail('Error checking the servers', guardsOf(begun, setup));
+  const run: Run = { ...begun, storage, guards, holds: new Holds(report, operators) };
   await mustKeepRaw(run).catch((error: unknown) => {
     throw error instanceof ItemFailure ? new Failure(1, error.message) : error;
   });
@@ -133,15 +131,17 @@ async function isHoldfast(server: Server): Promise<boolean> {
   }
 }
 
+/** Gives how this cluster was set up; '' after a plain initialization. */
 async function check(
-  { source, target, origin, readsRaw }: Omit<Run, 'storage' | 'holds' | 'ownAccess'>,
+  { source, target, origin, readsRaw }: Omit<Run, 'storage' | 'holds' | 'guards'>,
   cluster: string,
-): Promise<void> {
+): Promise<string> {
   const here = await identify(target);
   if (here.origin === origin || (cluster !== '' && here.cluster === cluster))
     throw new Failure(1, '-source-address and -address point to the same cluster.');
+  const journal = mapOf(await target.read(EMPTY_JOURNAL));
   // An older server would take a role, and ignore the restrictions that it does not know.
-  if (!(await target.read(EMPTY_JOURNAL))?.get('refuses_unsupported_fields')) {
+  if (!journal.get('refuses_unsupported_fields')) {
     throw new Failure(
       2,
       'The server at -address lacks sys/import, or has that of version 0.1.0. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.',
@@ -153,4 +153,5 @@ async function check(
       `sys/raw is disabled on the source server. Start it with raw_storage_endpoint = true, or omit -source-raw.\n${RAW_OF_HOLDFAST}`,
     );
   }
+  return textOf(journal.get('setup'));
 }

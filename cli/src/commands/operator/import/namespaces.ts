@@ -60,7 +60,7 @@ export async function runBelow(parent: Run, name: string): Promise<Run> {
     isPlanned,
     report,
     holds: parent.holds.below(report),
-    ownAccess: undefined,
+    guards: [],
     excluded: excludedBelow(parent, name),
     origin: await originOf(source),
     storage: parent.readsRaw ? await storageOf(source) : undefined,

@@ -3,18 +3,17 @@
  * or restricts that access, and no imported item gets the operators' policies in place of the source's of the same names.
  */
 import { matchesAny } from '@holdfast/api/glob';
-import { isSet } from '@holdfast/api/import-rule';
-import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_NEEDS, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
-import { compactJson } from '../../../output/json.ts';
-import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
-import { Journal } from './journal.ts';
+import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_NEEDS, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import { mapOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
+import { isSame } from './members.ts';
 import { inParallel } from './parallel.ts';
 import { ACL, overrides, ruleOf } from './policy-rules.ts';
-import { Denied, ItemFailure, type Server } from './server.ts';
+import type { Guard, Planned, Servers } from './section.ts';
+import { ItemFailure, type Server } from './server.ts';
 
 /** What the root namespace of a generated deployment has before a run. */
 export type Operators = {
-  /** Texts by name. */
+  /** Texts by name. The generated text stands in for one that the caller cannot read. */
   readonly policies: ReadonlyMap<string, string>;
   /** The names of those that the source lacks, or has with another text. */
   readonly differing: readonly string[];
@@ -25,7 +24,7 @@ export type Operators = {
 const AUTH = 'sys/auth/';
 const ROLE = `auth/token/roles/${ON_CALL}`;
 const ENFORCEMENTS = 'identity/mfa/login-enforcement/';
-const GENERATED_HEADER = ADMIN_POLICY.slice(0, ADMIN_POLICY.indexOf('\n'));
+const GENERATED = { [ADMIN]: ADMIN_POLICY, [ON_CALL]: ON_CALL_POLICY };
 
 /** Administrators who can write `default` can repair everything else. */
 const NEEDS = [
@@ -33,35 +32,28 @@ const NEEDS = [
   ...ON_CALL_NEEDS.map((need) => ({ name: ON_CALL, ...need })),
 ];
 
-/** Undefined unless `target` is the root namespace of a generated deployment. */
-export async function operatorsOf(
-  source: Server,
-  target: Server,
-  origin: string,
-): Promise<Operators | undefined> {
-  if (target.namespace !== '' || !(await isGenerated(target, origin))) return undefined;
+export async function operatorsOf({ source, target }: Servers, enabledHere: TreeMap): Promise<Operators> {
   const policies = new Map<string, string>();
   const differing: string[] = [];
-  for (const name of [ADMIN, ON_CALL]) {
+  for (const [name, generated] of Object.entries(GENERATED)) {
     const text = await policyOf(target, name);
-    policies.set(name, text);
+    policies.set(name, text || generated);
     if (text === '' || text !== (await policyOf(source, name))) differing.push(name);
   }
-  const accessors = [...(await visible(source, 'sys/auth')).values()].map((row) =>
-    mapOf(row).get('accessor'),
-  );
-  const logins = [...(await visible(target, 'sys/auth'))]
-    .filter(([path, row]) => path !== 'token/' && !accessors.includes(mapOf(row).get('accessor')))
-    .map(([path, row]) => [path, textOf(mapOf(row).get('type'))] as const);
+  const logins = [...enabledHere].map(([path, row]) => [path, textOf(mapOf(row).get('type'))] as const);
   return { policies, differing, logins: new Map(logins) };
 }
 
+export function operatorsGuard(operators: Operators): Guard {
+  return {
+    logins: [...operators.logins.keys()].map((path) => ({ mount: `auth/${path}`, role: '' })),
+    keeps: async (path, change) => isKept(operators, path, change),
+  };
+}
+
 /** Whether an item that exists here is the operators', and must stay. Throws ItemFailure if the source's `content` differs from it. */
-export function isKept(
-  { policies, differing, logins }: Operators,
-  path: string,
-  item: { readonly content: Tree | undefined; readonly present: TreeMap; readonly wasImported: boolean },
-): boolean {
+function isKept({ policies, differing, logins }: Operators, path: string, item: Planned): boolean {
+  if (item.present === undefined) return false;
   if (path.startsWith(AUTH) && logins.has(path.slice(AUTH.length)))
     throw new ItemFailure(
       'the administrators of this deployment may log in with this auth method, so no import replaces or disables it; move it to another path here with sys/remount and log in again, or disable it if nobody uses it',
@@ -120,36 +112,6 @@ export async function checkDefaultPolicy(
   if (problem !== undefined) throw new ItemFailure(problem);
 }
 
-/** A token may be limited to the mounts that it imports. What it cannot read here, it does not replace either. */
-export async function visible(server: Server, path: string): Promise<TreeMap> {
-  try {
-    return mapOf(await server.read(path));
-  } catch (error) {
-    if (!(error instanceof Denied)) throw error;
-    return new Map();
-  }
-}
-
-export function isSame(a: TreeMap, b: TreeMap): boolean {
-  const settings = (item: TreeMap) =>
-    compactJson(new Map([...item].filter(([, value]) => isSet(value)).sort(([x], [y]) => (x < y ? -1 : 1))));
-  return settings(a) === settings(b);
-}
-
-/** Operators may edit the generated policy. The on-call role and a run without a root token then identify the deployment. */
-async function isGenerated(target: Server, origin: string): Promise<boolean> {
-  const admin = await policyOf(target, ADMIN);
-  if (admin === '') return false;
-  if ((await new Journal(target, [origin, 'sys/', 'policies/acl/', '']).load()).entries.has(ADMIN))
-    return false;
-  if (admin.includes(GENERATED_HEADER)) return true;
-  const role = await visible(target, ROLE);
-  return (
-    Object.entries(ON_CALL_ROLE).every(([field, value]) => String(role.get(field)) === String(value)) &&
-    !textsOf((await visible(target, 'auth/token/lookup-self')).get('policies')).includes('root')
-  );
-}
-
 async function policyOf(server: Server, name: string): Promise<string> {
-  return textOf((await visible(server, ACL + name)).get('policy')).trim();
+  return textOf((await server.visible(ACL + name)).get('policy')).trim();
 }

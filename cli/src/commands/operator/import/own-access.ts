@@ -3,44 +3,22 @@
  * Changes to its policies, login and identity that leave it both are imported like any other.
  */
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
-import { BEGUN, Journal } from './journal.ts';
-import { pick, plus, without } from './members.ts';
-import { isSame, visible } from './operators.ts';
+import { BEGUN, fingerprint, Journal } from './journal.ts';
+import { isSame, pick, plus, without } from './members.ts';
+import { aliasesOf, dependsOn, isSparedBy, type Login, loginsOf } from './own-logins.ts';
 import { inParallel } from './parallel.ts';
 import { ACL, HeldPolicies } from './policy-rules.ts';
-import type { Run } from './section.ts';
-import { ItemFailure, type Server } from './server.ts';
+import type { Guard, Planned, Servers } from './section.ts';
+import { depthOf, ItemFailure, type Server } from './server.ts';
 import { HIDDEN } from './settings.ts';
-
-/** Without `content` it is a deletion. */
-export type Planned = {
-  readonly content: Tree | undefined;
-  readonly present: TreeMap | undefined;
-  readonly wasImported: boolean;
-};
-
-type Servers = Pick<Run, 'source' | 'target' | 'origin' | 'report'>;
-
-/** An auth method with which the caller logs in. */
-type Login = {
-  readonly mount: string;
-  readonly type: string;
-  /** Its own, and the source's once a run takes that over. */
-  readonly accessors: Set<string>;
-  readonly alias: string;
-  /** In lower case. '' if unknown: then each may be the caller's. */
-  readonly user: string;
-  readonly role: string;
-};
 
 const ENTITIES = 'identity/entity/id/';
 const GROUPS = 'identity/group/id/';
 const ENFORCEMENTS = 'identity/mfa/login-enforcement/';
 const SECRETS = 'identity/mfa/secret/';
 const LOOKUP = 'auth/token/lookup-self';
-/** What the access of an unidentified caller may depend on. With `default` it could have looked itself up. */
-const ANY_ACCESS =
-  /^(?:sys\/policies\/acl\/(?!default$)|(?:sys\/)?auth\/(?!token\/)|identity\/(?:entity|group|mfa\/login-enforcement)\/)/;
+/** The journal of the tokens that no longer show the entity, groups and policies of their next login. */
+const OUTDATED = ['outdated-tokens'];
 const POLICY_FIELDS = ['policies', 'token_policies', 'value'];
 /** No login fails because of these. */
 const HARMLESS = [
@@ -56,24 +34,28 @@ const HARMLESS = [
   'token_type',
   'secret_id_ttl',
   'secret_id_num_uses',
+  'disable_binding',
+  'ocsp_cache_size',
+  'role_cache_size',
+  'max_retries',
 ];
 
-export class OwnAccess {
+export class OwnAccess implements Guard {
+  readonly logins: readonly Login[];
   readonly #run: Servers;
-  /** Empty if the token may not look itself up. */
   readonly #token: TreeMap;
-  readonly #logins: readonly Login[];
   readonly #policies: HeldPolicies;
   /** IDs, including those that the caller gets in this run. */
   readonly #entities: Set<string>;
   readonly #groups: Set<string>;
   /** Two changes may each be harmless, and lock the caller out together. So they are checked in turn. */
   #turn: Promise<unknown> = Promise.resolve();
+  #isOutdated = false;
 
-  private constructor(run: Servers, token: TreeMap, entity: TreeMap, mounts: TreeMap) {
+  private constructor(run: Servers, token: TreeMap, entity: TreeMap, logins: readonly Login[]) {
     this.#run = run;
     this.#token = token;
-    this.#logins = loginsOf(token, entity, mounts);
+    this.logins = logins;
     this.#policies = new HeldPolicies(run.target, [
       ...policiesOf(token),
       ...textsOf(token.get('identity_policies')),
@@ -83,41 +65,47 @@ export class OwnAccess {
   }
 
   /** Undefined for a root token, and for a token of an ancestor namespace, which the run does not write to. */
-  static async of(run: Servers): Promise<OwnAccess | undefined> {
+  static async of(run: Servers, mounts: TreeMap, enabledHere: TreeMap): Promise<OwnAccess | undefined> {
     const { target } = run;
-    const token = await visible(target, LOOKUP);
-    const depth = (path: Tree | undefined) => textOf(path).split('/').filter(Boolean).length;
+    const read = async (path: string) => {
+      const shown = await target.visible(path);
+      if (shown.size > 0) return shown;
+      throw new ItemFailure(
+        `your token must be able to read ${path}, so that the import can preserve your access; the built-in default policy allows that`,
+      );
+    };
+    const token = await read(LOOKUP);
     const isAbove =
-      depth(token.get('namespace_path')) < depth(token.get('chroot_namespace')) + depth(target.namespace);
-    if (policiesOf(token).includes('root') || (token.size > 0 && isAbove)) return undefined;
+      depthOf(token.get('namespace_path')) <
+      depthOf(token.get('chroot_namespace')) + depthOf(target.namespace);
+    if (policiesOf(token).includes('root') || isAbove) return undefined;
+    if ((await new Journal(target, OUTDATED).load()).entries.has(nameOf(token)))
+      throw new ItemFailure('an earlier import changed your login after this token was issued; log in again');
     const id = textOf(token.get('entity_id'));
-    const entity = id === '' ? new Map() : await visible(target, ENTITIES + id);
-    return new OwnAccess(run, token, entity, await visible(target, 'sys/auth'));
+    const entity = id === '' ? new Map() : await read(ENTITIES + id);
+    return new OwnAccess(run, token, entity, loginsOf(token, entity, mounts, enabledHere));
   }
 
-  logsInAt(mount: string): boolean {
-    return this.#logins.some((login) => login.mount === mount);
-  }
-
-  /** Whether a write could only replace the hidden credentials in the configuration of the caller's auth method. */
-  isKept(path: string, { content, present }: Planned): boolean {
-    if (!present || !this.#logins.some(({ mount }) => path.startsWith(`${mount}config`))) return false;
-    return (
-      content !== undefined &&
-      isSame(new Map([...fieldsOf(content)].filter(([, value]) => value !== HIDDEN)), present)
-    );
-  }
-
-  /** Throws ItemFailure if the change could lock the caller out. */
-  async check(path: string, change: Planned): Promise<void> {
-    if (this.#token.size === 0 && change.present && !change.wasImported && ANY_ACCESS.test(path))
-      throw new ItemFailure(`your own access may depend on it; use a token that can read ${LOOKUP}`);
+  async keeps(path: string, change: Planned): Promise<boolean> {
+    // A refused policy holds back the items that name it. After a mere conflict they would get the caller's rights.
+    if (change.isConflict && !path.startsWith(ACL)) return false;
+    if (this.#isSameConfig(path, change)) return true;
     const isSafe = this.#turn.then(() => this.#isSafe(path, change));
     this.#turn = Promise.allSettled([isSafe]);
     if (!(await isSafe))
       throw new ItemFailure(
         'this change could lock you out of this server; rename the item on one server, exclude it, or import with a root token or a login that does not depend on it',
       );
+    return false;
+  }
+
+  /** Whether a write could only replace the hidden credentials in the configuration of the caller's auth method. */
+  #isSameConfig(path: string, { content, present }: Planned): boolean {
+    if (!present || !this.logins.some(({ mount }) => path.startsWith(`${mount}config`))) return false;
+    return (
+      content !== undefined &&
+      isSame(new Map([...fieldsOf(content)].filter(([, value]) => value !== HIDDEN)), present)
+    );
   }
 
   async #isSafe(path: string, change: Planned): Promise<boolean> {
@@ -128,7 +116,7 @@ export class OwnAccess {
     if (path.startsWith(GROUPS)) return this.#admitsGroup(path.slice(GROUPS.length), change);
     if (path.startsWith(ENFORCEMENTS)) return this.#admitsEnforcement(mapOf(change.content));
     if (path.startsWith(SECRETS)) return this.#admitsSecret(path.slice(SECRETS.length), change);
-    for (const login of this.#logins) {
+    for (const login of this.logins) {
       if (path === `sys/${login.mount}`) return this.#admitsMount(login, change);
       if (path.startsWith(login.mount)) return this.#admitsInMount(login, path, change);
     }
@@ -136,51 +124,70 @@ export class OwnAccess {
   }
 
   /** With another accessor, the next login gets another entity. */
-  async #admitsMount({ mount, accessors }: Login, { content }: Planned): Promise<boolean> {
+  async #admitsMount({ mount, accessors, alias }: Login, { content }: Planned): Promise<boolean> {
     if (content === undefined) return false;
     const accessor = textOf(mapOf(content).get('accessor'));
     if (accessors.has(accessor)) return true;
+    if (alias === '') return false;
     const theirs = await this.#run.source.read(`${mount}config`);
     if (theirs && !isSameLogin(theirs, mapOf(await this.#run.target.read(`${mount}config`)))) return false;
     if (!(await this.#admitsNewEntity())) return false;
+    await this.#outdateToken();
     accessors.add(accessor);
     return true;
   }
 
-  async #admitsInMount({ mount, type, user, role }: Login, path: string, change: Planned): Promise<boolean> {
+  async #admitsInMount(login: Login, path: string, change: Planned): Promise<boolean> {
+    const { mount, type, role } = login;
     const { target, report } = this.#run;
     const { content, present, wasImported } = change;
-    const [folder = '', name = '', below] = path
+    const [folder = '', ...rest] = path
       .slice(mount.length)
       .replace(/^map\//, '')
       .split('/');
-    const [before, after] = [mapOf(present), fieldsOf(content)];
-    const isNamed = (own: string) => own === name.toLowerCase() || (own === '' && present !== undefined);
-    // No token shows the groups that a directory reported.
-    const isMember = policiesOf(before).some((policy) => policiesOf(this.#token).includes(policy));
-    const isOwn = {
-      config: true,
-      users: isNamed(user),
-      role: isNamed(role),
-      certs: isNamed(role),
-      groups: isMember,
-      teams: isMember,
-    }[folder];
-    if (!isOwn) return true;
+    if (folder === 'crls') {
+      const trusted = role === '' ? undefined : await target.read(`${mount}certs/${role}`);
+      return content === undefined || isSparedBy(login, content, textOf(trusted?.get('certificate')));
+    }
     // The secret IDs of a role bring their own HMAC key.
-    if (folder === 'role' && below !== undefined) return !report.isMissing(`${mount}role/${name}`);
+    if (type === 'approle' && rest.length > 1) return !report.isMissing(`${mount}role/${rest[0]}`);
+    const [before, after] = [mapOf(present), fieldsOf(content)];
+    if (['groups', 'teams'].includes(folder)) {
+      // No token shows the groups that a directory reported. A token from the login has the policies of all of them.
+      const isOutside =
+        textOf(this.#token.get('path')).startsWith(mount) &&
+        policiesOf(before).length > 0 &&
+        !policiesOf(before).some((policy) => policiesOf(this.#token).includes(policy));
+      return isOutside || this.#admitsLoginPolicies(policiesOf(before), policiesOf(after));
+    }
+    if (!dependsOn(login, folder, rest.join('/'), present)) return true;
     const isMapping = folder !== 'config' && ['ldap', 'github'].includes(type);
     if (content === undefined && !isMapping) return false;
+    // Even an empty one would replace the hidden client certificate of an LDAP configuration.
+    if (after.has('client_tls_cert')) return false;
     // A user that was created here has another password than the source's of that name.
     if (type === 'userpass' && !wasImported && Array.isArray(content) && content[1] !== '') return false;
     const roleId = type === 'approle' ? (await target.read(`${path}/role-id`))?.get('role_id') : undefined;
-    if (present && !isSameLogin(plus(before, { role_id: roleId }), after)) return false;
-    return this.#policies.admitsNames(policiesOf(before), policiesOf(after));
+    if (!isSameLogin(plus(before, { role_id: roleId }), after)) return false;
+    return this.#admitsLoginPolicies(policiesOf(before), policiesOf(after));
+  }
+
+  async #admitsLoginPolicies(before: readonly string[], after: readonly string[]): Promise<boolean> {
+    if (!(await this.#policies.admitsNames(before, after))) return false;
+    if (before.toSorted().join() !== after.toSorted().join()) await this.#outdateToken();
+    return true;
+  }
+
+  /** Another run with this token would check its changes against the former login. */
+  async #outdateToken(): Promise<void> {
+    if (this.#run.isDry || this.#isOutdated) return;
+    await new Journal(this.#run.target, OUTDATED).record([[nameOf(this.#token), BEGUN]]);
+    this.#isOutdated = true;
   }
 
   async #admitsEntity(id: string, { content }: Planned): Promise<boolean> {
     const entity = mapOf(content);
-    const logins = this.#logins.filter(({ accessors, alias }) =>
+    const logins = this.logins.filter(({ accessors, alias }) =>
       aliasesOf(entity).some(
         (one) =>
           accessors.has(textOf(one.get('mount_accessor'))) &&
@@ -189,7 +196,8 @@ export class OwnAccess {
     );
     if (!this.#entities.has(id) && logins.length === 0) return true;
     if (content === undefined || entity.get('disabled') === true) return false;
-    if (logins.length < this.#logins.length && !(await this.#admitsNewEntity())) return false;
+    if (logins.length < this.logins.length && !(await this.#admitsNewEntity())) return false;
+    if (!this.#entities.has(id) || logins.length < this.logins.length) await this.#outdateToken();
     this.#entities.add(id);
     return this.#admitsIdentityPolicies(
       policiesOf(mapOf(await this.#run.target.read(ENTITIES + id))),
@@ -201,7 +209,9 @@ export class OwnAccess {
     const { source, target } = this.#run;
     const group = mapOf(content);
     const isListed =
-      lists(group, 'member_entity_ids', this.#entities) || lists(group, 'member_group_ids', this.#groups);
+      lists(group, 'member_entity_ids', this.#entities) ||
+      lists(group, 'member_group_ids', this.#groups) ||
+      (await this.#mayJoin(group));
     if (!isListed && !this.#groups.has(id)) return true;
     const before = this.#groups.has(id) ? await withAncestors(target, id) : new Map<string, TreeMap>();
     const aliasOf = (one?: TreeMap) => pick(mapOf(one?.get('alias')), ['name', 'mount_accessor']);
@@ -219,7 +229,17 @@ export class OwnAccess {
       !(await this.#admitsIdentityPolicies(lost.flatMap(policiesOf), [...after.values()].flatMap(policiesOf)))
     )
       return false;
+    if (aliasOf(group).size > 0 && joined.has(id)) await this.#outdateToken();
     for (const one of joined) this.#groups.add(one);
+    return true;
+  }
+
+  /** Whether the next login may add the caller to an external group. Only a source that has its entity knows its memberships. */
+  async #mayJoin(group: TreeMap): Promise<boolean> {
+    const accessor = textOf(mapOf(group.get('alias')).get('mount_accessor'));
+    if (!this.logins.some(({ accessors }) => accessors.has(accessor))) return false;
+    for (const id of this.#entities)
+      if (id !== '' && (await this.#run.source.read(ENTITIES + id))) return false;
     return true;
   }
 
@@ -234,7 +254,15 @@ export class OwnAccess {
   }
 
   async #admitsEnforcement(enforcement: TreeMap): Promise<boolean> {
-    return !this.#isCoveredBy(enforcement) || this.#isEnrolled(enforcement);
+    if (this.#isCoveredBy(enforcement)) return this.#isEnrolled(enforcement);
+    const ids = new Set(textsOf(enforcement.get('identity_group_ids')));
+    // The loop also visits what it adds.
+    for (const id of ids) {
+      const group = mapOf(await this.#run.target.read(GROUPS + id));
+      if (await this.#mayJoin(group)) return this.#isEnrolled(enforcement);
+      for (const member of textsOf(group.get('member_group_ids'))) ids.add(member);
+    }
+    return true;
   }
 
   async #admitsSecret(name: string, { content, wasImported }: Planned): Promise<boolean> {
@@ -280,7 +308,7 @@ export class OwnAccess {
     return (
       lists(enforcement, 'identity_entity_ids', this.#entities) ||
       lists(enforcement, 'identity_group_ids', this.#groups) ||
-      this.#logins.some(
+      this.logins.some(
         ({ type, accessors }) =>
           lists(enforcement, 'auth_method_types', new Set([type])) ||
           lists(enforcement, 'auth_method_accessors', accessors),
@@ -289,23 +317,9 @@ export class OwnAccess {
   }
 }
 
-/** The auth method that issued the token. For a child token, all at which its entity has an alias. */
-function loginsOf(token: TreeMap, entity: TreeMap, mounts: TreeMap): readonly Login[] {
-  const isFrom = (path: string) => textOf(token.get('path')).startsWith(`auth/${path}`);
-  return [...without(mounts, ['token/'])].flatMap(([path, row]) => {
-    const accessor = textOf(mapOf(row).get('accessor'));
-    const alias = aliasesOf(entity).find((one) => one.get('mount_accessor') === accessor);
-    if (!isFrom(path) && !(alias && isFrom('token/'))) return [];
-    const meta = mapOf(isFrom(path) ? token.get('meta') : alias?.get('metadata'));
-    return {
-      mount: `auth/${path}`,
-      type: textOf(mapOf(row).get('type')),
-      accessors: new Set([accessor]),
-      alias: textOf(alias?.get('name')),
-      user: textOf(meta.get('username') ?? alias?.get('name')).toLowerCase(),
-      role: textOf(meta.get('role_name') ?? meta.get('role') ?? meta.get('cert_name')).toLowerCase(),
-    };
-  });
+/** A batch token has no accessor. */
+function nameOf(token: TreeMap): string {
+  return fingerprint('', token.get('accessor') || token.get('id'));
 }
 
 /** Groups by ID. */
@@ -334,10 +348,6 @@ function policiesOf(item: TreeMap): readonly string[] {
   })
     .map((name) => name.trim().toLowerCase())
     .filter(Boolean);
-}
-
-function aliasesOf(entity: TreeMap): readonly TreeMap[] {
-  return [entity.get('aliases') ?? []].flat().map((alias) => mapOf(alias));
 }
 
 function lists(item: TreeMap, field: string, values: ReadonlySet<string>): boolean {

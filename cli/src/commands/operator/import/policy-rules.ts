@@ -40,12 +40,14 @@ export function overrides(added: Rule, own: Rule, needs: readonly string[]): boo
 export class HeldPolicies {
   readonly names: readonly string[];
   readonly #target: Server;
+  /** Each policy is read once. If the run writes it afterwards, `#versions` has the new text. */
+  readonly #texts = new Map<string, string>();
   /** The texts that each policy may have during the run, beside the stored one. '' stands for a policy that is not held. */
   #versions: readonly Version[] = [];
 
   constructor(target: Server, names: readonly string[]) {
     this.#target = target;
-    this.names = names;
+    this.names = [...new Set(names)];
   }
 
   /** Whether the caller can do with a new text of a policy. Calls must not overlap. */
@@ -112,7 +114,9 @@ export class HeldPolicies {
   }
 
   async #stored(name: string): Promise<string> {
-    return textOf((await this.#target.read(ACL + name))?.get('policy'));
+    const text = this.#texts.get(name) ?? textOf((await this.#target.read(ACL + name))?.get('policy'));
+    this.#texts.set(name, text);
+    return text;
   }
 }
 

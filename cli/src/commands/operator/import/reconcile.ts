@@ -8,7 +8,6 @@
  */
 import type { TreeMap } from '../../../output/tree.ts';
 import { BEGUN, type Entry, fingerprint, Journal, newSalt } from './journal.ts';
-import { isKept } from './operators.ts';
 import { inParallel } from './parallel.ts';
 import type { Change } from './report.ts';
 import { type Item, isExcluded, type Place, type Section } from './section.ts';
@@ -87,21 +86,19 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   const target = fingerprint(salt, present);
   if (known?.source === source && known.target === target)
     return void place.report.count(place.mount, path, 'unchanged');
-  const { operators } = place.holds;
-  const planned = { content: item?.content, present, wasImported: known !== undefined };
-  if (operators && present && isKept(operators, path, { ...planned, present }))
-    return void place.report.count(place.mount, path, 'unchanged');
   const isUntouched = known
     ? [target, BEGUN.target].includes(known.target)
     : present === undefined || section.isBuiltIn?.(name);
   const oldWins = place.overwrites || (item === undefined && section.holdsCredentials);
-  if (!isUntouched && source !== target && !oldWins) {
+  const isConflict = !isUntouched && source !== target && !oldWins;
+  const planned = { content: item?.content, present, wasImported: known !== undefined, isConflict };
+  for (const guard of place.guards)
+    if (await guard.keeps(path, planned)) return void place.report.count(place.mount, path, 'unchanged');
+  if (isConflict) {
     throw new Conflict(
       `${known ? 'both servers changed it' : 'it already exists on this server'}; use -overwrite to take the source server's version`,
     );
   }
-  if (place.ownAccess?.isKept(path, planned)) return void place.report.count(place.mount, path, 'unchanged');
-  await place.ownAccess?.check(path, planned);
   return { name, item, present, change: item === undefined ? 'deleted' : known ? 'updated' : 'created' };
 }
 

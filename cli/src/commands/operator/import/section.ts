@@ -2,7 +2,6 @@
 import { parseExclusion } from '@holdfast/api/exclusion';
 import type { Tree, TreeMap } from '../../../output/tree.ts';
 import type { Holds } from './holds.ts';
-import type { OwnAccess } from './own-access.ts';
 import type { RawStorage } from './raw-storage.ts';
 import type { Report } from './report.ts';
 import type { Server } from './server.ts';
@@ -23,14 +22,33 @@ export type Run = Options & {
   readonly target: Server;
   readonly report: Report;
   readonly holds: Holds;
-  /** Only in the namespace of the caller's token, unless that is a root token. */
-  readonly ownAccess: OwnAccess | undefined;
+  /** Only in the namespace in which the run begins. */
+  readonly guards: readonly Guard[];
   /** Names the old cluster and its namespace: a run deletes only what came from there. */
   readonly origin: string;
   /** A dry run has not created this namespace. */
   readonly isPlanned: boolean;
   /** Where sys/raw of the old server has this namespace; undefined without -source-raw. */
   readonly storage: string | undefined;
+};
+
+export type Servers = Pick<Run, 'source' | 'target' | 'origin' | 'report' | 'isDry'>;
+
+/** A change of an item. Without `content` it is a deletion. */
+export type Planned = {
+  readonly content: Tree | undefined;
+  readonly present: TreeMap | undefined;
+  readonly wasImported: boolean;
+  /** It will not be written, because it needs -overwrite. */
+  readonly isConflict: boolean;
+};
+
+/** Protects somebody's access to this server. */
+export type Guard = {
+  /** The auth methods that this access depends on. `role` is in lower case, and '' stands for any. */
+  readonly logins: readonly { readonly mount: string; readonly role: string }[];
+  /** Whether the item stays as it is, and counts as unchanged. Throws ItemFailure if the change could end the access. */
+  keeps(path: string, change: Planned): Promise<boolean>;
 };
 
 /** A mount that is being copied. */
@@ -73,6 +91,10 @@ export type Section = {
 
 /** The sections of a mount, each after those that it refers to. */
 export type Sections = (place: Place) => Iterable<Section> | AsyncIterable<Section>;
+
+export function isGuardedLogin({ guards }: Run, mount: string): boolean {
+  return guards.some(({ logins }) => logins.some((login) => login.mount === mount));
+}
 
 export function isExcluded(options: Options, path: string): boolean {
   return excludedHere(options).some((folder) => `${path}/`.startsWith(folder));

@@ -5,7 +5,7 @@ import type { Client, Query } from '../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../client/errors.ts';
 import { parseSecret } from '../../../client/secret.ts';
 import { RequestError } from '../../../failure.ts';
-import { mapOf, type Tree, type TreeMap, textsOf } from '../../../output/tree.ts';
+import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { Throttle } from './throttle.ts';
 
 /** Concerns one item, and the run goes on. Any other RequestError ends it. */
@@ -15,7 +15,7 @@ export class ItemFailure extends RequestError {}
 export class Conflict extends ItemFailure {}
 
 /** The token is valid, but lacks a capability. */
-export class Denied extends ItemFailure {}
+class Denied extends ItemFailure {}
 
 /** A change of the active node passes: the waits double, and come to at least a minute. The throttle waits for quotas. */
 const PASSING: readonly number[] = [412, 429, 503];
@@ -92,6 +92,16 @@ export class Server {
   /** Undefined when nothing is there. */
   read(path: string, query: Query = {}): Promise<TreeMap | undefined> {
     return this.#ask('GET', path, { query }, [UNSUPPORTED, MISSING]);
+  }
+
+  /** Empty if nothing is there, or if the token may not read it. */
+  async visible(path: string): Promise<TreeMap> {
+    try {
+      return mapOf(await this.read(path));
+    } catch (error) {
+      if (!(error instanceof Denied)) throw error;
+      return new Map();
+    }
   }
 
   /** A read whose question stands in a body. */
@@ -171,6 +181,11 @@ export class Server {
     if (status !== 403) throw new ItemFailure(message);
     throw text?.includes('invalid token') ? new RequestError(message) : new Denied(message);
   }
+}
+
+/** Of a namespace, by its path. */
+export function depthOf(path: Tree | undefined): number {
+  return textOf(path).split('/').filter(Boolean).length;
 }
 
 function patienceWith(error: unknown): number {

@@ -4,7 +4,7 @@ import { ldapConfig, ldapLibrary, ldapRole, ldapStaticRole } from '@holdfast/api
 import { ldapAuthConfig, ldapAuthGroup, ldapAuthUser } from '@holdfast/api/endpoints/ldap-auth';
 import { mapOf, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../members.ts';
-import type { Item, Place, Section } from '../section.ts';
+import { type Item, isGuardedLogin, type Place, type Section } from '../section.ts';
 import {
   type Adapt,
   bodyOf,
@@ -26,7 +26,7 @@ export async function* ldapAuth(place: Place): AsyncIterable<Section> {
     place.source.read(`${place.mount}config`),
   );
   const mappings = [ldapAuthGroup, ldapAuthUser].map((endpoint) => restricting(named(place, endpoint)));
-  if (config?.get('case_sensitive_names') === true && !place.isDry && !place.ownAccess?.logsInAt(place.mount))
+  if (config?.get('case_sensitive_names') === true && !place.isDry && !isGuardedLogin(place, place.mount))
     await place.target.write(`${place.mount}config`, { case_sensitive_names: true });
   yield* mappings;
   yield configOf(place, ldapAuthConfig);

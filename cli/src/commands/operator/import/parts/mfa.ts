@@ -10,7 +10,7 @@ import { without } from '../members.ts';
 import { checkEnforcement } from '../operators.ts';
 import { RawStorage } from '../raw-storage.ts';
 import { isExcluded, type Place, type Section } from '../section.ts';
-import { ItemFailure } from '../server.ts';
+import { depthOf, ItemFailure } from '../server.ts';
 import { type Adapt, bodyOf, listed } from '../settings.ts';
 import { enrollments } from './mfa-enrollments.ts';
 
@@ -19,7 +19,7 @@ const METHODS = 'mfa/method/totp/';
 const SECRETS = 'mfa/secret/';
 
 export function* mfa(place: Place): Iterable<Section> {
-  yield withIds(place, METHODS, sysImportMfaMethod, (shown, id) => method(place, shown, id));
+  yield totpMethods(place);
   if (place.readsRaw) yield secrets(place);
   yield withIds(place, 'mfa/login-enforcement/', sysImportMfaEnforcement, (shown, name) =>
     enforcement(place, shown, name),
@@ -37,6 +37,29 @@ function withIds(place: Place, folder: string, endpoint: Endpoint, adapt: Adapt)
       if (adapted === undefined) return undefined;
       const content = bodyOf(place, endpoint, mount + folder + name, adapted);
       return { content, write: () => target.write(`sys/${endpoint.path}`, content) };
+    },
+  };
+}
+
+/** A namespace also lists the methods of its ancestors. It gets a copy only of those that it does not inherit here. */
+function totpMethods(place: Place): Section {
+  const { target, mount } = place;
+  const section = withIds(place, METHODS, sysImportMfaMethod, (shown, id) => method(place, shown, id));
+  const read = (id: string) => target.read(mount + METHODS + id);
+  const isInherited = (shown: TreeMap | undefined) =>
+    shown !== undefined && depthOf(shown.get('namespace_path')) < depthOf(target.namespace);
+  if (target.namespace === '') return section;
+  return {
+    ...section,
+    async load(id) {
+      const item = await section.load(id);
+      return (
+        item && { ...item, write: async (present) => isInherited(await read(id)) || item.write(present) }
+      );
+    },
+    async present(id) {
+      const shown = await read(id);
+      return isInherited(shown) ? undefined : shown;
     },
   };
 }
