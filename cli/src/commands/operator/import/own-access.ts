@@ -140,7 +140,7 @@ export class OwnAccess implements Guard {
   async #admitsInMount(login: Login, path: string, change: Planned): Promise<boolean> {
     const { mount, type, role } = login;
     const { target, report } = this.#run;
-    const { content, present, wasImported } = change;
+    const { content, present } = change;
     const [folder = '', ...rest] = path
       .slice(mount.length)
       .replace(/^map\//, '')
@@ -165,8 +165,8 @@ export class OwnAccess implements Guard {
     if (content === undefined && !isMapping) return false;
     // Even an empty one would replace the hidden client certificate of an LDAP configuration.
     if (after.has('client_tls_cert')) return false;
-    // A user that was created here has another password than the source's of that name.
-    if (type === 'userpass' && !wasImported && Array.isArray(content) && content[1] !== '') return false;
+    // The caller may not know the source's password, even if an earlier run imported the user without it.
+    if (type === 'userpass' && Array.isArray(content) && content[1] !== '') return false;
     const roleId = type === 'approle' ? (await target.read(`${path}/role-id`))?.get('role_id') : undefined;
     if (!isSameLogin(plus(before, { role_id: roleId }), after)) return false;
     return this.#admitsLoginPolicies(policiesOf(before), policiesOf(after));
