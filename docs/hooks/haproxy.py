@@ -62,8 +62,8 @@ def check_servers():
     servers = list(csv.DictReader(ask(f"show stat site-{site} 4 -1").splitlines()))
     states = {one["svname"]: f"{one['status']} {one['check_status']}" for one in servers}
     if not states:
-        print(f"warning: the backend site-{site} has no servers")
-    elif all(re.search("MAINT|DRAIN|SOCKERR|L4CON|TOUT|RSP", state) for state in states.values()):
+        sys.exit(f"the backend site-{site} has no servers")
+    if all(re.search("MAINT|DRAIN|SOCKERR|L4CON|TOUT|RSP", state) for state in states.values()):
         sys.exit(f"HAProxy can use no server of the backend site-{site}: {states}")
 
 

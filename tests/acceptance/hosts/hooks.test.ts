@@ -19,7 +19,7 @@ test('a failover moves HAProxy to the new primary, and the report says so', asyn
   t.after(() => rmSync(folder, { recursive: true }));
   const front = `127.0.0.1:${await freePort()}`;
   const stanzaOf = (site: string, socket = 'admin') =>
-    execStanza(['python3', example('haproxy.py'), join(folder, socket), String('abc'.indexOf(site) + 1)]);
+    execStanza(['python3', example('haproxy.py'), join(folder, socket), String('abcd'.indexOf(site) + 1)]);
   const start = (name: string) =>
     startSite(t, name, { extraConfig: `public_addr = "http://${front}"\n${stanzaOf(name)}` });
   const [a, b] = await Promise.all([start('a'), start('b')]);
@@ -52,6 +52,7 @@ frontend holdfast
   bind ${front}
   use_backend site-%[var(proc.holdfast),mod(100)]
   default_backend site-1
+backend site-4
 backend site-3
   server off ${front} disabled
 ${backends.join('')}`,
@@ -62,6 +63,8 @@ ${backends.join('')}`,
   assert.deepEqual([passed.status, await leadsTo()], [0, 'a'], passed.stdout);
   assert.match((await runHook(stanzaOf('b', 'user'), { type: 'test' })).output, /Permission denied/);
   assert.match((await runHook(stanzaOf('c'), { type: 'test' })).output, /can use no server/);
+  const empty = await runHook(stanzaOf('d'), { type: 'test' });
+  assert.match(`${empty.error} ${empty.output}`, /exit status 1.*has no servers/s);
 
   await a.node.stop('SIGKILL');
   assert.match((await dr('failover', '-yes', token)).stdout, /Public name.*Hooks\n/s);
