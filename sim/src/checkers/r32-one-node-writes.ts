@@ -9,6 +9,8 @@ import type { Invariant } from './checker.ts';
 const TAKEOVER_MS_MAX = 5000;
 /** It also takes so many round trips to the database in a row: measured on a DR secondary over PostgreSQL. */
 const TAKEOVER_ROUND_TRIPS = 50;
+/** A node that doubts its fitness leaves the lease to others for so long. */
+const HEAD_START_MS = 3000;
 const LOOK_MS = 100;
 /** Orders after which the data of a cluster may be that of another one. */
 const ROLE_CHANGES: readonly string[] = [
@@ -93,6 +95,8 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
   /** Since when each node could, and since when none is active. */
   const able = new Map<string, number>();
   let alone = 0;
+  /** When the nodes that could take over last all had doubts. */
+  let doubted = Number.NEGATIVE_INFINITY;
   /** The time without the share that those round trips take at each moment's latency. */
   let now = 0;
   while (world.busy && world.violations.length === 0) {
@@ -102,12 +106,15 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
     if (active !== undefined || !database.serves) alone = now;
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {
-      const isFull = world.scenario.store === 'raft' && cluster.raft.diskOf(node.name).knobs.full;
-      if (!node.isOpen || isFull || database.cut.has(node.name)) able.delete(node.id);
+      const disk = world.scenario.store === 'raft' ? cluster.raft.diskOf(node.name).knobs : undefined;
+      if (!node.isOpen || disk?.full || disk?.failChance === 1 || database.cut.has(node.name))
+        able.delete(node.id);
       else if (!able.has(node.id)) able.set(node.id, now);
     }
     const since = Math.max(alone, Math.min(...able.values()));
-    if (now - since > TAKEOVER_MS_MAX) {
+    const candidates = [...nodes.values()].filter(({ id }) => able.has(id));
+    if (candidates.every(({ vault }) => vault?.core.fitness?.doubts().length)) doubted = now;
+    if (now - since > TAKEOVER_MS_MAX + (doubted > since ? HEAD_START_MS : 0)) {
       const states = [...nodes.values()].map(({ id, vault }) => `${id} ${vault?.core.nodeState()}`);
       const holder = database.holder()?.id ?? 'nobody';
       world.violate(
