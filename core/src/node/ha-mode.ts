@@ -30,6 +30,8 @@ export interface HaMode extends HaState {
   raftRoom?(): RaftRoom | undefined;
   /** On the active node: a fitter node is known, or may still answer. */
   mayHandOver?(): boolean;
+  /** As `Consensus.readConsensus`. */
+  readConsensus?(): Promise<void>;
   /** A self-test has ended. */
   tested?(): void;
   /** Whether this node has given up or lost its leadership, so that it is about to be retired. */

@@ -2,12 +2,13 @@
  * The tests behind the `Fitness` of an unsealed node. A test repeats work that has failed, until it works again. A standby node does
  * little work, so it also tests when its active node asks, and once a minute. A healthy node writes nothing for this.
  *
- * Only the tests of routes have a deadline: a slow disk is not a dead one.
+ * Only the calls to other hosts have a deadline: a slow disk is not a dead one. A disk or device counts only when it completes nothing.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import type { Outside } from '../base/outside.ts';
+import { isPunctual, PAUSE_MS } from '../base/punctual.ts';
 import { Fault } from '../base/refusal.ts';
 import { createScope, type Scope, withDeadline } from '../base/scope.ts';
 import {
@@ -52,8 +53,8 @@ const ROUTINE_MS = 60_000;
 const LEASE_OVERDUE_MS = 2500;
 /** For one call out of the site, ms. It is the same on every node, so a slow witness makes none fitter. */
 const CALL_MS_MAX = 2000;
-/** A deadline that is noticed so much later was missed by this process, not by the network, ms. */
-const PAUSE_MS = 500;
+/** Ticks in which this node's disk completes no write, times `performance_multiplier`. `Fitness` waits another 3 s. */
+const DISK_TICKS_MAX = 5;
 const DR_SECONDARY_STATUS = 472;
 
 export class SelfTests {
@@ -67,6 +68,10 @@ export class SelfTests {
   #query: FitnessQuery | undefined;
   #isTestingRoutes = false;
   #isAuditDue = false;
+  /** The last query for which a test line was written. */
+  #auditedFor: string | undefined;
+  #isCheckOverdue = false;
+  #diskWait: { readonly id: number | undefined; ticks: number } = { id: undefined, ticks: 0 };
 
   constructor(deps: SelfTestDeps) {
     this.#deps = deps;
@@ -81,7 +86,7 @@ export class SelfTests {
         // After a hand-over, the cause must be reproduced before an operator repairs it.
         if (ALL_CAUSES.some((cause) => fitness.isDistrusted(cause))) this.#startTests();
         for (let ms = TICK_MS; ; ms += TICK_MS) {
-          await core.env.timers.sleep(TICK_MS, signal);
+          if (await isPunctual(core.env, TICK_MS, signal)) this.#watchDisk();
           // A gauge that is not set again expires.
           if (ms % ROUTINE_MS === 0) fitness.publish();
           this.#startTests();
@@ -96,6 +101,7 @@ export class SelfTests {
     if (next === 'sealed') this.#deps.fitness.sealed();
     void this.#scope?.end();
     this.#scope = undefined;
+    this.#diskWait.ticks = 0;
   }
 
   /** On a standby node. */
@@ -108,6 +114,20 @@ export class SelfTests {
   /** On a DR secondary. That prevents an automatic failover, which another node may be able to run. */
   auditProbeFailed(): void {
     this.#isAuditDue = this.#usesWitness();
+  }
+
+  /** On a DR secondary. After a failure the test repeats, so that a fitter node takes over. */
+  async takesAuditLine(): Promise<boolean> {
+    const { core, fitness } = this.#deps;
+    const isTaken = (await core.audit.test('write')) === undefined;
+    if (!isTaken) fitness.suspectsAudit = true;
+    return isTaken;
+  }
+
+  /** From a primary with automatic failover, which commits regularly. It also reports while a start or a stop hangs. */
+  commitChecked(isOverdue: boolean): void {
+    this.#isCheckOverdue = isOverdue;
+    this.#noteStall();
   }
 
   /** The current query, and whether every test has run since. */
@@ -137,7 +157,29 @@ export class SelfTests {
   siteCause(): Cause | undefined {
     const { fitness, ha, position } = this.#deps;
     const cause = fitness.causes().find((each) => LOCAL_CAUSES.includes(each));
-    return cause !== undefined && position() === 'active' && !ha.mayHandOver?.() ? cause : undefined;
+    const isActive = position() === 'active' || this.#isCheckOverdue;
+    return cause !== undefined && isActive && !ha.mayHandOver?.() ? cause : undefined;
+  }
+
+  #watchDisk(): void {
+    const { barrier, replication } = this.#deps.core;
+    const id = replication.drMode() === 'bootstrapping' ? undefined : barrier.ledger.diskWait();
+    if (id !== undefined && id === this.#diskWait.id) this.#diskWait.ticks += 1;
+    else this.#diskWait = { id, ticks: 0 };
+    this.#noteStall();
+  }
+
+  #noteStall(): void {
+    const { core, ha, fitness } = this.#deps;
+    // A storage that refuses the check is a cause of its own.
+    const isOverdue = this.#isCheckOverdue && !fitness.isFailing('storage');
+    if (isOverdue || this.#diskWait.ticks >= DISK_TICKS_MAX * (ha.multiplier ?? 1)) {
+      fitness.stall = core.barrier.ledger.diskWait() === undefined ? 'elsewhere' : 'disk';
+      fitness.note('commits', { problem: 'no commit completes' });
+    } else if (fitness.stall !== undefined) {
+      fitness.stall = undefined;
+      if (!fitness.suspectsCommits) fitness.note('commits', 'skipped');
+    }
   }
 
   #startTests(): void {
@@ -166,7 +208,7 @@ export class SelfTests {
     });
     if (signal.aborted || position() !== (isStandby ? 'standby' : 'active')) return;
     for (const cause of ALL_CAUSES) {
-      const outcome = outcomes[cause];
+      const outcome = cause === 'commits' && fitness.stall !== undefined ? undefined : outcomes[cause];
       const hasLasted = cause === 'witness' && !isStandby && core.replication.drMode() === 'primary';
       if (outcome !== undefined) fitness.note(cause, outcome, { isStandby, hasLasted });
     }
@@ -182,8 +224,12 @@ export class SelfTests {
     const isSuspect = fitness.suspectsAudit || fitness.isFailing('audit') || this.#isAuditDue;
     this.#isAuditDue = false;
     if (!isSuspect && !(isWanted && (isStandby || audit.isStopped))) return {};
-    const problem = await audit.test(fitness.suspectsAudit ? 'write' : 'open');
-    if (problem === undefined) fitness.suspectsAudit = false;
+    const isAsked = this.#query?.audit === true && this.#query.id !== this.#auditedFor;
+    this.#auditedFor = this.#query?.id;
+    const unasked = fitness.suspectsAudit ? 'retry' : 'open';
+    const how = isAsked ? 'write' : unasked;
+    const problem = await audit.test(how);
+    if (how !== 'open') fitness.suspectsAudit = problem !== undefined;
     return { audit: outcomeOf(problem) };
   }
 
@@ -196,6 +242,9 @@ export class SelfTests {
     if (problem !== undefined) return { storage: { problem }, commits: 'skipped', disk: 'skipped' };
     const disk = outcomeOf(room?.isShort ? 'only the reserve of Raft storage is free' : undefined);
     const storage = 'passed';
+    // Without the Raft log no node could take over, and the active one still serves reads. So the query stays unanswered.
+    if (isStandby && this.#query?.commits)
+      await withDeadline(core.env.timers, CALL_MS_MAX, 'timed out', async () => ha.readConsensus?.());
     if (isStandby || !(fitness.suspectsCommits || ledger.wasRefused()))
       return { storage, commits: 'skipped', disk };
     try {

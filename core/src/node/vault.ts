@@ -96,6 +96,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     loadRegex: deps.loadRegex,
     openLocalRecord: deps.openLocalRecord,
     mustLog: deps.mustLog,
+    isStopping: () => gate.isClosed,
   });
 
   const hooks = sealHooks(() => ({ core, node }), keyProofs);
@@ -148,6 +149,8 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     openAuditDevice: deps.openAuditDevice,
     auditDevices: () => audit.devices(),
     auditProbeFailed: () => selfTests.auditProbeFailed(),
+    takesAuditLine: () => selfTests.takesAuditLine(),
+    commitChecked: (isOverdue) => selfTests.commitChecked(isOverdue),
     unfitCauses: () => fitness.causes(),
     whySiteUnfit: () => {
       const cause = selfTests.siteCause();

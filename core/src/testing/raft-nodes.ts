@@ -64,6 +64,8 @@ export class Machine {
   seals: SealSettings | undefined;
   hasEtcd = true;
   hasRoom = true;
+  /** `readConsensus` waits for it. */
+  logStall: Promise<void> | undefined;
   multiplier = 1;
   /** Whether its member reaches the others. */
   hasQuorum = true;
@@ -321,6 +323,7 @@ export class RaftNodes extends SeveralNodes {
       log,
       peers,
       oldRows: () => this.#rowsOf(node, consensus),
+      readConsensus: async () => this.machine(node.name).logStall,
       leaser: {
         acquire: node.through(async (info) => leaser().acquire(info)),
         holder: node.through(async () => leaser().holder()),

@@ -60,6 +60,8 @@ export class Node {
   /** Why its audit devices refuse a line, or its storage a commit. */
   auditError: (line: string) => Error | undefined = () => undefined;
   commitError: (need: Need | undefined) => Error | undefined = () => undefined;
+  /** Its audit devices wait for this before they write or close. */
+  auditDelay: (() => Promise<void>) | undefined;
   /** Without it the node still reads the storage, but not linearizably. */
   hasQuorum = true;
   /** Without it the node cannot ask the active node for its commit version. */
@@ -102,12 +104,13 @@ export class Node {
   async openAuditDevice(): Promise<AuditDevice> {
     if (this.audited === undefined) throw new Fault('there is no audit device');
     const write = async (line: string) => {
+      if (this.auditDelay) await this.auditDelay();
       const error = this.auditError(line);
       if (error !== undefined) throw error;
       const { type, request } = JSON.parse(line);
       this.audited?.push(`${type} ${request.path}`);
     };
-    return { write, reopen: async () => undefined, close: async () => undefined };
+    return { write, reopen: async () => undefined, close: async () => this.auditDelay?.() };
   }
 
   get state(): string {

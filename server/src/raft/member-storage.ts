@@ -86,6 +86,7 @@ export function withStorage(
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),
     confirmQuorum: () => member.leaser.confirmQuorum(),
+    readConsensus: () => member.leaser.readConsensus(),
     quorumLost: () => member.quorumLost(),
     async close() {
       try {

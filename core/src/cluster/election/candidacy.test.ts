@@ -136,7 +136,7 @@ test('a Raft node with a full disk hands over once another voter has room', asyn
   await raft.close();
 });
 
-test('a full disk fails the readiness of a single node, as a primary and as a DR secondary', async () => {
+test('a full disk fails the readiness of a primary, and is a warning on a DR secondary', async () => {
   const { a, b, clock } = await Sites.pair(
     {},
     Object.assign(new Sites(), { layouts: ['embedded'] as const }),
@@ -144,10 +144,63 @@ test('a full disk fails the readiness of a single node, as a primary and as a DR
   for (const isFull of [true, false]) {
     for (const { volume } of [a, b]) volume.isFull = isFull;
     await clock.advance(5000);
-    for (const { vault } of [a, b]) {
+    for (const [{ vault }, state] of [
+      [a, 'stop'],
+      [b, 'warn'],
+    ] as const) {
       const { checks } = await vault.core.replication.readiness();
       const check = checks.find(({ reason }) => /refuses writes. No other node/.test(reason));
-      assert.equal(check?.state, isFull ? 'stop' : undefined);
+      assert.equal(check?.state, isFull ? state : undefined);
     }
   }
+});
+
+test('a node whose audit device hangs becomes a standby, and recovers with the device', async () => {
+  const { cluster, active, second, third } = await audited();
+  const device = Promise.withResolvers<void>();
+  active.auditDelay = second.auditDelay = () => device.promise;
+  const waiting = cluster.ask(active, 'update', 'cubbyhole/k', { n: 1 });
+  await cluster.env.clock.advance(13_000);
+  assert.deepEqual(
+    [cluster.active()?.name, causesOf(active), handOvers(cluster)],
+    [third.name, ['audit'], 1],
+  );
+  assert.ok((await cluster.settle(waiting)).status >= 500);
+  assert.equal((await cluster.settle(cluster.call(active, 'read', 'cubbyhole/k'))).by, third.name);
+  device.resolve();
+  await cluster.until('all are fit', () => cluster.nodes.flatMap(causesOf).length === 0);
+  await cluster.close();
+});
+
+test('a slow audit device with a long queue makes no node unfit, and fails no request', async () => {
+  const { cluster, active } = await audited();
+  let queue = Promise.resolve();
+  active.auditDelay = () => {
+    queue = queue.then(() => cluster.env.timers.sleep(4500));
+    return queue;
+  };
+  const reads = [1, 2, 3].map(async () => (await cluster.ask(active, 'read', 'sys/mounts')).status);
+  await cluster.env.clock.advance(35_000);
+  assert.deepEqual([await Promise.all(reads), logOf(active, /unfit/)], [[200, 200, 200], []]);
+  active.auditDelay = undefined;
+  await cluster.close();
+});
+
+test('a Raft node whose own disk hangs hands over, once another one can read the Raft log', async () => {
+  const raft = new RaftNodes();
+  const a = await raft.startLone('a');
+  for (const name of 'bc') await raft.startJoined(name, a);
+  await raft.until('all vote', () => raft.machine('a').member?.raft.voters().length === 3);
+  const disk = Promise.withResolvers<void>();
+  for (const name of 'bc') raft.machine(name).logStall = disk.promise;
+  raft.machine('a').disk.hang = disk.promise;
+  void raft.ask(a, 'update', 'cubbyhole/k', { n: 1 });
+  await raft.pass(14_000);
+  assert.deepEqual([causesOf(a), raft.active() === a], [['commits'], true]);
+  for (const name of 'bc') raft.machine(name).logStall = undefined;
+  await raft.until('it has resigned', () => raft.active() !== a);
+  assert.equal(await write(raft, 1), 204);
+  disk.resolve();
+  await raft.until('it is fit', () => causesOf(a)?.length === 0);
+  await raft.close();
 });

@@ -57,7 +57,8 @@ export class Candidacy {
     if (obstacle !== undefined || cause === undefined) return obstacle;
     const { core } = this.#state().instance.vault;
     // These would not survive the change of the active node.
-    const isBusy = core.replication.workflows.isRunning() || core.conversions?.isPending();
+    const isBusy =
+      (core.replication.workflows.isRunning() && !fitness.isHung()) || core.conversions?.isPending();
     if (isBusy || !this.#hasSuccessor()) return undefined;
     fitness.handedOver();
     this.#isHandingOver = true;
@@ -78,7 +79,10 @@ export class Candidacy {
     return isRecent && this.#isAwaitingAnswers() && this.#standbys().length > 0;
   }
 
-  /** Whether this standby node leaves a free lease to a fitter one for now. One that has missed a heartbeat may be dead. */
+  /**
+   * Whether this standby node leaves a free lease to a fitter one for now. One that has missed a heartbeat may be dead, and one
+   * that still sends a query has yet to step down.
+   */
   yields(): boolean {
     const { env, membership, consensus } = this.#parts;
     const headStartMs = HEAD_START_MS * (consensus?.multiplier ?? 1);
@@ -88,7 +92,10 @@ export class Candidacy {
     const query = this.#selfTests().query();
     return membership
       .otherNodes()
-      .filter(({ sealed, lastEchoAgoMs }) => !sealed && lastEchoAgoMs < 2 * NODE_ECHO_MS)
+      .filter(
+        ({ sealed, fitnessQuery, lastEchoAgoMs }) =>
+          !sealed && !fitnessQuery && lastEchoAgoMs < 2 * NODE_ECHO_MS,
+      )
       .some(
         ({ fitness }) =>
           isFitter(fitness?.causes ?? [], causes, this.#isSecondary()) ||
@@ -102,7 +109,14 @@ export class Candidacy {
     this.#reported = this.#report();
     return {
       fitness: this.#reported,
-      ...(query && { fitnessQuery: { id: query.id, routes: query.routes } }),
+      ...(query && {
+        fitnessQuery: {
+          id: query.id,
+          routes: query.routes,
+          audit: query.about.includes('audit'),
+          commits: query.about.includes('commits'),
+        },
+      }),
     };
   }
 
@@ -181,7 +195,9 @@ export class Candidacy {
     if (query === undefined || env.clock.monotonic() < this.#notBefore) return false;
     const own = fitness.causes();
     const sharesStorage = consensus === undefined || consensus.room?.().whyQuorumFull !== undefined;
-    const shared = own.filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
+    const shared: Cause[] = own.filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
+    // Commits that wait for no disk wait for overloaded voters, or behind other work.
+    if (consensus !== undefined && fitness.stall === 'elsewhere') shared.push('commits');
     // Of an earlier version, only the disk is known.
     const assumed = own.filter((cause) => cause !== 'storage' && cause !== 'disk');
     return this.#standbys().some(

@@ -62,6 +62,8 @@ export class ClusterMode implements HaMode {
 
   raftRoom = (): RaftRoom | undefined => this.#parts.consensus?.room?.();
 
+  readConsensus = async (): Promise<void> => this.#parts.consensus?.readConsensus?.();
+
   mayHandOver = (): boolean => this.#parts.candidacy.mayHandOver();
 
   tested(): void {

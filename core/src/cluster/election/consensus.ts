@@ -6,6 +6,8 @@ export interface Consensus {
   readonly multiplier?: number;
   /** Rejects unless a quorum answers. Reads of the storage succeed without one. */
   confirmQuorum(): Promise<void>;
+  /** A linearizable read. Unlike the leader lease, it stalls with the disks of a majority. */
+  readConsensus?(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
   room?(): RaftRoom;

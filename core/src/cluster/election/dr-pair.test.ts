@@ -483,3 +483,26 @@ test('without the witness, the active node of a DR secondary hands over to one t
     () => a.active()?.vault.core.replication.guard.lease()?.state === 'held',
   );
 });
+
+test('an active node whose commits hang hands over, and its site stays the primary', async () => {
+  const { a, b, first } = await routedPair();
+  first.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
+  void a.ask(first, 'update', 'cubbyhole/k', { value: 'waits' });
+  await replaced(a, first);
+  assert.deepEqual(first.vault.core.fitness?.causes(), ['commits']);
+  await a.env.clock.advance(35_000);
+  await inSync(a, b);
+  assert.equal(b.active()?.state, 'dr-secondary');
+});
+
+test('a primary whose audit devices hang on every node is replaced within the delay and 15 s', async () => {
+  const { a, b, first } = await routedPair();
+  for (const node of [...a.nodes, ...b.nodes]) node.audited = [];
+  await a.settle(a.ask(first, 'update', 'sys/audit/file', { type: 'file', options: { file_path: 'x' } }));
+  await inSync(a, b);
+  for (const node of a.nodes) node.auditDelay = () => new Promise(() => undefined);
+  void a.ask(first, 'update', 'cubbyhole/k', { value: 'waits' });
+  await a.env.clock.advance(42_000);
+  assert.equal(b.active()?.state, 'active');
+  await a.until('it has rejoined', () => a.active()?.state === 'dr-secondary');
+});

@@ -204,9 +204,11 @@ export class LeaderLoop {
     // Requests in flight end sooner when they stop waiting for a storage that takes no commit from this node.
     const isOrderly =
       leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
-    if (!isOrderly) storage.retreat();
+    if (!isOrderly || this.#deps.fitness.isHung()) storage.retreat();
     const reopening = createScope(signal);
     if (candidacy.isHandingOver()) this.#releaseAfter(UNFIT_DRAIN_MS_MAX, leadership, reopening);
+    // The disk that has failed a commit may also hang while the vault closes.
+    else if (consensus !== undefined && !isOrderly) this.#releaseAfter(REOPEN_MS_MAX, leadership, reopening);
     await this.#replaceVault(signal, async () => {
       if (leadership.status !== 'restarting') await this.#release(leadership);
       // Each Raft node has its own store, so another one may serve while this one cannot open its data.
@@ -276,6 +278,7 @@ export class LeaderLoop {
     const scope = createScope(parent);
     const renewed = () => {
       if (this.#state.kind === 'active') membership.noteServing();
+      if (leadership.status !== 'held' && this.#deps.fitness.isHung()) void this.#release(leadership);
       const unfit = leadership.status === 'held' ? this.#deps.candidacy.whyResign() : undefined;
       if (unfit !== undefined) leadership.end('resigning', unfit);
     };

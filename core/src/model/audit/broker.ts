@@ -43,15 +43,18 @@ export type DeviceState = { readonly path: string; readonly isFailing: boolean }
 /** False when the device is no longer in the table. A device that takes lines one by one says for each whether it did. */
 export type Relayed = boolean | readonly boolean[];
 
+/** `write` sends a test line. `retry` does so unless the device is in use and has taken its last line. */
+export type AuditTest = 'open' | 'retry' | 'write';
+
 export interface AuditBroker {
   /** Before `start` and after `stop`. Then `request` and `response` reject with Refusal 503. */
   readonly isStopped: boolean;
   /** The devices in use. */
   devices(): readonly DeviceState[];
-  /** Whether each general device has failed its last line. Those are the devices that get a request to the root namespace. */
+  /** Whether each general device hangs, or has failed its last line. Those are the devices that get a request to the root namespace. */
   isFailing(): boolean;
-  /** Why no general device works, or undefined. `write` sends a test line. It also works while the broker is stopped. */
-  test(how: 'open' | 'write'): Promise<string | undefined>;
+  /** Why no general device works, or undefined. It also works while the broker is stopped. */
+  test(how: AuditTest): Promise<string | undefined>;
   /** Whether every device works, and gets this line within the call of `request`: no later line can overtake it then. */
   takesAtOnce(record: AuditRecord): boolean;
   /** Writes the request line to every device that wants it; throws when none of them took it (fail closed). */

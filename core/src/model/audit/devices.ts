@@ -9,6 +9,7 @@
  *   R25  A DR operation whose line was taken neither by the local record nor by the server's log does not happen.
  *   -    A device that cannot be opened stays in use as a failing one and is tried again: an audit log must not
  *        end silently because a disk was late.
+ *   -    A device that hangs holds up only requests that no other device could log, and never a role change or a seal.
  *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker takes none.
  */
 
@@ -23,9 +24,10 @@ import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { Reloader } from '../../base/reloader.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import type { AuditBroker, AuditRecord, DeviceState, Relayed } from './broker.ts';
+import type { AuditBroker, AuditRecord, AuditTest, DeviceState, Relayed } from './broker.ts';
 import { type AuditDevice, Congested, type OpenDevice, Unreachable } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
+import { HangWatch, Hung } from './hang-watch.ts';
 import {
   type AuditedHeaders,
   DEFAULT_AUDITED_HEADERS,
@@ -68,6 +70,8 @@ export type AuditBrokerDeps = {
   readonly mustLog?: MustLog | undefined;
   /** In a request worker, in place of `openDevice`. */
   readonly relay?: Relay;
+  /** A role change or a seal is waiting for the requests in flight. */
+  readonly isStopping?: () => boolean;
 };
 
 /** A stopped broker. */
@@ -98,7 +102,10 @@ type Opened = {
   /** From its first failure until it works again. */
   failing: Failing | undefined;
   hasWritten: boolean;
+  readonly watch: HangWatch;
 };
+
+type Probe = { readonly watch: HangWatch; readonly done: Promise<void> };
 
 /** How often a device has failed; the monotonic ms at which the log said so last, and whether it named the effect. */
 type Failing = { times: number; toldAt: number; effectTold: boolean };
@@ -136,6 +143,8 @@ class Broker implements AuditBroker {
   readonly #opened = new Map<string, Opened>();
   /** Devices that passed their test and wait for the commit of their row. */
   readonly #prepared = new Map<string, Opened>();
+  /** Until a test has seen their outcome. Each one that hangs occupies a thread, so none is begun twice. */
+  readonly #probes = new Map<string, Probe>();
   /** Of the table and the audited headers. Undefined while stopped. */
   #settings: Reloader | undefined;
   #headers: AuditedHeaders = DEFAULT_AUDITED_HEADERS;
@@ -154,15 +163,15 @@ class Broker implements AuditBroker {
   }
 
   devices(): readonly DeviceState[] {
-    return [...this.#opened].map(([path, { failing }]) => ({ path, isFailing: failing !== undefined }));
+    return [...this.#opened].map(([path, opened]) => ({ path, isFailing: !works(opened) }));
   }
 
   isFailing(): boolean {
     const general = selected([...this.#opened.values()], TEST_INPUT);
-    return general.length > 0 && general.every(({ failing }) => failing !== undefined);
+    return general.length > 0 && !general.some(works);
   }
 
-  async test(how: 'open' | 'write'): Promise<string | undefined> {
+  async test(how: AuditTest): Promise<string | undefined> {
     const all = this.isStopped ? await this.#storedDevices() : [...this.#opened.values()];
     const general = selected(all, TEST_INPUT);
     if (general.length === 0) return undefined;
@@ -189,14 +198,47 @@ class Broker implements AuditBroker {
   }
 
   /** A device in use is tested itself: a new connection would not show that the collector has stopped reading. */
-  async #testDevice(opened: Opened, how: 'open' | 'write'): Promise<void> {
-    const { openDevice } = this.#deps;
-    if (how === 'open') return probeDevice(openDevice, opened.entry);
+  async #testDevice(opened: Opened, how: AuditTest): Promise<void> {
+    if (opened.watch.isHung) throw new Hung();
+    if (how === 'open') return this.#probe(opened.entry);
     const line = this.#testLine(opened.selection);
-    if (this.#opened.get(opened.entry.path) !== opened) return probeDevice(openDevice, opened.entry, line);
-    const device = await this.#open(opened);
+    if (this.#opened.get(opened.entry.path) !== opened) return this.#probe(opened.entry, line);
     // Requests have got their lines through meanwhile.
-    if (opened.failing === undefined && opened.hasWritten) return;
+    if (how === 'retry' && opened.device && opened.failing === undefined && opened.hasWritten) return;
+    opened.hasWritten = false;
+    await opened.watch.wait(this.#writeTestLine(opened, line));
+  }
+
+  async #probe(entry: AuditEntry, line?: string): Promise<void> {
+    const { env, openDevice } = this.#deps;
+    const key = `${entry.uuid} ${line === undefined}`;
+    const probe = this.#probes.get(key) ?? {
+      watch: new HangWatch(env),
+      done: probeDevice(openDevice, entry, line),
+    };
+    if (probe.watch.isHung) throw new Hung();
+    this.#probes.set(key, probe);
+    await probe.watch.wait(probe.done).finally(() => {
+      probe.watch.release();
+      if (!probe.watch.isHung) this.#probes.delete(key);
+    });
+  }
+
+  /** For the line of a request to `path`. The writer watches the devices for its workers. */
+  #waitFor<T>(opened: Opened, work: Promise<T>, path = ''): Promise<T> {
+    if (this.#deps.relay !== undefined) return work;
+    return opened.watch.wait(
+      work,
+      () =>
+        opened.closed ||
+        this.#deps.isStopping?.() === true ||
+        ABOUT_DEVICES.test(path) ||
+        selected([...this.#opened.values()], TEST_INPUT).some(works),
+    );
+  }
+
+  async #writeTestLine(opened: Opened, line: string): Promise<void> {
+    const device = await this.#open(opened);
     await device.write(line).catch((error: unknown) => {
       this.#dropUnreachable(opened, device, error);
       throw error;
@@ -241,8 +283,8 @@ class Broker implements AuditBroker {
   async #writeOfWorker(opened: Opened, text: string): Promise<void> {
     let { device } = opened;
     try {
-      device ??= await this.#open(opened);
-      await device.write(text);
+      device ??= await this.#waitFor(opened, this.#open(opened));
+      await this.#waitFor(opened, device.write(text));
     } catch (error) {
       this.#dropUnreachable(opened, device, error);
       const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
@@ -297,7 +339,9 @@ class Broker implements AuditBroker {
     this.#settings = settings;
     settings.invalidate();
     await settings.current();
-    await Promise.allSettled([...this.#opened.values()].map(({ opening }) => opening));
+    await Promise.allSettled(
+      [...this.#opened.values()].map(({ opening, watch }) => opening && watch.wait(opening)),
+    );
   }
 
   changed(keys: readonly string[]): void {
@@ -354,7 +398,7 @@ class Broker implements AuditBroker {
     const devices = [...this.#opened.values(), ...this.#prepared.values()];
     this.#opened.clear();
     this.#prepared.clear();
-    for (const opened of devices) await this.#close(opened);
+    await Promise.all(devices.map((opened) => this.#close(opened)));
   }
 
   async reload(): Promise<void> {
@@ -438,7 +482,7 @@ class Broker implements AuditBroker {
     const writes = devices.map(async (opened) => {
       let { device } = opened;
       try {
-        device ??= await this.#open(opened);
+        device ??= await this.#waitFor(opened, this.#open(opened), record.request.path);
         const style = this.#styleOf(opened);
         const pace = paceOf(this.#deps.env);
         const data = dataOf(record, knownHead(record, style, now) === undefined);
@@ -450,7 +494,7 @@ class Broker implements AuditBroker {
           line = await inTurns(lineFor(opened, auditLine(type, record, style, now)), pace);
           await pace();
         }
-        await device.write(line);
+        await this.#waitFor(opened, device.write(line), record.request.path);
         this.#noteSuccess(opened);
         if (opened.selection.isFallback) metrics.increment(FALLBACK_METRICS.success);
       } catch (error) {
@@ -497,6 +541,7 @@ class Broker implements AuditBroker {
       problem: undefined,
       failing: undefined,
       hasWritten: false,
+      watch: new HangWatch(this.#deps.env),
     };
   }
 
@@ -551,7 +596,10 @@ class Broker implements AuditBroker {
 
   async #close(opened: Opened): Promise<void> {
     opened.closed = true;
-    await opened.device?.close().catch((error: unknown) => this.#logFailure(opened, 'close', error));
+    const { device, watch } = opened;
+    if (device !== undefined)
+      await watch.wait(device.close()).catch((error: unknown) => this.#logFailure(opened, 'close', error));
+    watch.release();
     opened.device = undefined;
   }
 
@@ -579,6 +627,10 @@ class Broker implements AuditBroker {
     opened.failing = undefined;
     this.#log.write('info', 'audit device recovered', { path: opened.entry.path, failed: times });
   }
+}
+
+function works({ failing, watch }: Opened): boolean {
+  return failing === undefined && !watch.isHung;
 }
 
 /** The devices that want the lines of a request, or else the fallback device. */

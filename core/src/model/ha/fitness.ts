@@ -20,7 +20,7 @@ export const CAUSES = {
     reason: 'no DR secondary is reachable to grant the write lease',
     remedy: "Repair the DR secondary, or this node's route to it.",
   },
-  commits: { reason: 'commits fail', remedy: 'Check the disk or database, and the server log.' },
+  commits: { reason: 'commits fail or hang', remedy: 'Check the disk or database, and the server log.' },
   storage: {
     reason: 'the storage refuses writes',
     remedy: 'Free space on the disk or in the database, and check that it is writable.',
@@ -42,8 +42,16 @@ export const LOCAL_CAUSES: readonly Cause[] = ['audit', 'commits', 'storage'];
 /** `skipped`: the cause does not apply to this node now. */
 export type Outcome = 'passed' | 'skipped' | { readonly problem: string };
 
-/** The active node asks its standby nodes to test themselves. With `routes`, its role depends on a route out of the site. */
-export type FitnessQuery = { readonly id: string; readonly routes: boolean };
+/**
+ * The active node asks its standby nodes to test themselves. With `routes`, its role depends on a route out of the site. With `audit`,
+ * its audit devices take no line. With `commits`, its commits fail or hang.
+ */
+export type FitnessQuery = {
+  readonly id: string;
+  readonly routes: boolean;
+  readonly audit?: boolean;
+  readonly commits?: boolean;
+};
 
 /** `answers` is the query since which every test has run. Only a node that may lead answers. */
 export type FitnessReport = { readonly causes: readonly string[]; readonly answers?: string | undefined };
@@ -64,6 +72,8 @@ export class Fitness {
   suspectsCommits = false;
   /** The audit devices have failed to write, so opening them shows nothing. */
   suspectsAudit = false;
+  /** Where commits are waiting without progress. */
+  stall: 'disk' | 'elsewhere' | undefined;
   readonly #env: Pick<Env, 'clock' | 'log' | 'metrics'>;
   readonly #failures = new Map<Cause, Failure>();
   readonly #recoveredAt = new Map<Cause, number>();
@@ -81,6 +91,11 @@ export class Fitness {
   /** Also before the failure is confirmed. */
   isFailing(cause: Cause): boolean {
     return this.#failures.has(cause);
+  }
+
+  /** Unfit, because commits hang. Whatever waits for one will not end. */
+  isHung(): boolean {
+    return this.stall !== undefined && this.causes().includes('commits');
   }
 
   isDistrusted(cause: Cause): boolean {
@@ -127,6 +142,7 @@ export class Fitness {
   /** A sealed node runs no tests. */
   sealed(): void {
     this.#failures.clear();
+    this.stall = undefined;
     this.publish();
   }
 

@@ -37,6 +37,8 @@ export interface DrObserver {
   event(kind: string, level: 'info' | 'warn' | 'error', text: string): void;
   /** On the designated secondary: why it is not ready to promote itself. */
   failoverObstacle(): string | undefined;
+  /** A claim has to wait for a test. That is no obstacle, which would restart the delay. */
+  isTestingForFailover(): boolean;
   /** Promotes this cluster under `claim`. A rejection abandons the claim. */
   failOver(claim: Claim): Promise<void>;
   /** In observe mode: once for an outage, and again if its obstacle goes away. */

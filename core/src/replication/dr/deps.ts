@@ -61,6 +61,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly otherNodes?: () => readonly Member[];
   /** Why this active node has been unable to write or audit for seconds, while no other node of its cluster can take over. */
   readonly whySiteUnfit?: () => string | undefined;
+  /** Tells the node's fitness whether the regular commit of automatic failover is overdue. */
+  readonly commitChecked?: (isOverdue: boolean) => void;
   /** What backups still need of the log. */
   readonly logReaders?: () => Promise<readonly Follower[]>;
   /** Deletes the mounts that a paths filter withholds from the stranded sets. Whether they had any. */

@@ -17,6 +17,8 @@ export class ObserverSlot implements DrObserver {
   readonly secondaryConnected: DrObserver['secondaryConnected'] = () => this.#attached().secondaryConnected();
   readonly secondaryRevoked: DrObserver['secondaryRevoked'] = (id) => this.#attached().secondaryRevoked(id);
   readonly event: DrObserver['event'] = (...event) => this.#attached().event(...event);
+  readonly isTestingForFailover: DrObserver['isTestingForFailover'] = () =>
+    this.#attached().isTestingForFailover();
   readonly failoverObstacle: DrObserver['failoverObstacle'] = () => this.#attached().failoverObstacle();
   readonly failOver: DrObserver['failOver'] = (claim) => this.#attached().failOver(claim);
   readonly wouldFailOver: DrObserver['wouldFailOver'] = (outage) => this.#attached().wouldFailOver(outage);

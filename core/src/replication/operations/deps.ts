@@ -48,6 +48,8 @@ export type OperationsDeps = {
   readonly performanceListens?: () => boolean;
   /** No audit device without a filter could be opened on this secondary. */
   readonly auditProbeFailed?: () => void;
+  /** Writes a test line, in bounded time. False if no device that would log an ordinary request takes it. */
+  readonly takesAuditLine?: () => Promise<boolean>;
   /** Why this node is unfit. */
   readonly unfitCauses?: () => readonly Cause[];
   /** Absent outside of a Raft cluster. */

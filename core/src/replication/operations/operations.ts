@@ -104,6 +104,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     secondaryGreeted: (hello) => recordFormerPrimaryEnd(dr, hello),
     secondaryRevoked: (clusterId) => peers.forget(clusterId),
     event: (kind, level, text) => history.record(kind, level, text),
+    isTestingForFailover: () => autoFailover.isTesting(),
     failoverObstacle: () => autoFailover.obstacle(),
     failOver: (claim) => autoFailover.failOver(claim),
     wouldFailOver: (outage) => autoFailover.observe(outage),

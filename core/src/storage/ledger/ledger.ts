@@ -235,6 +235,8 @@ export interface Committing {
   hasRoom(): Promise<boolean>;
   /** As `StateMachine.wasRefused`. */
   wasRefused(): boolean;
+  /** As `StateMachine.diskWait`. */
+  diskWait(): number | undefined;
   writerAccess(): WriterAccess;
   /** Opens a new epoch from the head with `extra` writes in the same record, as a promotion does. */
   openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;

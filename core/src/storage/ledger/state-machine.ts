@@ -80,6 +80,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   #noted = 0;
   #durable = 0;
   #failure: Error | undefined;
+  readonly #diskCalls = { begun: 0, ended: 0 };
   /** Whether the storage has refused work since the last write to WRITE_TEST_KEY. */
   wasRefused = false;
   /** Told after each write, and when other content takes the place of this. */
@@ -141,6 +142,22 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   /** `sequence`, unless the storage may be ahead of it. */
   idleSequence(): number | undefined {
     return this.#noted === this.#durable && this.#failure === undefined ? this.#durable : undefined;
+  }
+
+  /** Defined while a commit waits for this node's own disk, or for the Raft log. It changes whenever that makes progress. */
+  diskWait(): number | undefined {
+    const { begun, ended } = this.#diskCalls;
+    return begun > ended && this.engine.folders !== undefined ? ended : undefined;
+  }
+
+  /** Counts `call` for `diskWait`. */
+  onDisk(call: Promise<void>): Promise<void> {
+    const ended = () => {
+      this.#diskCalls.ended += 1;
+    };
+    this.#diskCalls.begun += 1;
+    call.then(ended, ended);
+    return call;
   }
 
   get failure(): Error | undefined {
@@ -257,7 +274,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     if (this.#failure !== undefined) throw this.#failure;
     const { fence } = this.membership ?? this;
     try {
-      await this.engine.commit(writes, fence, need);
+      await this.onDisk(this.engine.commit(writes, fence, need));
     } catch (error) {
       if (error instanceof NoRoom) throw error;
       throw this.fail(error);

@@ -123,6 +123,10 @@ export class QuorumLeaser implements Leaser {
     }
   }
 
+  async readConsensus(): Promise<void> {
+    await this.#parts.record.read();
+  }
+
   /** `from` is an authenticated node of the cluster. */
   answer(from: string, question: Question): Answer {
     const { contacts } = this.#parts;

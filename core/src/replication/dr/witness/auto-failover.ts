@@ -80,6 +80,11 @@ export class AutoFailover {
     return this.#primary()?.awaitsTakeover() === true;
   }
 
+  /** On a secondary. */
+  isPrimaryUnfit(): boolean {
+    return this.#secondary()?.isPrimaryUnfit() === true;
+  }
+
   /** One bounded read. */
   async checkWitness(signal: Signal): Promise<WitnessView | undefined> {
     await this.#client.read(signal);

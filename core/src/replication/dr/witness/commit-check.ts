@@ -10,8 +10,8 @@ import type { WitnessParts } from './parts.ts';
 
 const CHECK_KEY = 'own/replication/dr/commit-check';
 const INTERVAL_MS = 2000;
-/** Longer than a slow disk or an election of the storage holds up a commit. */
-const STALL_MS = 5000;
+/** With the 3 s that `Fitness` waits, longer than a slow disk or an election of the storage holds up a commit. */
+const STALL_MS = 2000;
 
 type Row = {
   readonly leaseEnd?: number;

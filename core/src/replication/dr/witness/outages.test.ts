@@ -135,7 +135,7 @@ test('an unfit primary names the manual failover while the witness is down', asy
   a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
   await pass(3 * DELAY_MS);
   assert.equal(isPrimary(b), false);
-  assert.match(viewOf(a).reason, /cannot write .* dr failover.*-without-witness/);
+  assert.match(viewOf(a).reason, /commits fail or hang.* dr failover.*-without-witness/);
 });
 
 test('an old disk that knows nothing of automatic failover is fenced by the witness', async () => {

@@ -98,12 +98,13 @@ export class PrimarySide implements LeaseWitness {
   run(): void {
     if (this.#isRunning || this.signal.aborted) return;
     this.#isRunning = true;
-    const { deps, settings, store } = this.#parts;
+    const { deps } = this.#parts;
     const unwatch = deps.barrier.ledger.onChange((_, { index }) => {
       this.#commits.committed();
       this.#backlog?.entries.written(index);
     });
     this.signal.addEventListener('abort', unwatch, { once: true });
+    this.signal.addEventListener('abort', () => deps.commitChecked?.(false), { once: true });
     this.#scope.run(async (signal) => {
       const stored = await orAborted(this.#commits.storedBacklog(), signal);
       if (stored !== undefined) this.#currentBacklog().inherit(stored);
@@ -112,7 +113,7 @@ export class PrimarySide implements LeaseWitness {
       repeat(this.#scope, deps.env.timers, TICK_MS, { run, failed: this.#failed });
     everyTick(async () => this.#tick());
     everyTick(async (signal) => {
-      if (settings().mode === 'off' || store.role() !== 'primary') return;
+      if (!this.#checksCommits()) return;
       await this.#commits.runIfDue(signal, this.#currentBacklog().summary());
       if (this.#commits.isStalled()) return;
       await orAborted(dropRivals(this.#parts, this.#mayDropRivals), signal);
@@ -278,7 +279,8 @@ export class PrimarySide implements LeaseWitness {
   }
 
   #tick(): void {
-    const { guard, report } = this.#parts;
+    const { deps, guard, report } = this.#parts;
+    if (!this.signal.aborted) deps.commitChecked?.(this.#checksCommits() && this.#commits.isStalled());
     this.#review();
     this.renewer.watchLease();
     this.#lapsedSince = guard.mayWrite() ? undefined : (this.#lapsedSince ?? this.#now());
@@ -352,6 +354,10 @@ export class PrimarySide implements LeaseWitness {
     return store.role() === 'primary' && deps.leadership?.isCertain() !== false;
   }
 
+  #checksCommits(): boolean {
+    return this.#parts.settings().mode !== 'off' && this.#parts.store.role() === 'primary';
+  }
+
   #lacksWitness(): boolean {
     return this.client.view()?.state === 'unreachable';
   }
@@ -374,7 +380,6 @@ export class PrimarySide implements LeaseWitness {
   }
 
   #whyUnfit(): string | undefined {
-    if (this.#commits.isStalled()) return REASON.cannotCommit;
     const cause = this.#parts.deps.whySiteUnfit?.();
     if (cause !== undefined) return REASON.unfit(cause);
     const isCutOff = !this.isWorthWaiting() && this.#lacksWitness() && this.#lacksOtherGrant();

@@ -140,6 +140,13 @@ export class SecondarySide {
     return REASON.withoutWitness(reason === undefined || reason === error ? error : `${reason}; ${error}`);
   }
 
+  /** The primary is alive, and says that it cannot serve. */
+  isPrimaryUnfit(): boolean {
+    return (
+      this.#now() < Math.max(this.#primaryUnfitUntil, this.#silence.unfitAt + this.#parts.settings().delayMs)
+    );
+  }
+
   isDesignated(): boolean {
     const { settings, clusterId } = this.#parts;
     return settings().mode !== 'off' && settings().secondaryClusterId === clusterId();
@@ -322,6 +329,7 @@ export class SecondarySide {
     const { deps, clusterId, settings } = this.#parts;
     const { clock, entropy } = deps.env;
     if (deps.leadership?.isCertain() === false || this.#state.kind !== 'watching') return;
+    if (this.#parts.observer.isTestingForFailover()) return;
     let { record } = from;
     let { attempt } = this.#state;
     if (attempt === undefined || !this.#isOwnClaim(from)) {

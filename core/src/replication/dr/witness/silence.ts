@@ -15,6 +15,7 @@ export class Silence {
   /** Since then the record has been read without a gap, and nobody else has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
+  #unfitAt = Number.NEGATIVE_INFINITY;
   #mayBeCopy = true;
   #claimedAt = Number.NEGATIVE_INFINITY;
 
@@ -34,6 +35,11 @@ export class Silence {
 
   get renewedAt(): number {
     return this.#renewedAt;
+  }
+
+  /** When the last renewal was seen, if it asked for a takeover. */
+  get unfitAt(): number {
+    return this.#unfitAt;
   }
 
   restart(): void {
@@ -59,6 +65,7 @@ export class Silence {
     const isNew = stamp !== this.#last?.stamp;
     if (isNew || hasGap) this.#unchangedSince = now;
     if (isNew && !record.unfit) this.#renewedAt = now;
+    if (isNew) this.#unfitAt = record.unfit ? now : Number.NEGATIVE_INFINITY;
     this.#last = { stamp, isUnfit: record.unfit === true };
   }
 

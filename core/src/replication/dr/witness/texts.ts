@@ -16,7 +16,6 @@ export const REASON = {
   suspended: 'the write lease is suspended',
   notPrimary: 'the primary is fenced or demoted',
   notRunning: 'replication is not running on this node',
-  cannotCommit: `the primary cannot write to its storage. ${FAIL_OVER}`,
   nodeSealing: 'a node of the primary was just sealed',
   copy: `this cluster is a restored copy of the primary: ${RECREATE}`,
 

@@ -23,6 +23,8 @@ import { readRecords } from './records.ts';
 /** The routine probe of the host would show the repair of these only after a minute. */
 const REPROBED: readonly CheckName[] = ['audit', 'disk', 'storage'];
 const REPROBE_MS = 3000;
+/** Between two test lines. When a shared cause ends, the primary also notices within this time. */
+const AUDIT_TEST_MS = 4000;
 
 /** What is known since this role started. */
 type Knowledge = {
@@ -34,6 +36,8 @@ type Knowledge = {
   wasFollowing?: boolean;
   /** Monotonic. */
   reprobeAt?: number;
+  /** Since the primary has been unfit. Both are monotonic. */
+  auditTest?: { readonly nextAt: number; readonly failsUntil: number } | undefined;
 };
 
 export class Candidate {
@@ -50,6 +54,10 @@ export class Candidate {
 
   start(sealed: Signal): void {
     this.#tasks.start(sealed);
+    this.#tasks.every(HEARTBEAT_MS, {
+      failure: ['debug', 'could not test the audit devices for an automatic failover'],
+      run: (signal) => orAborted(this.#testAudit(this.#known), signal),
+    });
     // A call to a lost primary hangs, which must not delay the checks.
     this.#tasks.every(HEARTBEAT_MS, {
       failure: ['debug', 'could not check the readiness for an automatic failover'],
@@ -71,14 +79,36 @@ export class Candidate {
 
   /** Why this cluster must not promote itself. Undefined when it is eligible. */
   obstacle(): string | undefined {
-    const { failed, agreed, agreementError } = this.#known;
+    const { failed, agreed, agreementError, auditTest } = this.#known;
     if (failed === undefined) return 'its readiness has not been checked yet';
     const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
     if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
+    if (auditTest !== undefined && this.#dr.deps.env.clock.monotonic() < auditTest.failsUntil)
+      return 'its readiness check "audit" fails: no audit device takes a test entry';
     // The pair arms only after an agreement, which is stored. An unfit primary may be unable to repeat it.
     const isArmed = failoverIn(this.#dr.state.row())?.armedRevision !== undefined;
     if (agreed !== undefined || isArmed || !follows(this.#dr)) return undefined;
     return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
+  }
+
+  isTesting(): boolean {
+    return this.#known.auditTest === undefined && this.#dr.witness.isPrimaryUnfit();
+  }
+
+  /** Both sites have the same audit devices, so what makes the primary unfit may fail here too. */
+  async #testAudit(known: Knowledge): Promise<void> {
+    const { clock } = this.#dr.deps.env;
+    if (!this.#dr.witness.isPrimaryUnfit() || !this.#isDesignated()) {
+      known.auditTest = undefined;
+      return;
+    }
+    const { nextAt = 0, failsUntil = 0 } = known.auditTest ?? {};
+    if (clock.monotonic() < nextAt) return;
+    const isTaken = await this.#readiness.host.takesAuditLine();
+    const later = clock.monotonic() + AUDIT_TEST_MS;
+    known.auditTest = isTaken
+      ? { nextAt: later, failsUntil: Math.min(failsUntil, later) }
+      : { nextAt: 0, failsUntil: Number.POSITIVE_INFINITY };
   }
 
   #isDesignated(): boolean {
@@ -94,11 +124,13 @@ export class Candidate {
       known.wasFollowing = follows(this.#dr);
       const now = this.#dr.deps.env.clock.monotonic();
       const isDue =
-        now >= (known.reprobeAt ?? now) && known.failed?.some(({ name }) => REPROBED.includes(name));
+        !this.#readiness.host.isWaitingForAudit() &&
+        now >= (known.reprobeAt ?? now) &&
+        known.failed?.some(({ name }) => REPROBED.includes(name));
       if (isDue) known.reprobeAt = now + REPROBE_MS;
       // A manual promotion probes the host first. Here the delay has time for that.
       if (isDue || (wasFollowing && !known.wasFollowing)) await this.#readiness.host.probeNow();
-      ({ checks } = await this.#readiness.refreshed());
+      checks = await this.#readiness.forAutoFailover();
     } finally {
       known.failed = checks?.filter(({ state }) => state === 'stop');
     }

@@ -75,6 +75,10 @@ export class FailoverDriver {
     return this.#candidate.obstacle();
   }
 
+  isTesting(): boolean {
+    return this.#candidate.isTesting();
+  }
+
   async failOver(claim: Claim): Promise<void> {
     await this.#run(automaticRequest('failover', { claim }));
   }

@@ -22,6 +22,7 @@ import { snapshotOf } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
 import { fitnessChecks } from './fitness-checks.ts';
 import { FormatCensus } from './format-census.ts';
+import { unattendedAuditChecks } from './host-checks.ts';
 import { HostProbe } from './host-probe.ts';
 import { keyMaterialChecks, sharesNoticeOf } from './key-material-checks.ts';
 import { readinessOf, type StoredFacts, sealedReadiness } from './readiness.ts';
@@ -73,14 +74,31 @@ export class ReadinessChecker {
     return this.current();
   }
 
+  /** Stricter than for an operator, who can weigh a warning: a cluster that could serve nothing must not promote itself. */
+  async forAutoFailover(): Promise<readonly Check[]> {
+    const { checks } = await this.refreshed();
+    const causes = this.#unfitCauses?.() ?? [];
+    return [
+      ...checks,
+      ...fitnessChecks(
+        causes.filter((cause) => cause !== 'audit'),
+        undefined,
+        'stop',
+      ),
+      ...unattendedAuditChecks(this.host.results()?.audit ?? [], causes.includes('audit')),
+    ];
+  }
+
   /** Uses the latest host probe. Also works on a sealed node. */
   async current(): Promise<Readiness> {
     const dr = this.#dr;
     const { deps, state, guard } = dr;
     const bootstrapping = state.row().mode === 'bootstrapping';
     const stored = bootstrapping || deps.barrier.sealed() ? undefined : await this.#readStored();
+    // A failed check would make a promotion need force.
+    const ifUnfit = ['primary', 'disabled'].includes(state.role()) ? 'stop' : 'warn';
     const checks = [
-      ...fitnessChecks(this.#unfitCauses?.() ?? [], deps.whySiteUnfit?.()),
+      ...fitnessChecks(this.#unfitCauses?.() ?? [], deps.whySiteUnfit?.(), ifUnfit),
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
       ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),

@@ -1,7 +1,6 @@
 /** What the fitness of this node means for readiness. Pure. */
-import type { Check, CheckName } from '@holdfast/api/failover';
+import type { Check, CheckName, CheckState } from '@holdfast/api/failover';
 import { CAUSES, type Cause } from '../../../model/ha/fitness.ts';
-import { stop } from './check.ts';
 
 /** The other causes have checks of their own. */
 const NAMES: { readonly [cause in Cause]?: CheckName } = {
@@ -11,12 +10,16 @@ const NAMES: { readonly [cause in Cause]?: CheckName } = {
 };
 
 /** `whySiteUnfit` is as in `ReplicationDeps`. */
-export function fitnessChecks(causes: readonly Cause[], whySiteUnfit: string | undefined): readonly Check[] {
+export function fitnessChecks(
+  causes: readonly Cause[],
+  whySiteUnfit: string | undefined,
+  state: CheckState,
+): readonly Check[] {
   const others = whySiteUnfit === undefined ? '' : ' No other node of this cluster can take over.';
   return causes.flatMap((cause) => {
     const [name, { reason, remedy }] = [NAMES[cause], CAUSES[cause]];
     return name === undefined
       ? []
-      : [stop(name, 'this node', `This node is unfit: ${reason}.${others}`, remedy)];
+      : [{ name, subject: 'this node', state, reason: `This node is unfit: ${reason}.${others}`, remedy }];
   });
 }

@@ -4,15 +4,18 @@
  */
 
 import type { Check } from '@holdfast/api/failover';
+import { CAUSES } from '../../../model/ha/fitness.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import type { HostFacts } from '../deps.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
-import { go } from './check.ts';
+import { go, stop, warn } from './check.ts';
 
 /** A replicated audit device, opened as a promotion would open it. */
 export type AuditProbe = {
   readonly path: string;
   readonly problem: string | undefined;
+  /** It opens, but its disk is full. */
+  readonly isFull?: boolean;
   readonly hasFilter?: boolean;
   /** It timed out, and the result of the previous probe stands. */
   readonly isLate?: boolean;
@@ -70,19 +73,46 @@ export function auditFailure(audit: readonly AuditProbe[]): string | undefined {
   return failing.map(({ path, problem }) => `${path} (${problem})`).join(', ');
 }
 
+/** There are devices without a filter, and none of them would take an entry. */
+export function lacksGeneralDevice(audit: readonly AuditProbe[]): boolean {
+  const general = audit.filter(({ hasFilter }) => !hasFilter);
+  return general.length > 0 && !general.some(works);
+}
+
+/** Fails if no request at all would be served. `isUnfit`: the node's own test line has failed. */
+export function unattendedAuditChecks(audit: readonly AuditProbe[], isUnfit: boolean): readonly Check[] {
+  const filtered = audit.filter(({ hasFilter }) => hasFilter);
+  const servesSome = filtered.length === audit.length || filtered.some(works);
+  if (servesSome || !(isUnfit || lacksGeneralDevice(audit))) return [];
+  return [stop('audit', '', 'No audit device takes entries on this host.', CAUSES.audit.remedy)];
+}
+
+function works({ problem, isFull }: AuditProbe): boolean {
+  return problem === undefined && !isFull;
+}
+
 function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
   const allFail = auditFailure(audit) !== undefined;
-  const onlyFiltered = auditFailure(audit.filter(({ hasFilter }) => !hasFilter)) !== undefined;
-  return audit.map(({ path, problem }): Check => {
+  const onlyFiltered = lacksGeneralDevice(audit);
+  return audit.map(({ path, problem, isFull }): Check => {
+    if (isFull)
+      return warn(
+        'audit',
+        path,
+        'The disk of the audit device is full on this host. After a promotion, requests fail unless another device logs them.',
+        CAUSES.audit.remedy,
+      );
     if (problem === undefined) return go('audit', path, 'The audit device can be opened on this host.');
     const others = onlyFiltered
       ? 'Only devices with a filter work, so all other requests would fail after a promotion.'
       : 'Other devices will receive the audit log.';
-    const effect = allFail ? 'No other device works, so every request would fail after a promotion.' : others;
+    const effect = !audit.some(works)
+      ? 'No other device works, so every request would fail after a promotion.'
+      : others;
     const reason = `The audit device cannot be opened on this host (${problem}). ${effect}`;
     const remedy =
       'Make its path writable or its collector reachable for this server, or enable another audit device on the primary and disable this one there.';
-    return { name: 'audit', subject: path, state: allFail || onlyFiltered ? 'stop' : 'warn', reason, remedy };
+    return { name: 'audit', subject: path, state: allFail ? 'stop' : 'warn', reason, remedy };
   });
 }
 

@@ -8,7 +8,7 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
-import { probeDevice } from '../../../model/audit/probe.ts';
+import { DeviceFull, probeDevice } from '../../../model/audit/probe.ts';
 import { listAuditEntries } from '../../../model/audit/table.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReplicationDeps } from '../../dr/deps.ts';
@@ -17,7 +17,7 @@ import type { Role } from '../../dr/role.ts';
 import type { RoleRow } from '../../dr/rows.ts';
 import type { HostFacts, OperationsDeps } from '../deps.ts';
 import { Tasks } from '../tasks.ts';
-import { type AuditProbe, auditFailure, type ProbeResults } from './host-checks.ts';
+import { type AuditProbe, lacksGeneralDevice, type ProbeResults } from './host-checks.ts';
 import { COMMIT_MS_MAX } from './readiness.ts';
 
 /** The time that this cluster spends in one mode. Results of one mode say nothing about the next. */
@@ -35,6 +35,7 @@ const PROBE_MS_MAX = 5000;
 /** An overloaded host is slow too, so only this long a wait fails an audit device. */
 const AUDIT_MS_MAX = 20_000;
 const TIMED_OUT = 'it did not open in time';
+const FULL = 'its disk is full';
 const TEST_WRITE_KEY = 'own/replication/dr/trial';
 
 export class HostProbe {
@@ -43,6 +44,7 @@ export class HostProbe {
   readonly #tasks: Tasks;
   #period: Period = { mode: 'disabled' };
   #portHolders = 0;
+  #auditProbes = 0;
   /** When the next routine test write is due, monotonic ms. */
   #testWriteAt = 0;
 
@@ -93,6 +95,15 @@ export class HostProbe {
     await period.last.done;
   }
 
+  async takesAuditLine(): Promise<boolean> {
+    return (await this.#host.takesAuditLine?.()) ?? true;
+  }
+
+  /** A probe that hangs occupies a thread of the pool, which the storage needs too. */
+  isWaitingForAudit(): boolean {
+    return this.#auditProbes > 0;
+  }
+
   refreshInBackground(): void {
     if (this.#dr.state.role() === 'disabled') return;
     this.#tasks.once({
@@ -134,7 +145,7 @@ export class HostProbe {
       writes || before?.commit === 'failed' ? testWrite(deps) : before?.commit,
       serves || keyringOpensWithRootKey(deps).catch(() => true),
     ]);
-    if (auditFailure(audit.filter(({ hasFilter }) => !hasFilter))) this.#host.auditProbeFailed?.();
+    if (lacksGeneralDevice(audit)) this.#host.auditProbeFailed?.();
     period.results = { audit, host, commit, keyringOpens, time: deps.env.clock.now() };
     return period.results;
   }
@@ -147,17 +158,31 @@ export class HostProbe {
       const { path } = entry;
       const last = before?.audit.find((probe) => probe.path === path);
       const isKnown = last !== undefined && !last.isLate;
-      const opened = open && probeDevice(open, entry).then(() => undefined, publicReasonOf);
+      const opened = open && this.#problemOf(probeDevice(open, entry));
       const problem =
         opened && (await withTimeout(env, opened, TIMED_OUT, isKnown ? PROBE_MS_MAX : AUDIT_MS_MAX));
       if (problem === TIMED_OUT && isKnown && last.problem === undefined) return { ...last, isLate: true };
+      const hasFilter = Boolean(entry.options['filter']);
+      if (problem === FULL) return { path, problem: undefined, isFull: true, hasFilter };
       if (problem !== undefined && last?.problem === undefined) {
         const message = 'this DR secondary could not open an audit device of its primary';
         this.#dr.log.write('warn', message, { path, reason: problem });
       }
-      return { path, problem, hasFilter: Boolean(entry.options['filter']) };
+      return { path, problem, hasFilter };
     });
     return Promise.all(probes);
+  }
+
+  async #problemOf(probe: Promise<void>): Promise<string | undefined> {
+    this.#auditProbes += 1;
+    try {
+      await probe;
+      return undefined;
+    } catch (error) {
+      return error instanceof DeviceFull ? FULL : publicReasonOf(error);
+    } finally {
+      this.#auditProbes -= 1;
+    }
   }
 
   async #probeHost(): Promise<HostFacts | undefined> {

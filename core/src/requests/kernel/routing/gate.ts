@@ -21,6 +21,11 @@ export class Gate {
   readonly #noneInside = new Condition();
   readonly #noneAtAll = new Condition();
 
+  /** A change is running, or waits for the requests that are inside. */
+  get isClosed(): boolean {
+    return this.#closed > 0;
+  }
+
   /** Waits until no change is running, then counts the caller in. The returned function counts it out. */
   async enter(): Promise<() => void> {
     while (this.#closed + this.#draining > 0) await this.#reopened.wait();

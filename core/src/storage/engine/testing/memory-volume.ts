@@ -43,6 +43,8 @@ export class VolumeDisk {
   /** The engine beside the volume, whose commits are durable. */
   root: MemoryDisk = new MemoryDisk();
   isFull = false;
+  /** Writes wait for it. */
+  hang: Promise<void> | undefined;
 
   /** The disk after a power cut. Without `choose`, after the end of a process: all that was written is there. */
   crashed(choose?: Choice): VolumeDisk {
@@ -79,6 +81,7 @@ export function memoryVolume(
 ): Volume {
   const grow = async () => {
     await beforeEffect();
+    if (disk.hang !== undefined) await disk.hang;
     if (disk.isFull) throw new NoRoom('no space left on device');
   };
   const assertFolder = (path: string) => {

@@ -23,6 +23,7 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
     idleSequence: () => machine.idleSequence(),
     hasRoom: async () => (await machine.engine.folders?.hasRoom(4 * WRITE_TEST_BYTES)) ?? true,
     wasRefused: () => machine.wasRefused,
+    diskWait: () => machine.diskWait(),
     writerAccess: () => writerAccess(machine, committer),
     openEpoch: (epoch, transaction) => committer.commit(Transaction.of(transaction), epoch),
     freeze: (reason) => committer.freeze(reason),

@@ -1,0 +1,88 @@
+/** Notices an audit device that hangs: calls to it wait, and none succeeds. A slow or overloaded one still completes some. */
+import type { Env } from '../../base/env.ts';
+import { isPunctual } from '../../base/punctual.ts';
+import { Fault } from '../../base/refusal.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+
+const LOOK_MS = 1000;
+/** A node is unfit only when the hang has lasted as long again. */
+const QUIET_LOOKS_MAX = 3;
+
+export class Hung extends Fault {
+  constructor() {
+    super('the audit device does not respond');
+  }
+}
+
+type Call = { readonly reject: (error: unknown) => void; readonly mayGiveUp: () => boolean };
+
+export class HangWatch {
+  readonly #env: Pick<Env, 'clock' | 'timers'>;
+  /** Those whose callers still wait. */
+  readonly #calls = new Set<Call>();
+  #pending = 0;
+  #quietLooks = 0;
+  #looking: Scope | undefined;
+
+  constructor(env: Pick<Env, 'clock' | 'timers'>) {
+    this.#env = env;
+  }
+
+  get isHung(): boolean {
+    return this.#quietLooks >= QUIET_LOOKS_MAX;
+  }
+
+  /** Rejects with `Hung` once the device hangs and `mayGiveUp`. The work goes on, so a device that recovers has lost no line. */
+  wait<T>(work: Promise<T>, mayGiveUp: () => boolean = () => true): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const call = { reject, mayGiveUp };
+      this.#pending += 1;
+      work.then(
+        (value) => {
+          this.#ended(call, true);
+          resolve(value);
+        },
+        (error: unknown) => {
+          this.#ended(call, false);
+          reject(error);
+        },
+      );
+      if (this.isHung && mayGiveUp()) return reject(new Hung());
+      this.#calls.add(call);
+      if (this.#looking === undefined) this.#look().catch(() => undefined);
+    });
+  }
+
+  /** Drops the timer, unless somebody waits. */
+  release(): void {
+    if (this.#calls.size > 0) return;
+    void this.#looking?.end();
+    this.#looking = undefined;
+  }
+
+  #ended(call: Call, hasSucceeded: boolean): void {
+    this.#calls.delete(call);
+    this.#pending -= 1;
+    // The interval that is running does not count. A full queue refuses lines at once, which is no progress.
+    if (hasSucceeded || this.#pending === 0) this.#quietLooks = -1;
+  }
+
+  async #look(): Promise<void> {
+    const scope = createScope();
+    this.#looking = scope;
+    this.#quietLooks = Math.max(this.#quietLooks, 0);
+    while (!scope.signal.aborted) {
+      if ((await isPunctual(this.#env, LOOK_MS, scope.signal)) && this.#pending > 0) this.#quietLooks += 1;
+      if (this.isHung) this.#giveUp();
+      this.release();
+    }
+  }
+
+  #giveUp(): void {
+    for (const call of this.#calls) {
+      if (!call.mayGiveUp()) continue;
+      this.#calls.delete(call);
+      call.reject(new Hung());
+    }
+  }
+}
