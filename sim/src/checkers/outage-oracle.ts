@@ -51,8 +51,10 @@ export class OutageOracle {
     const id = this.#primary.database.holder()?.id;
     if (id !== this.#leader?.id) this.#leader = { id, since: now };
     this.#confirm();
-    const hasWitness = active !== undefined && witness.isReachable(name, active.name);
-    const mayDisarm = active !== undefined && (hasWitness || this.#isLinked()) && this.#exceedsLoss();
+    // A node that is stepping down still disarms for the requests in flight.
+    const leader = active ?? this.#primary.nodes.get(id ?? '');
+    const hasWitness = leader !== undefined && witness.isReachable(name, leader.name);
+    const mayDisarm = leader !== undefined && (hasWitness || this.#isLinked()) && this.#exceedsLoss();
     const mayArm =
       hasWitness && this.#isLinked() && this.#electedAt === undefined && this.#isSecondaryReady();
     if (mayDisarm || (this.#rearmingSince !== undefined && !mayArm)) this.#rearmingSince = now;

@@ -9,7 +9,7 @@ import type { Invariant } from './checker.ts';
 const TAKEOVER_MS_MAX = 5000;
 /** It also takes so many round trips to the database in a row: measured on a DR secondary over PostgreSQL. */
 const TAKEOVER_ROUND_TRIPS = 50;
-/** A node that doubts its fitness leaves the lease to others for so long. */
+/** An unfit node leaves the lease to others for so long. */
 const HEAD_START_MS = 3000;
 const LOOK_MS = 100;
 /** Orders after which the data of a cluster may be that of another one. */
@@ -95,8 +95,8 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
   /** Since when each node could, and since when none is active. */
   const able = new Map<string, number>();
   let alone = 0;
-  /** When the nodes that could take over last all had doubts. */
-  let doubted = Number.NEGATIVE_INFINITY;
+  /** When a node that could take over was last unfit. */
+  let unfitAt = Number.NEGATIVE_INFINITY;
   /** The time without the share that those round trips take at each moment's latency. */
   let now = 0;
   while (world.busy && world.violations.length === 0) {
@@ -113,8 +113,8 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
     }
     const since = Math.max(alone, Math.min(...able.values()));
     const candidates = [...nodes.values()].filter(({ id }) => able.has(id));
-    if (candidates.every(({ vault }) => vault?.core.fitness?.doubts().length)) doubted = now;
-    if (now - since > TAKEOVER_MS_MAX + (doubted > since ? HEAD_START_MS : 0)) {
+    if (candidates.some(({ vault }) => vault?.core.fitness?.causes().length)) unfitAt = now;
+    if (now - since > TAKEOVER_MS_MAX + (unfitAt > since ? HEAD_START_MS : 0)) {
       const states = [...nodes.values()].map(({ id, vault }) => `${id} ${vault?.core.nodeState()}`);
       const holder = database.holder()?.id ?? 'nobody';
       world.violate(

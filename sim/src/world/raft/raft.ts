@@ -136,6 +136,7 @@ export class SimRaft extends EtcdMembers {
     const leaser = new QuorumLeaser({ env, record: leaseRecord(client), network: this.#network(opening) });
     this.members.set(node, { process, replica, peers, leaser });
     const consensus = {
+      readConsensus: () => leaser.readConsensus(),
       confirmQuorum: () => leaser.confirmQuorum(),
       isVoter: () => peers.isVoter(),
       setActive: () => undefined,
