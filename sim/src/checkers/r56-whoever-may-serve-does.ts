@@ -8,8 +8,9 @@ export const OUTAGES = { all: 'outage', unserved: 'outage in which nobody was al
 const BEYOND_DELAY_MS = 15_000;
 const LOOK_MS = 200;
 /** A request may come in at a node that does not respond, or be the first to find its audit device broken, which starts a step-down. */
-const STATUS_READS_MAX = 8;
+const STATUS_READS_MAX = 12;
 const STATUS_RETRY_MS = 1000;
+const CAUSE_AND_COMMAND = /\w\W*\. .* run "holdfast /;
 
 /** A story ends an `aftermath` when a client has written. Otherwise this checker does. */
 export const R56: Invariant = {
@@ -56,13 +57,16 @@ async function judge(world: World, oracle: OutageOracle): Promise<void> {
   const able = oracle.whoCouldServe();
   if (able !== undefined) return world.violate('R56', `${able.name} could serve after: ${episode?.what}`);
   for (const site of world.several.filter((each) => fitNodes(each).length > 0)) {
+    const { active } = site;
     let reason: string | undefined;
-    for (let left = STATUS_READS_MAX; reason === undefined && left > 0; left--) {
+    for (let left = STATUS_READS_MAX; left > 0; left--) {
       ({ reason } = await statusOf(site));
-      if (reason === undefined) await world.scheduler.sleep(STATUS_RETRY_MS);
+      // A new active node knows the cause only when its first call to the witness has timed out.
+      if (reason !== undefined && (site.active === active || CAUSE_AND_COMMAND.test(reason))) break;
+      await world.scheduler.sleep(STATUS_RETRY_MS);
     }
     if (world.failovers.episode !== episode) return;
-    if (!/\w\W*\. .* run "holdfast /.test(reason ?? ''))
+    if (!CAUSE_AND_COMMAND.test(reason ?? ''))
       return world.violate('R56', `${site.name} names no command ("${reason}") after: ${episode?.what}`);
   }
   world.failovers.begin('faults', OUTAGES.unserved);
