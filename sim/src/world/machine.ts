@@ -81,6 +81,8 @@ export class Machine {
   auditFails = false;
   /** The nodes on which only their own audit device fails. */
   readonly auditFailsOn: Set<string> = new Set();
+  /** While it is defined, those devices hang, and report no error. */
+  auditHang: PromiseWithResolvers<void> | undefined;
   #process: Process | undefined;
   #vault: Vault | undefined;
   #workers: SimulatedWorkers | undefined;
@@ -212,6 +214,8 @@ export class Machine {
     this.clock.thaw();
     this.auditFails = false;
     this.auditFailsOn.clear();
+    this.auditHang?.resolve();
+    this.auditHang = undefined;
     if (this.process?.paused === true) this.process.resume();
   }
 
@@ -276,11 +280,16 @@ export class Machine {
       handlers: handlersOf(SIM_BACKENDS),
       openAuditDevice: async () => {
         await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));
+        const hangs = () => this.auditHang !== undefined && this.auditFailsOn.has(host);
+        const repaired = () =>
+          new Promise<void>((resume) => void this.auditHang?.promise.then(() => process.deliver(resume)));
         return {
           checkRoom: async () => {
+            if (hangs()) await repaired();
             if (this.auditFailsOn.has(host)) throw new Fault('the audit disk is full');
           },
           write: async (line) => {
+            if (hangs()) await repaired();
             if (this.auditFails || this.auditFailsOn.has(host)) throw new Fault('the audit disk is full');
             watch.audited(this, line);
           },

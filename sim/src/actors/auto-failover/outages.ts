@@ -19,6 +19,8 @@ type Target = {
 const TTL_MS = 4000;
 const DELAY_MS = 8000;
 const WRITE_MS = 600;
+/** In one of so many worlds, a failed audit device hangs. */
+const HANG_EVERY = 3;
 
 /** A fault has stopped changing when its result resolves. */
 const FAULTS: Readonly<Record<string, (target: Target) => unknown>> = {
@@ -69,12 +71,14 @@ export async function compoundOutage(world: World, random: Random): Promise<void
   const maxLossMs = random.pick([0, 3000, 300_000]);
   await enable(world, random, { ttlMs: TTL_MS, delayMs: DELAY_MS, maxLossMs });
   failovers.begin('outage', OUTAGES.all);
+  const hangs = world.scenario.seed % HANG_EVERY === 1;
+  if (hangs) for (const site of world.several) site.auditHang = Promise.withResolvers();
   const isBusy = random.chance(0.5);
   const writing = isBusy && writeUntilServed(world);
   const faults = await strike(world, random);
   failovers.begin(
     'aftermath',
-    `${faults.join('; ')} (${isBusy ? 'busy' : 'idle'}, max_loss ${maxLossMs} ms)`,
+    `${faults.join('; ')} (${isBusy ? 'busy' : 'idle'}, max_loss ${maxLossMs} ms${hangs ? ', failed audit devices hang' : ''})`,
   );
   await scheduler.sleep(TTL_MS);
   await (writing || writeUntilServed(world));
