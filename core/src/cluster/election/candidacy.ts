@@ -76,7 +76,9 @@ export class Candidacy {
     if (this.#hasSuccessor()) return true;
     // An unfit primary gives up its grants, which raises a query about routes. Waiting for that would restart the failover delay.
     const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < ANSWER_MS_MAX;
-    return isRecent && this.#isAwaitingAnswers() && this.#standbys().length > 0;
+    const own = this.#parts.fitness.causes().filter((cause) => LOCAL_CAUSES.includes(cause));
+    const mayBeFitter = ({ fitness }: Member) => own.some((cause) => !fitness?.causes.includes(cause));
+    return isRecent && this.#isAwaitingAnswers() && this.#standbys().some(mayBeFitter);
   }
 
   /**

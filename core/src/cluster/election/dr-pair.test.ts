@@ -502,7 +502,7 @@ test('a primary whose audit devices hang on every node is replaced within the de
   await inSync(a, b);
   for (const node of a.nodes) node.auditDelay = () => new Promise(() => undefined);
   void a.ask(first, 'update', 'cubbyhole/k', { value: 'waits' });
-  await a.env.clock.advance(42_000);
+  await a.env.clock.advance(40_000);
   assert.equal(b.active()?.state, 'active');
   await a.until('it has rejoined', () => a.active()?.state === 'dr-secondary');
 });
