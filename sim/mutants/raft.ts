@@ -13,9 +13,9 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'stored-before-the-log',
     file: 'cluster/replica/writer.ts',
-    find: 'await log.append(position.sequence, bytes, this.#fence, need);',
+    find: 'await machine.onDisk(log.append(position.sequence, bytes, this.#fence, need));',
     replace:
-      'await store(position); store = async () => undefined; await log.append(position.sequence, bytes, this.#fence, need);',
+      'await store(position); store = async () => undefined; await machine.onDisk(log.append(position.sequence, bytes, this.#fence, need));',
     breaks: 'a deposed node keeps a commit that the Raft log lacks',
     profile: 'raft-appends',
   },
