@@ -119,9 +119,12 @@ export class SelfTests {
   /** On a DR secondary. After a failure the test repeats, so that a fitter node takes over. */
   async takesAuditLine(): Promise<boolean> {
     const { core, fitness } = this.#deps;
-    const isTaken = (await core.audit.test('write')) === undefined;
-    if (!isTaken) fitness.suspectsAudit = true;
-    return isTaken;
+    const problem = await core.audit.test('write');
+    if (problem === undefined) return true;
+    fitness.suspectsAudit = true;
+    // Nobody serves meanwhile, and a hand-over here disturbs no client.
+    if (this.#scope !== undefined) fitness.note('audit', { problem }, { hasLasted: true });
+    return false;
   }
 
   /** From a primary with automatic failover, which commits regularly. It also reports while a start or a stop hangs. */
