@@ -142,8 +142,8 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'claimed-within-the-grant',
     file: SILENCE,
-    find: 'Math.max(this.#grantedAt, this.#renewedAt) + delayMs',
-    replace: 'this.#grantedAt + delayMs / 4',
+    find: 'Math.max(since + settings.delayMs, silentSince + leaseMsMax(settings))',
+    replace: 'this.#grantedAt + settings.delayMs / 4',
     also: [
       { file: SILENCE, find: 'this.#unchangedSince + leaseMsMax(settings)', replace: '0' },
       {

@@ -91,6 +91,18 @@ test('a primary that cannot commit keeps its lease until its secondary returns a
   assert.equal(guard.mayWrite(), false);
 });
 
+test('a restart of the secondary does not restart the delay of an unfit primary', async () => {
+  const { a, b, pass, restart } = await witnessedPair({ delayMs: 40_000, ttlMs: TTL_MS });
+  const { ledger } = a.vault.core.barrier;
+  ledger.hasRoom = async () => false;
+  await pass(30_000);
+  await restart(b);
+  await pass(8000);
+  assert.equal(isPrimary(b), false);
+  await pass(12_000);
+  assert.equal(isPrimary(b), true);
+});
+
 test('a secondary that has seen the pair disarmed does not trust a restored witness', async () => {
   const { a, b, witness, cut, isolate, pass, write } = await witnessedPair({ maxLossMs: 0 });
   const restore = backUp(witness.a);

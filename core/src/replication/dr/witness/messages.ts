@@ -48,8 +48,8 @@ const SENT_TERMS = struct({
   recordId: text,
   /** The primary reads `isUnstored` in a grant. Any grant frees one of 0.3.0. */
   takesUnstored: appended(flag, false),
-  /** For the status of the secondary, since that of the primary may not respond. */
-  isUnfit: appended(flag, false),
+  /** For how long the primary has been unable to serve clients; 0 if it can. */
+  unfitMs: appended(whole, 0),
   /** One of the settings. It comes last because 0.3.0 reads the fields that follow them. */
   losslessRenewals: appended(flag, true),
 });

@@ -60,6 +60,7 @@ export class PrimarySide implements LeaseWitness {
   readonly #startedAt: number;
   #pollAt = 0;
   #lapsedSince: number | undefined;
+  #unfitSince: number | undefined;
 
   constructor(parts: WitnessParts, client: WitnessClient, scope: Scope, fence: RenewerDeps['fence']) {
     this.#parts = parts;
@@ -138,7 +139,7 @@ export class PrimarySide implements LeaseWitness {
       reason,
       recordId: this.renewer.record?.id ?? '',
       takesUnstored: true,
-      isUnfit: this.#whyUnfit() !== undefined,
+      unfitMs: this.#unfitMs(),
     };
     const unasked = { leaseMs: isOn ? undefined : configuredMs, failover: terms };
     if (!this.#isActive()) return unasked;
@@ -284,6 +285,7 @@ export class PrimarySide implements LeaseWitness {
     this.#review();
     this.renewer.watchLease();
     this.#lapsedSince = guard.mayWrite() ? undefined : (this.#lapsedSince ?? this.#now());
+    this.#unfitSince = this.#whyUnfit() === undefined ? undefined : (this.#unfitSince ?? this.#now());
     guard.wake();
     if (this.#isPollDue()) this.#scope.run(() => this.#poll(), this.#failed);
     const reason = this.whyNotArmed();
@@ -386,12 +388,19 @@ export class PrimarySide implements LeaseWitness {
     return isCutOff ? REASON.noLease : undefined;
   }
 
+  #unfitMs(): number {
+    if (this.#whyUnfit() === undefined) return 0;
+    return Math.max(1, Math.floor(this.#now() - (this.#unfitSince ?? this.#now())));
+  }
+
   /** Rule 10: an unfit primary lets the delay of its secondary run, if that can take over. */
   #yields(): boolean {
     if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
     const session = this.#designated();
     if (!session?.connected) return !this.#usesPermit();
-    const isReady = session.failover?.obstacle === '' && session.failover.witnessError === '';
+    const { obstacle, witnessError } = session.failover ?? {};
+    // A grant of its new active node would have to be waited out.
+    const isReady = (obstacle === '' || obstacle === REASON.unchecked) && witnessError === '';
     const isArmed = this.#arming.isStoredAtSecondary && (this.#isConfirmed || !this.#usesPermit());
     return isReady && (isArmed || this.#commits.isStalled());
   }

@@ -97,10 +97,10 @@ export class SecondarySide {
   async heard(terms: FailoverTerms | undefined): Promise<Granted> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
-    this.#silence.heard();
+    this.#silence.heard(terms?.isAsking === false ? terms.unfitMs : 0);
     const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
-    this.#primaryUnfitUntil = terms?.isUnfit ? this.#now() + terms.settings.delayMs : 0;
+    this.#primaryUnfitUntil = terms?.unfitMs ? this.#now() + terms.settings.delayMs : 0;
     if (!terms?.isAsking) return true;
     const { permit, reason, recordId } = terms;
     const isNewPermit = permit !== this.#permit && permit !== this.#seen.stamp;

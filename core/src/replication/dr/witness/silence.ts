@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/env.ts';
 import type { Reading } from './client.ts';
 import type { FailoverSettings } from './settings.ts';
 import { CALL_MS_MAX } from './store.ts';
-import { leaseMsMax, objectionMs, RESTORE_MS_MIN } from './timing.ts';
+import { leaseMsMax, objectionMs, REGAIN_MS_MAX, RESTORE_MS_MIN } from './timing.ts';
 
 /** Times are monotonic. A new active node knows nothing of the time before it. */
 export class Silence {
@@ -16,6 +16,8 @@ export class Silence {
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
   #unfitAt = Number.NEGATIVE_INFINITY;
+  /** As of the heartbeat `at`. */
+  #yielding: { readonly since: number; readonly at: number } | undefined;
   #mayBeCopy = true;
   #claimedAt = Number.NEGATIVE_INFINITY;
 
@@ -46,7 +48,10 @@ export class Silence {
     this.#grantedAt = this.#clock.monotonic();
   }
 
-  heard(): void {
+  /** `yieldingMs`: for how long the primary has been unfit, if it asks for no grant. */
+  heard(yieldingMs: number): void {
+    const at = this.#clock.monotonic();
+    this.#yielding = yieldingMs > 0 ? { since: at - yieldingMs, at } : undefined;
     this.#mayBeCopy = false;
   }
 
@@ -75,8 +80,13 @@ export class Silence {
     return this.outageAt(settings) - earlyMs;
   }
 
-  outageAt({ delayMs }: FailoverSettings): number {
-    return Math.max(this.#grantedAt, this.#renewedAt) + delayMs;
+  /** While the primary asks for a takeover, the delay counts from the start of its unfitness, so an election here does not restart it. */
+  outageAt(settings: FailoverSettings): number {
+    const silentSince = Math.max(this.#grantedAt, this.#renewedAt);
+    const yielding = this.#yielding;
+    const isYielding = yielding !== undefined && this.#clock.monotonic() - yielding.at < REGAIN_MS_MAX;
+    const since = isYielding ? Math.min(yielding.since, silentSince) : silentSince;
+    return Math.max(since + settings.delayMs, silentSince + leaseMsMax(settings));
   }
 
   /** By then every grant and every renewal has ended. */

@@ -49,6 +49,7 @@ export const REASON = {
   unconfirmed: 'the designated secondary has not yet confirmed the record in the witness',
 
   notDesignated: 'this cluster is not the designated secondary',
+  unchecked: 'its readiness has not been checked yet',
   notFollowing: 'this cluster is syncing, or another one was promoted',
   disarmed: 'the primary had not armed this cluster at its last heartbeat, so this cluster may lack writes',
   recovered:

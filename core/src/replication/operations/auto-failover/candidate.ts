@@ -11,6 +11,7 @@ import type { Dr } from '../../dr/dr.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
 import { failoverIn, type Link } from '../../dr/rows.ts';
 import { loadAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
+import { REASON } from '../../dr/witness/texts.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { selfOf } from '../facts/peers.ts';
 import { preventsServing } from '../readiness/check.ts';
@@ -80,7 +81,7 @@ export class Candidate {
   /** Why this cluster must not promote itself. Undefined when it is eligible. */
   obstacle(): string | undefined {
     const { failed, agreed, agreementError, auditTest } = this.#known;
-    if (failed === undefined) return 'its readiness has not been checked yet';
+    if (failed === undefined) return REASON.unchecked;
     const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
     if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
     if (auditTest !== undefined && this.#dr.deps.env.clock.monotonic() < auditTest.failsUntil)
