@@ -12,16 +12,24 @@ import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { findPlace, type Rules } from './place.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
 
+/** The last open of each path. On a mount that hangs, each would take another thread of the pool, which the storage needs too. */
+const OPENS = new Map<string, Promise<unknown>>();
+
 /**
  * Opens `path` for appending and creates it, with its folders, when it is not there; a named pipe or a standard stream is
  * taken as it is. `mode` are the permissions of a file; undefined leaves those of an existing one. Refusal 400 for a place
  * that is not allowed, Fault when the file system refuses.
  */
-export async function openFileDevice(
-  path: string,
-  mode: number | undefined,
-  rules: Rules,
-): Promise<AuditDevice> {
+export function openFileDevice(path: string, mode: number | undefined, rules: Rules): Promise<AuditDevice> {
+  const begin = () => openPlace(path, mode, rules);
+  const opened = OPENS.get(path)?.then(begin, begin) ?? begin();
+  OPENS.set(path, opened);
+  return opened.finally(() => {
+    if (OPENS.get(path) === opened) OPENS.delete(path);
+  });
+}
+
+async function openPlace(path: string, mode: number | undefined, rules: Rules): Promise<AuditDevice> {
   const place = await findPlace(path, rules);
   if (place.kind !== 'file') return standardDevice(place.kind);
   if ((await lstat(place.path).catch(() => undefined))?.isFIFO() === true) return pipeDevice(place.path);
@@ -90,9 +98,8 @@ class FileDevice implements AuditDevice {
     await new Promise((next) => process.nextTick(next));
     const lines = this.#waiting;
     this.#waiting = [];
-    const block = lines.reduce((text, { line }) => `${text}${line}\n`, '');
     try {
-      await this.#append(block);
+      await this.#append(lines.reduce((text, { line }) => `${text}${line}\n`, ''));
       for (const { resolve: resolveLine } of lines) resolveLine();
     } catch (cause) {
       const error =

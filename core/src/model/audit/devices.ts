@@ -9,7 +9,7 @@
  *   R25  A DR operation whose line was taken neither by the local record nor by the server's log does not happen.
  *   -    A device that cannot be opened stays in use as a failing one and is tried again: an audit log must not
  *        end silently because a disk was late.
- *   -    A device that hangs holds up only requests that no other device could log, and never a role change or a seal.
+ *   -    A device that hangs holds up only requests that no other device could log, and never a role change or a seal that has begun.
  *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker takes none.
  */
 
@@ -143,7 +143,7 @@ class Broker implements AuditBroker {
   readonly #opened = new Map<string, Opened>();
   /** Devices that passed their test and wait for the commit of their row. */
   readonly #prepared = new Map<string, Opened>();
-  /** Until a test has seen their outcome. Each one that hangs occupies a thread, so none is begun twice. */
+  /** Those that are running. Each one that hangs occupies a thread, so none is begun twice. */
   readonly #probes = new Map<string, Probe>();
   /** Of the table and the audited headers. Undefined while stopped. */
   #settings: Reloader | undefined;
@@ -214,27 +214,21 @@ class Broker implements AuditBroker {
     const key = `${entry.uuid} ${line === undefined}`;
     const probe = this.#probes.get(key) ?? {
       watch: new HangWatch(env),
-      done: probeDevice(openDevice, entry, line),
+      done: probeDevice(openDevice, entry, line).finally(() => this.#probes.delete(key)),
     };
     if (probe.watch.isHung) throw new Hung();
     this.#probes.set(key, probe);
-    await probe.watch.wait(probe.done).finally(() => {
-      probe.watch.release();
-      if (!probe.watch.isHung) this.#probes.delete(key);
-    });
+    await probe.watch.wait(probe.done).finally(() => probe.watch.release());
   }
 
-  /** For the line of a request to `path`. The writer watches the devices for its workers. */
-  #waitFor<T>(opened: Opened, work: Promise<T>, path = ''): Promise<T> {
-    if (this.#deps.relay !== undefined) return work;
-    return opened.watch.wait(
-      work,
-      () =>
-        opened.closed ||
-        this.#deps.isStopping?.() === true ||
-        ABOUT_DEVICES.test(path) ||
-        selected([...this.#opened.values()], TEST_INPUT).some(works),
-    );
+  /** For a call with `length` characters. The writer watches the devices for its workers. */
+  #waitFor<T>(opened: Opened, call: () => Promise<T>, isSpare: () => boolean, length?: number): Promise<T> {
+    if (this.#deps.relay !== undefined) return call();
+    const { watch } = opened;
+    const mayGiveUp = () => opened.closed || this.#deps.isStopping?.() === true || isSpare();
+    if (watch.isHung && mayGiveUp() && (length === undefined || !watch.reserve(length)))
+      return Promise.reject(new Hung());
+    return watch.wait(call(), mayGiveUp);
   }
 
   async #writeTestLine(opened: Opened, line: string): Promise<void> {
@@ -282,9 +276,14 @@ class Broker implements AuditBroker {
 
   async #writeOfWorker(opened: Opened, text: string): Promise<void> {
     let { device } = opened;
+    // Which devices the worker has chosen is unknown here.
+    const isSpare = () =>
+      [...this.#opened.values()].some(
+        (other) => works(other) && !other.selection.filter && !other.selection.isFallback,
+      );
     try {
-      device ??= await this.#waitFor(opened, this.#open(opened));
-      await this.#waitFor(opened, device.write(text));
+      device ??= await this.#waitFor(opened, () => this.#open(opened), isSpare);
+      await this.#waitFor(opened, device.write.bind(device, text), isSpare, text.length);
     } catch (error) {
       this.#dropUnreachable(opened, device, error);
       const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
@@ -479,10 +478,11 @@ class Broker implements AuditBroker {
     const devices = this.#devicesFor(record);
     if (devices.length === 0) return metrics.increment(FALLBACK_METRICS.miss);
     const failures: [Opened, unknown][] = [];
+    const isSpare = () => ABOUT_DEVICES.test(record.request.path) || devices.some(works);
     const writes = devices.map(async (opened) => {
       let { device } = opened;
       try {
-        device ??= await this.#waitFor(opened, this.#open(opened), record.request.path);
+        device ??= await this.#waitFor(opened, () => this.#open(opened), isSpare);
         const style = this.#styleOf(opened);
         const pace = paceOf(this.#deps.env);
         const data = dataOf(record, knownHead(record, style, now) === undefined);
@@ -494,7 +494,7 @@ class Broker implements AuditBroker {
           line = await inTurns(lineFor(opened, auditLine(type, record, style, now)), pace);
           await pace();
         }
-        await this.#waitFor(opened, device.write(line), record.request.path);
+        await this.#waitFor(opened, device.write.bind(device, line), isSpare, line.length);
         this.#noteSuccess(opened);
         if (opened.selection.isFallback) metrics.increment(FALLBACK_METRICS.success);
       } catch (error) {

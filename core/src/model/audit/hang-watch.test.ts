@@ -23,3 +23,11 @@ test('time in which the process is starved does not count, and a refused line is
   assert.equal(watch.isHung, true);
   await givenUp;
 });
+
+test('the lines that nobody waits for are bounded until the device completes one', async () => {
+  const watch = new HangWatch(testEnv());
+  assert.deepEqual([watch.reserve(10_000_000), watch.reserve(10_000_000)], [true, false]);
+  await watch.wait(Promise.resolve());
+  assert.equal(watch.reserve(10_000_000), true);
+  watch.release();
+});

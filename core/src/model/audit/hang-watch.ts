@@ -7,6 +7,8 @@ import { createScope, type Scope } from '../../base/scope.ts';
 const LOOK_MS = 1000;
 /** A node is unfit only when the hang has lasted as long again. */
 const QUIET_LOOKS_MAX = 3;
+/** Characters that wait for a hanging device after their requests have ended. */
+const UNAWAITED_MAX = 16 * 1024 * 1024;
 
 export class Hung extends Fault {
   constructor() {
@@ -22,6 +24,7 @@ export class HangWatch {
   readonly #calls = new Set<Call>();
   #pending = 0;
   #quietLooks = 0;
+  #unawaited = 0;
   #looking: Scope | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'timers'>) {
@@ -32,7 +35,7 @@ export class HangWatch {
     return this.#quietLooks >= QUIET_LOOKS_MAX;
   }
 
-  /** Rejects with `Hung` once the device hangs and `mayGiveUp`. The work goes on, so a device that recovers has lost no line. */
+  /** Rejects with `Hung` once the device hangs and `mayGiveUp`. The work goes on. */
   wait<T>(work: Promise<T>, mayGiveUp: () => boolean = () => true): Promise<T> {
     return new Promise((resolve, reject) => {
       const call = { reject, mayGiveUp };
@@ -53,6 +56,12 @@ export class HangWatch {
     });
   }
 
+  /** Whether a line that nobody will wait for may still be queued. */
+  reserve(length: number): boolean {
+    this.#unawaited += length;
+    return this.#unawaited <= UNAWAITED_MAX;
+  }
+
   /** Drops the timer, unless somebody waits. */
   release(): void {
     if (this.#calls.size > 0) return;
@@ -64,7 +73,10 @@ export class HangWatch {
     this.#calls.delete(call);
     this.#pending -= 1;
     // The interval that is running does not count. A full queue refuses lines at once, which is no progress.
-    if (hasSucceeded || this.#pending === 0) this.#quietLooks = -1;
+    if (hasSucceeded || this.#pending === 0) {
+      this.#quietLooks = -1;
+      this.#unawaited = 0;
+    }
   }
 
   async #look(): Promise<void> {

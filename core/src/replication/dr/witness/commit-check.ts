@@ -45,6 +45,7 @@ export class CommitCheck {
   /** Both are monotonic. */
   #dueAt = 0;
   #waitingSince: number | undefined;
+  #isChecking = false;
 
   constructor(parts: WitnessParts) {
     this.#parts = parts;
@@ -54,8 +55,9 @@ export class CommitCheck {
     return this.#waitingSince !== undefined && this.#now() - this.#waitingSince >= STALL_MS;
   }
 
+  /** A check that is queued behind this commit may still hang. */
   committed(): void {
-    this.#waitingSince = undefined;
+    this.#waitingSince = this.#isChecking ? this.#now() : undefined;
   }
 
   /** As an earlier active node has stored it. */
@@ -70,10 +72,13 @@ export class CommitCheck {
     this.#dueAt = this.#now() + INTERVAL_MS;
     this.#waitingSince ??= this.#now();
     const backlog = summary && { ...summary, scope: this.#backlogScope() };
-    await proveActive(this.#parts, 'primary', signal, { backlog }).then(
-      () => this.committed(),
-      () => undefined,
+    this.#isChecking = true;
+    const hasPassed = await proveActive(this.#parts, 'primary', signal, { backlog }).then(
+      () => true,
+      () => false,
     );
+    this.#isChecking = false;
+    if (hasPassed) this.committed();
   }
 
   #backlogScope(): string {

@@ -134,7 +134,10 @@ export class SecondarySide {
     return advice === undefined ? reason : REASON.besideUnfit(advice);
   }
 
-  #withRemedy(reason: string | undefined): string | undefined {
+  #withRemedy(cause: string | undefined): string | undefined {
+    // The primary's last reason does not say what a manual failover risks.
+    const isOfPrimary = cause === this.#reason && cause !== REASON.disarmed && cause !== REASON.voided;
+    const reason = isOfPrimary ? `${cause}; this cluster may lack writes` : cause;
     const error = this.#parts.settings().mode === 'on' ? this.#client.view()?.error : undefined;
     if (error === undefined) return reason && REASON.byHand(reason);
     return REASON.withoutWitness(reason === undefined || reason === error ? error : `${reason}; ${error}`);

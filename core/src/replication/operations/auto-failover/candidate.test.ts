@@ -70,6 +70,15 @@ test('an audit device that hangs beside one that works stops no request', async 
   assert.deepEqual([await write(a), a.vault.core.fitness?.causes()], [200, []]);
 });
 
+test('a request waits for its hanging device if the one that works does not log it', async () => {
+  const { sites, a, main, hang, pass } = await auditedPair({ filter: 'mount_type != "kv"' });
+  main.trouble = 'hangs';
+  const request = put(a);
+  await pass(8000);
+  hang.resolve();
+  assert.equal((await sites.settle(request)).status, 200);
+});
+
 test('the only audit device can be disabled while it hangs', async () => {
   const { sites, a, main, write } = await auditedPair();
   main.trouble = 'hangs';

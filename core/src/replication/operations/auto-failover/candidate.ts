@@ -125,9 +125,7 @@ export class Candidate {
       known.wasFollowing = follows(this.#dr);
       const now = this.#dr.deps.env.clock.monotonic();
       const isDue =
-        !this.#readiness.host.isWaitingForAudit() &&
-        now >= (known.reprobeAt ?? now) &&
-        known.failed?.some(({ name }) => REPROBED.includes(name));
+        now >= (known.reprobeAt ?? now) && known.failed?.some(({ name }) => REPROBED.includes(name));
       if (isDue) known.reprobeAt = now + REPROBE_MS;
       // A manual promotion probes the host first. Here the delay has time for that.
       if (isDue || (wasFollowing && !known.wasFollowing)) await this.#readiness.host.probeNow();

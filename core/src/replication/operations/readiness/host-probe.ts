@@ -44,7 +44,8 @@ export class HostProbe {
   readonly #tasks: Tasks;
   #period: Period = { mode: 'disabled' };
   #portHolders = 0;
-  #auditProbes = 0;
+  /** Those that are running, by the UUID of the device. One that hangs is not begun twice. */
+  readonly #auditProbes = new Map<string, Promise<string | undefined>>();
   /** When the next routine test write is due, monotonic ms. */
   #testWriteAt = 0;
 
@@ -97,11 +98,6 @@ export class HostProbe {
 
   async takesAuditLine(): Promise<boolean> {
     return (await this.#host.takesAuditLine?.()) ?? true;
-  }
-
-  /** A probe that hangs occupies a thread of the pool, which the storage needs too. */
-  isWaitingForAudit(): boolean {
-    return this.#auditProbes > 0;
   }
 
   refreshInBackground(): void {
@@ -158,7 +154,7 @@ export class HostProbe {
       const { path } = entry;
       const last = before?.audit.find((probe) => probe.path === path);
       const isKnown = last !== undefined && !last.isLate;
-      const opened = open && this.#problemOf(probeDevice(open, entry));
+      const opened = open && this.#problemOf(entry.uuid, () => probeDevice(open, entry));
       const problem =
         opened && (await withTimeout(env, opened, TIMED_OUT, isKnown ? PROBE_MS_MAX : AUDIT_MS_MAX));
       if (problem === TIMED_OUT && isKnown && last.problem === undefined) return { ...last, isLate: true };
@@ -173,16 +169,17 @@ export class HostProbe {
     return Promise.all(probes);
   }
 
-  async #problemOf(probe: Promise<void>): Promise<string | undefined> {
-    this.#auditProbes += 1;
-    try {
-      await probe;
-      return undefined;
-    } catch (error) {
-      return error instanceof DeviceFull ? FULL : publicReasonOf(error);
-    } finally {
-      this.#auditProbes -= 1;
-    }
+  #problemOf(uuid: string, probe: () => Promise<void>): Promise<string | undefined> {
+    const problem =
+      this.#auditProbes.get(uuid) ??
+      probe()
+        .then(
+          () => undefined,
+          (error: unknown) => (error instanceof DeviceFull ? FULL : publicReasonOf(error)),
+        )
+        .finally(() => this.#auditProbes.delete(uuid));
+    this.#auditProbes.set(uuid, problem);
+    return problem;
   }
 
   async #probeHost(): Promise<HostFacts | undefined> {
