@@ -95,7 +95,7 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
   /** Since when each node could, and since when none is active. */
   const able = new Map<string, number>();
   let alone = 0;
-  /** When a node that could take over was last unfit. */
+  /** When a node that could take over had last failed a test. */
   let unfitAt = Number.NEGATIVE_INFINITY;
   /** The time without the share that those round trips take at each moment's latency. */
   let now = 0;
@@ -113,7 +113,7 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
     }
     const since = Math.max(alone, Math.min(...able.values()));
     const candidates = [...nodes.values()].filter(({ id }) => able.has(id));
-    if (candidates.some(({ vault }) => vault?.core.fitness?.causes().length)) unfitAt = now;
+    if (candidates.some(({ vault }) => vault?.core.fitness?.doubts().length)) unfitAt = now;
     if (now - since > TAKEOVER_MS_MAX + (unfitAt > since ? HEAD_START_MS : 0)) {
       const states = [...nodes.values()].map(({ id, vault }) => `${id} ${vault?.core.nodeState()}`);
       const holder = database.holder()?.id ?? 'nobody';

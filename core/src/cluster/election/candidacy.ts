@@ -43,6 +43,8 @@ export class Candidacy {
   #isHandingOver = false;
   /** When this node was a standby again after its last hand-over. */
   #handedOverAt = Number.NEGATIVE_INFINITY;
+  /** The latest period in which this node left the lease to a fitter one. */
+  #yielded = { since: Number.NEGATIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
 
   constructor(parts: Parts, state: () => ClusterState) {
     this.#parts = parts;
@@ -81,15 +83,20 @@ export class Candidacy {
     return isRecent && this.#isAwaitingAnswers() && this.#standbys().some(mayBeFitter);
   }
 
-  /**
-   * Whether this standby node leaves a free lease to a fitter one for now. One that has missed a heartbeat may be dead, and one
-   * that still sends a query has yet to step down.
-   */
+  /** Whether this standby node leaves a free lease to a fitter one for now. A takeover that fails earns no further head start. */
   yields(): boolean {
     const { env, membership, consensus } = this.#parts;
     const headStartMs = HEAD_START_MS * (consensus?.multiplier ?? 1);
     if (env.clock.monotonic() - this.#handedOverAt < headStartMs) return true;
-    if ((membership.activeSeenAgoMs() ?? headStartMs) >= headStartMs) return false;
+    if ((membership.activeSeenAgoMs() ?? headStartMs) >= headStartMs || !this.#knowsFitter()) return false;
+    const [now, { since, last }] = [env.clock.monotonic(), this.#yielded];
+    this.#yielded = { since: now - last < headStartMs ? since : now, last: now };
+    return now - this.#yielded.since < headStartMs;
+  }
+
+  /** A node that has missed a heartbeat may be dead, and one that still sends a query has yet to step down. */
+  #knowsFitter(): boolean {
+    const { membership } = this.#parts;
     const { causes } = this.#report();
     const query = this.#selfTests().query();
     return membership

@@ -1,5 +1,6 @@
 /** What DR replication needs from the node. */
 
+import type { Cause } from '../../model/ha/fitness.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { Backend } from '../../model/logical/backend.ts';
@@ -59,6 +60,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly otherAddresses?: () => readonly string[];
   /** Their last heartbeats. */
   readonly otherNodes?: () => readonly Member[];
+  /** Why this node is unfit. */
+  readonly unfitCauses?: () => readonly Cause[];
   /** Why this active node has been unable to write or audit for seconds, while no other node of its cluster can take over. */
   readonly whySiteUnfit?: () => string | undefined;
   /** Tells the node's fitness whether the regular commit of automatic failover is overdue. */

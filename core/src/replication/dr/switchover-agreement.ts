@@ -7,6 +7,7 @@
  *
  * Where both exist, they have the same certificates.
  */
+import { sameJson } from '../../base/json.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { ActivationPayload } from '../link/enroll/activation.ts';
@@ -79,7 +80,9 @@ export function saveAgreedLink(dr: DrContext, link: Link): Promise<void> {
     // The successor binds the first package key that it sees, and this cluster may come back from an older disk.
     const { packageKey } = links.find(({ primaryPin }) => primaryPin === link.primaryPin) ?? link;
     const others = links.filter(({ primaryClusterId }) => primaryClusterId !== link.primaryClusterId);
-    putJson(tx, LINKS_KEY, { certificate, links: [{ ...link, packageKey }, ...others].slice(0, LINKS_MAX) });
+    const next = { certificate, links: [{ ...link, packageKey }, ...others].slice(0, LINKS_MAX) };
+    // A primary whose disks are full must still be able to confirm it, so that the pair arms.
+    if (!sameJson(next, await getJson(tx, LINKS_KEY))) putJson(tx, LINKS_KEY, next);
   });
 }
 

@@ -6,7 +6,6 @@ import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
 import type { DeviceState } from '../../model/audit/broker.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
-import type { Cause } from '../../model/ha/fitness.ts';
 import type { Prober } from './doctor/prober.ts';
 import type { HookEdge } from './hooks/edge.ts';
 
@@ -50,8 +49,6 @@ export type OperationsDeps = {
   readonly auditProbeFailed?: () => void;
   /** Writes a test line, in bounded time. False if no device that would log an ordinary request takes it. */
   readonly takesAuditLine?: () => Promise<boolean>;
-  /** Why this node is unfit. */
-  readonly unfitCauses?: () => readonly Cause[];
   /** Absent outside of a Raft cluster. */
   readonly raftChecks?: () => readonly Check[];
   /** A secondary uses these two to probe what it will need once it is promoted. Absent where there is nothing to probe. */

@@ -103,6 +103,18 @@ test('a restart of the secondary does not restart the delay of an unfit primary'
   assert.equal(isPrimary(b), true);
 });
 
+test('a primary that cannot commit arms a restarted secondary again, once that has every write', async () => {
+  const { sites, a, b, cut, pass, write, restart } = await witnessedPair({ maxLossMs: 0 });
+  cut();
+  assert.equal(await write(a), 200);
+  await pass(DELAY_MS);
+  await restart(b);
+  a.vault.core.barrier.ledger.hasRoom = async () => false;
+  a.volume.isFull = true;
+  sites.network.heal(a.address, b.address);
+  await sites.until('promoted', () => isPrimary(b));
+});
+
 test('a secondary that has seen the pair disarmed does not trust a restored witness', async () => {
   const { a, b, witness, cut, isolate, pass, write } = await witnessedPair({ maxLossMs: 0 });
   const restore = backUp(witness.a);

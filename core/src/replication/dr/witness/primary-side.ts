@@ -7,6 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
+import { LOCAL_CAUSES } from '../../../model/ha/fitness.ts';
 import { versionOf } from '../../link/program.ts';
 import type { Moment, SessionView } from '../primary/session-view.ts';
 import { failoverIn } from '../rows.ts';
@@ -388,8 +389,10 @@ export class PrimarySide implements LeaseWitness {
     return isCutOff ? REASON.noLease : undefined;
   }
 
+  /** It is 1 while a standby node may yet take over, so that the secondary tests itself meanwhile. */
   #unfitMs(): number {
-    if (this.#whyUnfit() === undefined) return 0;
+    if (this.#whyUnfit() === undefined)
+      return this.#parts.deps.unfitCauses?.().some((cause) => LOCAL_CAUSES.includes(cause)) ? 1 : 0;
     return Math.max(1, Math.floor(this.#now() - (this.#unfitSince ?? this.#now())));
   }
 

@@ -35,14 +35,12 @@ export class ReadinessChecker {
   readonly #dr: Dr;
   readonly #backupChecks: OperationsDeps['backupChecks'];
   readonly #raftChecks: OperationsDeps['raftChecks'];
-  readonly #unfitCauses: OperationsDeps['unfitCauses'];
   readonly #census: FormatCensus;
   readonly #rekeys: StrandedRekeySearch;
 
   constructor(dr: Dr, deps: OperationsDeps) {
     this.#backupChecks = deps.backupChecks;
     this.#raftChecks = deps.raftChecks;
-    this.#unfitCauses = deps.unfitCauses;
     this.host = new HostProbe(dr, deps);
     this.#dr = dr;
     this.#census = new FormatCensus(dr);
@@ -77,7 +75,7 @@ export class ReadinessChecker {
   /** Stricter than for an operator, who can weigh a warning: a cluster that could serve nothing must not promote itself. */
   async forAutoFailover(): Promise<readonly Check[]> {
     const { checks } = await this.refreshed();
-    const causes = this.#unfitCauses?.() ?? [];
+    const causes = this.#dr.deps.unfitCauses?.() ?? [];
     return [
       ...checks,
       ...fitnessChecks(
@@ -98,7 +96,7 @@ export class ReadinessChecker {
     // A failed check would make a promotion need force.
     const ifUnfit = ['primary', 'disabled'].includes(state.role()) ? 'stop' : 'warn';
     const checks = [
-      ...fitnessChecks(this.#unfitCauses?.() ?? [], deps.whySiteUnfit?.(), ifUnfit),
+      ...fitnessChecks(deps.unfitCauses?.() ?? [], deps.whySiteUnfit?.(), ifUnfit),
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
       ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),
