@@ -49,7 +49,7 @@ export class Silence {
   }
 
   /** `yieldingMs`: for how long the primary has been unfit, if it asks for no grant. */
-  heard(yieldingMs: number): void {
+  heard(yieldingMs = 0): void {
     const at = this.#clock.monotonic();
     this.#yielding = yieldingMs > 0 ? { since: at - yieldingMs, at } : undefined;
     this.#mayBeCopy = false;
