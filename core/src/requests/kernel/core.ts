@@ -118,7 +118,7 @@ export interface Core {
   readonly conversions?: ConversionControl | undefined;
   readonly audit: AuditBroker;
   /** Absent in a kernel without a node. */
-  readonly fitness?: Pick<Fitness, 'causes'>;
+  readonly fitness?: Pick<Fitness, 'causes' | 'doubts'>;
   readonly events: EventBus;
   readonly loggers: Loggers;
   /** Every type of engine and auth method. */
