@@ -183,6 +183,8 @@ export type SuspensionStatus = {
   readonly time: string;
   /** Only some mounts are suspended. */
   readonly partial: boolean;
+  /** No mount is suspended, only the write lease: the cluster was promoted without the witness. */
+  readonly lease_only?: boolean;
 };
 
 export type EpochStatus = {

@@ -123,7 +123,7 @@ export type Report = {
   readonly other: Cluster | null;
   readonly epoch: number | null;
   readonly attempts: number;
-  /** The write downtime, at most. */
+  /** The write downtime. After a failover it counts from the last heartbeat or grant, and requests may have failed earlier. */
   readonly gap_ms: number | null;
   readonly skipped: readonly string[];
   readonly missing: Missing | null;

@@ -289,6 +289,8 @@ export async function startServer(options: {
         }
         try {
           reloadHooks(next);
+          if (next.hooks || config.hooks)
+            log.write('info', 'reloaded the hooks', { hooks: next.hooks?.length ?? 0 });
           config = { ...config, hooks: next.hooks, publicAddr: next.publicAddr };
         } catch (error) {
           // A broken hook must not hold up a new certificate or seal.

@@ -113,7 +113,7 @@ function OneReport({ report }: { readonly report: Report }) {
               value: other === null ? '' : clusterLabel(other),
             },
             { term: 'Requested by', value: report.ordered_by },
-            ...(gap_ms === null ? [] : [{ term: 'Downtime', value: `At most ${msText(gap_ms)}` }]),
+            ...(gap_ms === null ? [] : [{ term: 'Downtime', value: downtimeText(report, msText(gap_ms)) }]),
             ...(missing === null ? [] : [{ term: 'Missing', value: missing.summary }]),
             ...(skipped.length === 0 ? [] : [{ term: 'Skipped by force', value: skipped.join(' ') }]),
             { term: 'Steps', value: <StepList steps={report.steps} /> },
@@ -168,4 +168,10 @@ function Next({
       )}
     </Card>
   );
+}
+
+function downtimeText({ verb, auto_failover, source }: Report, gap: string): string {
+  if (auto_failover)
+    return `${gap} since the last grant of the write lease. Requests may have failed earlier.`;
+  return `At most ${gap}${verb === 'failover' && !source ? ', if the former primary served until its last heartbeat' : ''}`;
 }

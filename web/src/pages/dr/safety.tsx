@@ -35,6 +35,7 @@ type Safety = {
     readonly reason: 'operator' | 'promotion';
     readonly time: string;
     readonly partial: boolean;
+    readonly lease_only?: boolean;
   };
   readonly promotion_wait_ms?: number;
 };
@@ -66,7 +67,12 @@ export function SafetyCard() {
           Bring a secondary back, or suspend write safety.
         </Notice>
       )}
-      {suspended && (
+      {suspended?.lease_only && (
+        <Notice tone="warning" title="The write lease is suspended.">
+          This cluster was promoted without the witness at {utcText(suspended.time)}. Repair the witness.
+        </Notice>
+      )}
+      {suspended && !suspended.lease_only && (
         <Notice
           tone="warning"
           title={`${suspended.partial ? 'Selected mounts accept' : 'This cluster accepts'} writes without the secondaries.`}

@@ -98,6 +98,8 @@ function durabilityText(durability: Reported<DurabilityStatus>): string {
 }
 
 function suspensionText(suspension: Reported<SuspensionStatus>): string {
+  if (suspension.lease_only === true)
+    return `the write lease, by a promotion without the witness at ${utcOf(textOf(suspension.time))}, until the witness or the former primary confirms it`;
   const by = suspension.reason === 'promotion' ? 'the promotion' : 'an operator';
   return `${suspension.partial === true ? 'for selected mounts ' : ''}by ${by} at ${utcOf(textOf(suspension.time))}, until the secondaries have caught up`;
 }

@@ -65,6 +65,7 @@ export class SecondarySide {
   #probed: { readonly recordId: string; readonly flaw: string } | undefined;
   #hasCommitted = false;
   #isRunning = false;
+  #hasLoggedUnfit = false;
   /** Both are monotonic. */
   #primaryUnfitUntil = 0;
   #polledAt = Number.NEGATIVE_INFINITY;
@@ -101,6 +102,7 @@ export class SecondarySide {
     const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
     this.#primaryUnfitUntil = terms?.unfitMs ? this.#now() + terms.settings.delayMs : 0;
+    this.#logUnfit();
     if (!terms?.isAsking) return true;
     const { permit, reason, recordId } = terms;
     const isNewPermit = permit !== this.#permit && permit !== this.#seen.stamp;
@@ -148,6 +150,17 @@ export class SecondarySide {
     return (
       this.#now() < Math.max(this.#primaryUnfitUntil, this.#silence.unfitAt + this.#parts.settings().delayMs)
     );
+  }
+
+  /** Once for each period of unfitness. */
+  #logUnfit(): void {
+    const isUnfit = this.isPrimaryUnfit();
+    if (isUnfit && !this.#hasLoggedUnfit)
+      this.#parts.log.write(
+        'warn',
+        'the active node of the primary is unfit: "holdfast status" there names the cause',
+      );
+    this.#hasLoggedUnfit = isUnfit;
   }
 
   isDesignated(): boolean {
@@ -263,6 +276,7 @@ export class SecondarySide {
     const reading = await this.#client.read(this.signal);
     if (reading.kind !== 'unreachable') this.#reading = reading;
     if (!this.#isOwnClaim(reading)) this.#silence.note(reading);
+    this.#logUnfit();
     // A heartbeat that arrived during the read may be newer than the record.
     if (this.#state === before && this.isDesignated()) await this.#onSilence(reading);
     if (reading.kind === 'ok') await this.#withdraw(reading);
@@ -345,6 +359,7 @@ export class SecondarySide {
       if (result.kind === 'conflict') this.#polledAt = Number.NEGATIVE_INFINITY;
       if (result.kind !== 'ok') return;
       ({ record } = result);
+      this.#parts.log.write('info', 'this cluster claimed the primary role at the witness');
     }
     if (this.#now() < this.#silence.promoteAt(record.settings) || !this.#isArmed()) return;
     const { delayMs, maxLossMs } = settings();

@@ -90,6 +90,6 @@ export const WITNESS_TEXT = {
   notGrantor:
     'the witness does not list this cluster as a secondary: it was revoked, or has only just joined. The primary may keep serving. Make sure that it is stopped, then promote with force=true',
   overridden:
-    'This cluster was promoted without the witness. The former primary may still be serving, and the write lease is suspended until the witness or that cluster confirms it.',
+    'This cluster was promoted without the witness. The former primary may still be serving, and the write lease is suspended until the witness or that cluster confirms it. Repair the witness.',
   claimEnded: 'the claim was abandoned',
 } as const;

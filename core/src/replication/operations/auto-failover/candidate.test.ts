@@ -55,7 +55,7 @@ for (const [trouble, isCut] of [
     const first = put(a);
     await pass(4 * DELAY_MS);
     assert.deepEqual([isPrimary(b), a.vault.core.fitness?.causes()], [false, ['audit']]);
-    assert.match(viewOf(b).reason, /"audit" fails/);
+    assert.match(viewOf(b).reason, /"audit" rules out/);
     main.trouble = undefined;
     hang.resolve();
     await pass(2 * DELAY_MS);
@@ -105,4 +105,15 @@ test('a full disk under every audit device is a warning, and holds back only the
   assert.deepEqual([isPrimary(b), await auditStates()], [false, new Set(['warn'])]);
   main.trouble = undefined;
   await sites.until('promoted', () => isPrimary(b));
+});
+
+test('the plan of a failover warns that requests would fail if the only audit device is full', async () => {
+  const { sites, b, main, pass } = await auditedPair();
+  main.trouble = 'is full';
+  await pass(61_000);
+  const { verdict } = await sites.settle(b.vault.core.replication.workflows.plan('failover', ''));
+  const checks = verdict.checks.filter(({ name }) => name === 'audit');
+  assert.notEqual(checks.length, 0);
+  for (const { state, reason } of checks)
+    assert.match(`${state} ${reason}`, /^warn .*would fail after a promotion/);
 });

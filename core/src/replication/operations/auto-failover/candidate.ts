@@ -83,9 +83,11 @@ export class Candidate {
     const { failed, agreed, agreementError, auditTest } = this.#known;
     if (failed === undefined) return REASON.unchecked;
     const [first] = follows(this.#dr) ? failed : failed.filter(preventsServing);
-    if (first !== undefined) return `its readiness check "${first.name}" fails: ${reasonOf(first.reason)}`;
+    // Readiness may show the same finding as a mere warning.
+    if (first !== undefined)
+      return `its readiness check "${first.name}" rules out an automatic failover: ${reasonOf(first.reason)}`;
     if (auditTest !== undefined && this.#dr.deps.env.clock.monotonic() < auditTest.failsUntil)
-      return 'its readiness check "audit" fails: no audit device takes a test entry';
+      return 'its readiness check "audit" rules out an automatic failover: no audit device takes a test entry';
     // The pair arms only after an agreement, which is stored. An unfit primary may be unable to repeat it.
     const isArmed = failoverIn(this.#dr.state.row())?.armedRevision !== undefined;
     if (agreed !== undefined || isArmed || !follows(this.#dr)) return undefined;

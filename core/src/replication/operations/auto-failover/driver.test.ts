@@ -179,5 +179,8 @@ for (const command of ['failover', 'secondary/promote']) {
     assert.match(`${refused.status} ${refused.text('errors')}`, /^400 .*without_witness/);
     await sites.settle(b.write(`${DR}/${command}`, { without_witness: true }, 'operation'));
     assert.deepEqual([await write(b), await stateOf(b, 'last_failover')], [200, null]);
+    assert.equal((await sites.settle(b.read(`${DR}/status`))).at('data.safety_suspended.lease_only'), true);
+    const [report] = await sites.settle(b.vault.core.replication.workflows.reports());
+    assert.match(String(report?.text), /if .* served until its last heartbeat.*write lease is suspended/s);
   });
 }

@@ -11,6 +11,11 @@ import type { Records } from './records.ts';
 
 const OBSERVING = 'the mode is "observe": a failover would only be recorded';
 const REPAIR = 'Repair the witness, the route to it, or the "witness" block.';
+const RECREATE = {
+  on: 'Run "holdfast operator dr auto-failover configure -mode=on" on the primary, while its secondaries are connected.',
+  observe:
+    'Run "holdfast operator dr auto-failover configure -mode=observe" on the primary, while its secondaries are connected.',
+} as const;
 
 export function statusOf(
   view: FailoverView,
@@ -47,7 +52,7 @@ export function autoFailoverChecks(view: FailoverView, role: Role): readonly Che
     witnessCheck(view),
     ...(secondaryWitnessError === undefined
       ? []
-      : [warn('witness', settings.secondary, ofSecondary, REPAIR)]),
+      : [warn('witness', settings.secondary, ofSecondary, remedyOf(view))]),
     ...(isOfPair(view, role) ? [armedCheck(view)] : []),
   ];
 }
@@ -61,7 +66,7 @@ export function witnessCheck(view: FailoverView): Check {
   const problem = problemOf(view, witness);
   return problem === undefined
     ? go('witness', '', `The ${name} is reachable.`)
-    : warn('witness', '', `The ${name} cannot be used: ${problem}.`, REPAIR);
+    : warn('witness', '', `The ${name} cannot be used: ${problem}.`, remedyOf(view));
 }
 
 export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues {
@@ -72,13 +77,18 @@ export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues 
   };
 }
 
-function armedCheck({ armed, reason, settings }: FailoverView): Check {
+function remedyOf({ witness, settings: { mode } }: FailoverView): string {
+  if (witness?.state !== 'missing' || mode === 'off') return REPAIR;
+  return `${RECREATE[mode]} Every cluster must use the same witness.`;
+}
+
+function armedCheck({ armed, reason, settings, isDesignated }: FailoverView): Check {
   if (!armed)
     return warn(
       'auto-failover',
       '',
       `Automatic failover is not armed: ${reason}.`,
-      'Until the pair is armed, a failover may need an operator. The status of the secondary says whether it would take over.',
+      `Until the pair is armed, a failover may need an operator.${isDesignated ? '' : ' The status of the secondary says whether it would take over.'}`,
     );
   return go(
     'auto-failover',

@@ -16,10 +16,20 @@ export function fitnessChecks(
   state: CheckState,
 ): readonly Check[] {
   const others = whySiteUnfit === undefined ? '' : ' No other node of this cluster can take over.';
+  // Only a cluster that serves no clients gets a warning.
+  const effect = state === 'warn' ? ' Requests to this node would fail after a promotion.' : '';
   return causes.flatMap((cause) => {
     const [name, { reason, remedy }] = [NAMES[cause], CAUSES[cause]];
     return name === undefined
       ? []
-      : [{ name, subject: 'this node', state, reason: `This node is unfit: ${reason}.${others}`, remedy }];
+      : [
+          {
+            name,
+            subject: 'this node',
+            state,
+            reason: `This node is unfit: ${reason}.${others}${effect}`,
+            remedy,
+          },
+        ];
   });
 }

@@ -37,6 +37,7 @@ const CLOCK_WARN_MS = 5000;
 const CLOCK_STOP_MS = 300_000;
 const DISK_WARN_BYTES: number = 1024 ** 3;
 const DISK_STOP_BYTES: number = 64 * 1024 ** 2;
+const NO_OTHER_DEVICE = 'No other device works, so every request would fail after a promotion.';
 
 export function checksOf(
   probe: ProbeResults,
@@ -99,16 +100,14 @@ function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
       return warn(
         'audit',
         path,
-        'The disk of the audit device is full on this host. After a promotion, requests fail unless another device logs them.',
+        `The disk of the audit device is full on this host. ${audit.some(works) ? 'After a promotion, requests fail unless another device logs them.' : NO_OTHER_DEVICE}`,
         CAUSES.audit.remedy,
       );
     if (problem === undefined) return go('audit', path, 'The audit device can be opened on this host.');
     const others = onlyFiltered
       ? 'Only devices with a filter work, so all other requests would fail after a promotion.'
       : 'Other devices will receive the audit log.';
-    const effect = !audit.some(works)
-      ? 'No other device works, so every request would fail after a promotion.'
-      : others;
+    const effect = !audit.some(works) ? NO_OTHER_DEVICE : others;
     const reason = `The audit device cannot be opened on this host (${problem}). ${effect}`;
     const remedy =
       'Make its path writable or its collector reachable for this server, or enable another audit device on the primary and disable this one there.';

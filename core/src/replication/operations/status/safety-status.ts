@@ -16,6 +16,7 @@ export async function safetyStatus(guard: WriteGuard): Promise<SafetyStatus> {
         reason: suspension.reason,
         time: rfc3339(suspension.time),
         partial: suspension.mounts !== undefined,
+        ...(suspension.mounts?.length === 0 && { lease_only: true }),
       },
     }),
   };

@@ -36,11 +36,17 @@ function causeOf({ self, other }: Run, { delayMs, isUnfit }: Claim): string {
   return `${nameOf(other)} renewed its write lease neither with ${nameOf(self)} nor at the witness for ${durationText(delayMs)}.`;
 }
 
-function timelineOf(run: Run, { lastGrant, claimed }: Claim): readonly (readonly [number, string])[] {
+function timelineOf(
+  run: Run,
+  { lastGrant, claimed, isUnfit }: Claim,
+): readonly (readonly [number, string])[] {
   const [self, other] = [nameOf(run.self), nameOf(run.other)];
   const { promotion } = run;
   return [
-    [lastGrant, `Last heartbeat of ${other}.`],
+    [
+      lastGrant,
+      isUnfit ? `${self} last granted the write lease to ${other}.` : `Last heartbeat of ${other}.`,
+    ],
     [claimed, `${self} claimed the primary role at the witness.`],
     ...(promotion
       ? [[promotion.time, `${self} was promoted, in epoch ${promotion.epoch.counter}.`] as const]

@@ -43,6 +43,10 @@ const DATA_CHECKS: readonly CheckName[] = ['epoch', 'lag'];
 export const NO_WITNESS =
   'This cluster cannot use the witness, where the primary may still renew its write lease. Make sure that the primary is stopped, and set "without_witness" (-without-witness).';
 
+/** A plan does not know whether the override was given. */
+const WITHOUT_WITNESS =
+  'This cluster cannot use the witness, so the primary must be stopped first. A failover with "without_witness" (-without-witness) suspends the write lease: repair the witness afterwards.';
+
 const INTENTS: { readonly [workflow in Workflow]: (self: string, other: string) => string } = {
   failover: (self, other) => `${self} takes over from ${other}.`,
   switchover: (self, other) => `${self} takes over from ${other}, which then follows it.`,
@@ -94,7 +98,7 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
       : INTENTS[workflow](here, there) +
         (rejoins ? noLinkText(situation) : '') +
         leaseWaitText(situation, waitMs) +
-        (lacksWitness ? ` ${NO_WITNESS}` : ''),
+        (lacksWitness ? ` ${WITHOUT_WITNESS}` : ''),
     obstacles,
     loss:
       lossOf(situation, rejoins) +

@@ -208,6 +208,8 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,
     ...(run.workflow === 'failover' ? present.performanceSteps : []),
+    run.claim?.isUnfit &&
+      `Repair ${nameOf(run.other)}, which could not serve clients. Its log names the cause, as does "holdfast status" there while the fault lasts.`,
     run.claim &&
       present.awaitsFormer &&
       !formerAbsent &&
@@ -248,7 +250,7 @@ function textOf(run: Run, report: Omit<Report, 'text'>): string {
     ['Started', utc(run.started)],
     ['Started by', run.orderedBy],
     ...(run.claim ? automaticRows(run, run.claim) : []),
-    ['Downtime', report.gap_ms === null ? undefined : `at most ${took(report.gap_ms)} without writes`],
+    ['Downtime', report.gap_ms === null ? undefined : downtimeText(run, took(report.gap_ms))],
     ['Missing', report.missing?.summary],
     ['Public name', report.public_address?.summary],
     ['Error', report.error],
@@ -268,6 +270,14 @@ function textOf(run: Run, report: Omit<Report, 'text'>): string {
     ...(report.hooks === undefined ? [] : ['', 'Hooks', ...report.hooks.map(hookLine)]),
     ...(next.length === 0 ? [] : ['', 'Next', ...next]),
   ].join('\n');
+}
+
+/** A primary can fail its clients while it still sends heartbeats, and this cluster does not know since when. */
+function downtimeText({ claim, promotion, other }: Run, gap: string): string {
+  if (claim?.isUnfit)
+    return `${gap} since the last grant of the write lease. Requests may have failed earlier: see the log of ${nameOf(other)}.`;
+  const isFromHeartbeat = promotion?.planned === false && promotion.source === undefined;
+  return `at most ${gap} without writes${isFromHeartbeat ? `, if ${nameOf(other)} served until its last heartbeat` : ''}`;
 }
 
 function hookLine({ state, hook, event, attempts, error }: HookDelivery): string {

@@ -7,6 +7,7 @@ import { lagUnknownSince } from '../../dr/facts/outlook.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { SAFETY_TEXT } from '../../dr/safety/texts.ts';
+import { WITNESS_TEXT } from '../../dr/witness/texts.ts';
 import { undecidedFilters } from '../../performance/filters/lost-filters.ts';
 import { loadRole } from '../../performance/rows.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
@@ -99,6 +100,7 @@ async function shortfallOf({ state, guard }: Pick<Dr, 'state' | 'guard'>): Promi
   if (state.role() !== 'primary') return undefined;
   const blockage = await guard.blockage();
   if (blockage !== undefined) return guard.isOnProbation() ? blockage : SAFETY_TEXT.blocked(blockage);
+  if (guard.suspension()?.mounts?.length === 0) return WITNESS_TEXT.overridden;
   return guard.suspension()?.reason === 'promotion' ? SAFETY_TEXT.suspendedByPromotion : undefined;
 }
 
