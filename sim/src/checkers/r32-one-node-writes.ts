@@ -104,6 +104,7 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
     const { database, nodes, active } = cluster;
     now += (LOOK_MS * TAKEOVER_MS_MAX) / (TAKEOVER_MS_MAX + 2 * TAKEOVER_ROUND_TRIPS * database.latencyMs);
     if (active !== undefined || !database.serves) alone = now;
+    const taker = [...nodes.values()].find(({ id, name }) => able.has(id) && name === database.holder()?.id);
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {
       const disk = world.scenario.store === 'raft' ? cluster.raft.diskOf(node.name).knobs : undefined;
@@ -111,6 +112,8 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
         able.delete(node.id);
       else if (!able.has(node.id)) able.set(node.id, now);
     }
+    // A new fault has ended a takeover, which the next node has to begin again.
+    if (taker !== undefined && !able.has(taker.id)) alone = now;
     const since = Math.max(alone, Math.min(...able.values()));
     const candidates = [...nodes.values()].filter(({ id }) => able.has(id));
     if (candidates.some(({ vault }) => vault?.core.fitness?.doubts().length)) unfitAt = now;
