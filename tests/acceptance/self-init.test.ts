@@ -1,7 +1,7 @@
 /** The `initialize` stanza, with the manual's example, on real servers. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer, request as httpRequest, type ServerResponse } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -21,8 +21,11 @@ async function newNode(home: ReturnType<typeof serverHome>, name: string) {
   const [api, cluster] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   return {
     api,
-    // A Raft member outlives its node by a moment.
-    wipe: () => rmSync(join(home.path, name), { recursive: true, maxRetries: 10 }),
+    wipe() {
+      // A Raft member outlives its node by a moment. If it deletes a file first, `rmSync` stops early without an error.
+      const folder = join(home.path, name);
+      while (existsSync(folder)) rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+    },
     start(stanzas: string, retryJoin = '') {
       const config = `storage "raft" {\npath = "${name}"\nnode_id = "${name}"\n${retryJoin}\n}
         listener "tcp" { address = "${api}", cluster_address = "${cluster}", tls_disable = true }

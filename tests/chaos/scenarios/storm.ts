@@ -105,7 +105,12 @@ async function join(world: World, places: readonly Place[], king: Place): Promis
       (error: unknown) => String(error),
     );
     if (problem !== undefined) {
-      const reigning = await firstOf(places, (status) => status.role === 'primary');
+      let reigning = await firstOf(places, (status) => status.role === 'primary');
+      // Its primary was demoted in the middle of a Merkle sync, so the operators choose a cluster with complete data.
+      if (problem.includes('still catching up'))
+        reigning ??= await firstOf(places, (status) =>
+          ['idle', 'secondary', 'replaced', 'fenced'].includes(status.role),
+        );
       demand(reigning === undefined ? [`${king.name} is not promoted: ${problem}`] : []);
       return reigning;
     }
