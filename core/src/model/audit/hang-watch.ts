@@ -16,7 +16,8 @@ export class Hung extends Fault {
   }
 }
 
-type Call = { readonly reject: (error: unknown) => void; readonly mayGiveUp: () => boolean };
+/** Emptied at its end, or the outgrown tables of the set would keep its request alive: see `base/pending-calls.ts`. */
+type Call = { reject: ((error: unknown) => void) | undefined; mayGiveUp: (() => boolean) | undefined };
 
 export class HangWatch {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
@@ -71,6 +72,7 @@ export class HangWatch {
 
   #ended(call: Call, hasSucceeded: boolean): void {
     this.#calls.delete(call);
+    call.reject = call.mayGiveUp = undefined;
     this.#pending -= 1;
     // The interval that is running does not count. A full queue refuses lines at once, which is no progress.
     if (hasSucceeded || this.#pending === 0) {
@@ -92,9 +94,9 @@ export class HangWatch {
 
   #giveUp(): void {
     for (const call of this.#calls) {
-      if (!call.mayGiveUp()) continue;
+      if (!call.mayGiveUp?.()) continue;
       this.#calls.delete(call);
-      call.reject(new Hung());
+      call.reject?.(new Hung());
     }
   }
 }
