@@ -7,13 +7,14 @@ import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
+import { SingleFlight } from '@holdfast/core/base/single-flight';
 import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { findPlace, type Rules } from './place.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
 
-/** The last open of each path. On a mount that hangs, each would take another thread of the pool, which the storage needs too. */
-const OPENS = new Map<string, Promise<unknown>>();
+/** By path. */
+const OPENS = new SingleFlight<AuditDevice>();
 
 /**
  * Opens `path` for appending and creates it, with its folders, when it is not there; a named pipe or a standard stream is
@@ -21,12 +22,7 @@ const OPENS = new Map<string, Promise<unknown>>();
  * that is not allowed, Fault when the file system refuses.
  */
 export function openFileDevice(path: string, mode: number | undefined, rules: Rules): Promise<AuditDevice> {
-  const begin = () => openPlace(path, mode, rules);
-  const opened = OPENS.get(path)?.then(begin, begin) ?? begin();
-  OPENS.set(path, opened);
-  return opened.finally(() => {
-    if (OPENS.get(path) === opened) OPENS.delete(path);
-  });
+  return OPENS.queue(path, () => openPlace(path, mode, rules));
 }
 
 async function openPlace(path: string, mode: number | undefined, rules: Rules): Promise<AuditDevice> {

@@ -23,6 +23,7 @@ import { atOnce, inTurns, paceOf, type Steps } from '../../base/pace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { Reloader } from '../../base/reloader.ts';
+import { SingleFlight } from '../../base/single-flight.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import type { AuditBroker, AuditRecord, AuditTest, DeviceState, Relayed } from './broker.ts';
 import { type AuditDevice, Congested, type OpenDevice, Unreachable } from './device.ts';
@@ -105,8 +106,6 @@ type Opened = {
   readonly watch: HangWatch;
 };
 
-type Probe = { readonly watch: HangWatch; readonly done: Promise<void> };
-
 /** How often a device has failed; the monotonic ms at which the log said so last, and whether it named the effect. */
 type Failing = { times: number; toldAt: number; effectTold: boolean };
 
@@ -143,8 +142,7 @@ class Broker implements AuditBroker {
   readonly #opened = new Map<string, Opened>();
   /** Devices that passed their test and wait for the commit of their row. */
   readonly #prepared = new Map<string, Opened>();
-  /** Those that are running. Each one that hangs occupies a thread, so none is begun twice. */
-  readonly #probes = new Map<string, Probe>();
+  readonly #probes = new SingleFlight<void>();
   /** Of the table and the audited headers. Undefined while stopped. */
   #settings: Reloader | undefined;
   #headers: AuditedHeaders = DEFAULT_AUDITED_HEADERS;
@@ -211,14 +209,14 @@ class Broker implements AuditBroker {
 
   async #probe(entry: AuditEntry, line?: string): Promise<void> {
     const { env, openDevice } = this.#deps;
-    const key = `${entry.uuid} ${line === undefined}`;
-    const probe = this.#probes.get(key) ?? {
-      watch: new HangWatch(env),
-      done: probeDevice(openDevice, entry, line).finally(() => this.#probes.delete(key)),
-    };
-    if (probe.watch.isHung) throw new Hung();
-    this.#probes.set(key, probe);
-    await probe.watch.wait(probe.done).finally(() => probe.watch.release());
+    await this.#probes.share(
+      `${entry.uuid} ${line === undefined}`,
+      () => probeDevice(openDevice, entry, line),
+      (done) => {
+        const watch = new HangWatch(env);
+        return watch.wait(done).finally(() => watch.release());
+      },
+    );
   }
 
   /** For a call with `length` characters. The writer watches the devices for its workers. */

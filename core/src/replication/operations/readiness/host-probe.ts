@@ -8,6 +8,7 @@ import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
+import { SingleFlight } from '../../../base/single-flight.ts';
 import { DeviceFull, probeDevice } from '../../../model/audit/probe.ts';
 import { listAuditEntries } from '../../../model/audit/table.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -44,8 +45,8 @@ export class HostProbe {
   readonly #tasks: Tasks;
   #period: Period = { mode: 'disabled' };
   #portHolders = 0;
-  /** Those that are running, by the UUID of the device. One that hangs is not begun twice. */
-  readonly #auditProbes = new Map<string, Promise<string | undefined>>();
+  /** By the UUID of the device. */
+  readonly #auditProbes = new SingleFlight<string | undefined>();
   /** When the next routine test write is due, monotonic ms. */
   #testWriteAt = 0;
 
@@ -154,7 +155,7 @@ export class HostProbe {
       const { path } = entry;
       const last = before?.audit.find((probe) => probe.path === path);
       const isKnown = last !== undefined && !last.isLate;
-      const opened = open && this.#problemOf(entry.uuid, () => probeDevice(open, entry));
+      const opened = open && this.#auditProbes.share(entry.uuid, () => problemOf(probeDevice(open, entry)));
       const problem =
         opened && (await withTimeout(env, opened, TIMED_OUT, isKnown ? PROBE_MS_MAX : AUDIT_MS_MAX));
       if (problem === TIMED_OUT && isKnown && last.problem === undefined) return { ...last, isLate: true };
@@ -167,19 +168,6 @@ export class HostProbe {
       return { path, problem, hasFilter };
     });
     return Promise.all(probes);
-  }
-
-  #problemOf(uuid: string, probe: () => Promise<void>): Promise<string | undefined> {
-    const problem =
-      this.#auditProbes.get(uuid) ??
-      probe()
-        .then(
-          () => undefined,
-          (error: unknown) => (error instanceof DeviceFull ? FULL : publicReasonOf(error)),
-        )
-        .finally(() => this.#auditProbes.delete(uuid));
-    this.#auditProbes.set(uuid, problem);
-    return problem;
   }
 
   async #probeHost(): Promise<HostFacts | undefined> {
@@ -212,6 +200,13 @@ function testWrite({ env, barrier }: ReplicationDeps): Promise<ProbeResults['com
 async function keyringOpensWithRootKey({ barrier }: ReplicationDeps): Promise<boolean> {
   const rootKey = barrier.rootKey();
   return barrier.verifyRootKey(rootKey).finally(() => wipe(rootKey));
+}
+
+function problemOf(probe: Promise<void>): Promise<string | undefined> {
+  return probe.then(
+    () => undefined,
+    (error: unknown) => (error instanceof DeviceFull ? FULL : publicReasonOf(error)),
+  );
 }
 
 /** This program writes the messages of refusals and faults. Any other message may name a path on the host. */
