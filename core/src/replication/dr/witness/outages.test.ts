@@ -122,11 +122,32 @@ test('a primary that restarts without its witness block serves only on grants', 
   assert.equal(await write(a), 503);
 });
 
-test('a primary that cannot commit lets its secondary take over', async () => {
-  const { sites, a, b } = await witnessedPair();
+test('a primary that cannot commit lets its secondary take over, whose log and report say why', async () => {
+  const { sites, a, b, pass } = await witnessedPair();
   a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
   await sites.until('promoted', () => isPrimary(b));
   assert.equal(a.vault.core.replication.guard.mayWrite(), false);
+  await pass(1000);
+  assert.deepEqual(
+    sites.env.log.lines
+      .map(({ level, message }) => `${level} ${message}`)
+      .filter((line) => /primary is unfit|this cluster claimed/.test(line)),
+    [
+      'warn the active node of the primary is unfit: "holdfast status" there names the cause',
+      'info this cluster claimed the primary role at the witness',
+    ],
+  );
+  const [report] = await sites.settle(b.vault.core.replication.workflows.reports());
+  const [former, self] = [a, b].map((site) => site.vault.core.identity()?.clusterName);
+  for (const text of [
+    `No node of ${former} could serve clients for 6`,
+    `${self} last granted the write lease to ${former}.`,
+    `${self} claimed the primary role at the witness.`,
+    `since the last grant of the write lease. Requests may have failed earlier: see the log of ${former}.`,
+    `Repair ${former}, which could not serve clients. Its log names the cause`,
+  ])
+    assert.match(String(report?.text), new RegExp(text));
+  assert.doesNotMatch(String(report?.text), /Last heartbeat|without writes/);
 });
 
 test('an unfit primary names the manual failover while the witness is down', async () => {
@@ -135,7 +156,10 @@ test('an unfit primary names the manual failover while the witness is down', asy
   a.vault.core.barrier.ledger.commit = () => new Promise(() => undefined);
   await pass(3 * DELAY_MS);
   assert.equal(isPrimary(b), false);
-  assert.match(viewOf(a).reason, /commits fail or hang.* dr failover.*-without-witness/);
+  assert.match(
+    viewOf(a).reason,
+    /no node of the primary can serve clients .*commits fail or hang.* dr failover.*-without-witness/,
+  );
 });
 
 test('an old disk that knows nothing of automatic failover is fenced by the witness', async () => {

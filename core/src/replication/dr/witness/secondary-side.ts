@@ -66,8 +66,7 @@ export class SecondarySide {
   #hasCommitted = false;
   #isRunning = false;
   #hasLoggedUnfit = false;
-  /** Both are monotonic. */
-  #primaryUnfitUntil = 0;
+  /** Monotonic. */
   #polledAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: WitnessParts, client: WitnessClient, scope: Scope, lastContact: number | undefined) {
@@ -101,7 +100,7 @@ export class SecondarySide {
     this.#silence.heard(terms?.isAsking === false ? terms.unfitMs : 0);
     const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
-    this.#primaryUnfitUntil = terms?.unfitMs ? this.#now() + terms.settings.delayMs : 0;
+    this.#silence.noteFitness(terms);
     this.#logUnfit();
     if (!terms?.isAsking) return true;
     const { permit, reason, recordId } = terms;
@@ -132,7 +131,7 @@ export class SecondarySide {
     const reason = this.#whyNoClaim();
     if (!this.isDesignated()) return reason;
     if (this.#now() >= this.#silence.outageAt(this.#parts.settings())) return this.#withRemedy(reason);
-    const advice = this.#now() < this.#primaryUnfitUntil ? this.#withRemedy(reason) : undefined;
+    const advice = this.#silence.isUnfitByHeartbeat() ? this.#withRemedy(reason) : undefined;
     return advice === undefined ? reason : REASON.besideUnfit(advice);
   }
 
@@ -147,9 +146,7 @@ export class SecondarySide {
 
   /** The primary is alive, and says that it cannot serve. */
   isPrimaryUnfit(): boolean {
-    return (
-      this.#now() < Math.max(this.#primaryUnfitUntil, this.#silence.unfitAt + this.#parts.settings().delayMs)
-    );
+    return this.#silence.isUnfit(this.#parts.settings());
   }
 
   /** Once for each period of unfitness. */

@@ -1,6 +1,7 @@
-/** How long the primary has been silent, on the link and at the witness, as one node of a secondary sees it (rules 6 and 7). */
+/** How long the primary has been silent or unfit, on the link and at the witness, as one node of a secondary sees it (rules 6 and 7). */
 import type { Clock } from '../../../base/env.ts';
 import type { Reading } from './client.ts';
+import type { FailoverTerms } from './messages.ts';
 import type { FailoverSettings } from './settings.ts';
 import { CALL_MS_MAX } from './store.ts';
 import { leaseMsMax, objectionMs, REGAIN_MS_MAX, RESTORE_MS_MIN } from './timing.ts';
@@ -15,6 +16,9 @@ export class Silence {
   /** Since then the record has been read without a gap, and nobody else has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
+  /** By the last heartbeat. */
+  #unfitUntil = 0;
+  /** When the last renewal was seen, if it asked for a takeover. */
   #unfitAt = Number.NEGATIVE_INFINITY;
   /** As of the heartbeat `at`. */
   #yielding: { readonly since: number; readonly at: number } | undefined;
@@ -39,9 +43,18 @@ export class Silence {
     return this.#renewedAt;
   }
 
-  /** When the last renewal was seen, if it asked for a takeover. */
-  get unfitAt(): number {
-    return this.#unfitAt;
+  /** The primary has said within the delay that it cannot serve, in its last heartbeat or its last renewal. */
+  isUnfit({ delayMs }: FailoverSettings): boolean {
+    return this.isUnfitByHeartbeat() || this.#clock.monotonic() < this.#unfitAt + delayMs;
+  }
+
+  isUnfitByHeartbeat(): boolean {
+    return this.#clock.monotonic() < this.#unfitUntil;
+  }
+
+  /** For each heartbeat that this node may answer. */
+  noteFitness(terms: FailoverTerms | undefined): void {
+    this.#unfitUntil = terms?.unfitMs ? this.#clock.monotonic() + terms.settings.delayMs : 0;
   }
 
   restart(): void {
