@@ -43,6 +43,17 @@ test('put-back and a restore say when a set is incomplete, and a dry run what it
   }
 });
 
+test('the dry run of a rejoin says when no primary responds', async () => {
+  const cluster = { cluster_name: 'paris', cluster_id: 'p', api_address: '' };
+  const plan = { cluster, possible: 'yes', needs: ['primary_token'], steps: [], obstacles: [], loss: '' };
+  for (const verb of ['failback', 'follow']) {
+    const beside = (state: string) =>
+      dr(`${verb} -dry-run`, { [verb]: { ...plan, verb }, serving: { clusters: [{ ...cluster, state }] } });
+    for (const state of ['unreachable', 'sealed']) assert.match(await beside(state), /would stop at step 1/);
+    for (const state of ['serving', 'out-of-service']) assert.match(await beside(state), /would start\./);
+  }
+});
+
 test('a refused look at the backups says what a DR secondary needs', async () => {
   for (const command of ['backup status', 'backup verify'])
     assert.match(

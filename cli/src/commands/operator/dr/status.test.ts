@@ -60,6 +60,8 @@ test('a secondary without a primary is told what to do', async () => {
     await shown(server, { ...secondary, role: 'idle' }),
     /^What To Do +connect it .*update-primary/m,
   );
+  const replaced = { ...secondary, role: 'replaced', verdict: { checks: [] } };
+  assert.match(await shown(server, replaced), /^What To Do +connect it .*dr follow/m);
   assert.doesNotMatch(await shown(server, { ...secondary, role: 'secondary' }), /What To Do/);
 });
 

@@ -234,10 +234,12 @@ function keptOnSecondaries(data: ReportedStatus): readonly string[] {
 
 const STRANDED_WITH_TOKEN = 'operator dr stranded -dr-token=...';
 
-const WITHOUT_PRIMARY = [
-  'What To Do',
-  'connect it to the primary with update-primary, or promote it if there is no primary',
-] as const;
+function withoutPrimaryRows(data: ReportedStatus): Rows {
+  if (data.role !== 'idle' && data.role !== 'replaced') return [];
+  // Version 0.1.0 has neither readiness nor workflows.
+  const how = data.verdict ? '"operator dr follow"' : 'update-primary';
+  return [['What To Do', `connect it to the primary with ${how}, or promote it if there is no primary`]];
+}
 
 function secondaryRows(data: ReportedStatus): Rows {
   const progress = data.merkle_sync_progress ?? {};
@@ -259,7 +261,7 @@ function secondaryRows(data: ReportedStatus): Rows {
     ...given('Copied Bytes', data.sync_total_bytes && `${data.sync_bytes ?? 0}/${data.sync_total_bytes}`),
     ...given('If Promoted', data.if_promoted?.summary),
     ...checksRow(data),
-    ...(['idle', 'replaced'].includes(String(data.role)) ? [WITHOUT_PRIMARY] : []),
+    ...withoutPrimaryRows(data),
   ];
 }
 

@@ -101,9 +101,10 @@ async function planAndRun(
   const refused =
     plan.possible === 'no' || (plan.possible === 'force' && !call.flags.force) || lacksOverride(call, plan);
   if (call.flags['dry-run']) {
-    if (call.terminal.format === 'table')
-      call.terminal.output(`${await planText(call, quiet, plan)}\n\n${dryRunText(plan, refused)}`);
-    else printData(call.terminal, plan);
+    if (call.terminal.format === 'table') {
+      const isAlone = !refused && (await findsNoPrimary(call, quiet, plan));
+      call.terminal.output(`${await planText(call, quiet, plan)}\n\n${dryRunText(plan, refused, isAlone)}`);
+    } else printData(call.terminal, plan);
     return refused ? 2 : 0;
   }
   call.terminal.warn(`${await planText(call, quiet, plan)}\n`);
@@ -178,15 +179,24 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
   return parts.filter((part) => part !== '').join('\n\n');
 }
 
+/** For a rejoin. It is no blocker, because the cluster port or an activation token may still lead to a primary. */
+async function findsNoPrimary(call: WorkflowCall, client: Client, { needs }: Plan): Promise<boolean> {
+  if (!needs.includes('primary_token')) return false;
+  const who = await findWhoServes(call, client).catch(() => undefined);
+  return who?.clusters.every(({ state }) => state !== 'serving' && state !== 'out-of-service') === true;
+}
+
 /** A cluster can be ready to take over while the plan has blockers, so the last line says which counts. */
-function dryRunText({ verb, possible }: Plan, refused: boolean): string {
+function dryRunText({ verb, possible }: Plan, refused: boolean, isAlone: boolean): string {
   const outcome = {
     yes: refused ? 'would be refused, because of the blocker above' : 'would start',
     force: refused ? 'would be refused, because of the blockers above' : 'would start, because of -force',
     no: 'would be refused',
     done: 'is already complete',
   }[possible];
-  return wrap(`This was a dry run. Nothing was changed. The ${verb} ${outcome}.`);
+  const unreached =
+    'would stop at step 1 unless it reaches the current primary, and no primary responds at a known API address';
+  return wrap(`This was a dry run. Nothing was changed. The ${verb} ${isAlone ? unreached : outcome}.`);
 }
 
 /** Printed last, because the table with the same information has scrolled away by then. */
