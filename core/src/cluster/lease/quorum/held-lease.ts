@@ -144,13 +144,14 @@ export class HeldLease implements Lease {
   review(): void {
     if (this.#isReviewing || this.#phase !== 'sole' || this.#isOver()) return;
     this.#amendment ??= this.#dueAmendment();
-    if (this.#amendment === undefined && !(this.#untrusted.size > 0 && this.#isValid())) return;
+    const isDue = this.#isValid() ? this.#untrusted.size > 0 : this.#bindsRestartedVoter();
+    if (this.#amendment === undefined && !isDue) return;
     this.#isReviewing = true;
     const ended = (succeeded: boolean) => {
       this.#isReviewing = false;
       if (succeeded && !this.#isOver()) this.#askForPromises();
     };
-    (this.#amendment === undefined ? this.#trustNewProcesses() : this.#amend(this.#amendment)).then(
+    (this.#amendment === undefined ? this.#reviewNewProcesses() : this.#amend(this.#amendment)).then(
       () => ended(true),
       () => ended(false),
     );
@@ -217,9 +218,22 @@ export class HeldLease implements Lease {
     [this.#claim, this.#amendment] = [next, undefined];
   }
 
-  async #trustNewProcesses(): Promise<void> {
-    const started = [...this.#untrusted];
+  #bindsRestartedVoter(): boolean {
+    return this.#missedRounds > 0 && this.#claim.voters.some((node) => this.#untrusted.has(node));
+  }
+
+  /**
+   * An expired lease trusts no new process: that may have forgotten a successor, which a diverged record would not show. It ends once
+   * the read shows that an election is possible, because its requests keep those processes from holding one.
+   */
+  async #reviewNewProcesses(): Promise<void> {
+    const started = this.#isValid() ? [...this.#untrusted] : [];
     if ((await this.#parts.record.read()) !== encodeClaim(this.#claim)) return this.abandon();
+    if (started.length === 0 && !this.#isValid()) {
+      // The release must not spare the next holder the wait for such a successor.
+      this.#phase = 'claimed';
+      return this.abandon();
+    }
     for (const [node, process] of started) {
       this.#trusted.set(node, process);
       this.#untrusted.delete(node);

@@ -89,6 +89,27 @@ test('the holder stays through a rolling restart, and its release needs no waiti
   assert.match(world.active?.id ?? '', /[bc]/);
 });
 
+for (const third of ['restarts', 'dies']) {
+  test(`an expired lease does not bind a restarted node when the third one ${third}`, async () => {
+    const { world, node } = await led();
+    node('a').pausedUntil = world.now + 5000;
+    for (const id of ['b', 'c']) world.nodes.delete(id);
+    await world.pass(5000);
+    for (const id of third === 'dies' ? ['b'] : ['b', 'c']) world.start(id);
+    await world.pass(third === 'dies' ? 3200 : 1500);
+    assert.deepEqual([world.holders.length, world.active !== undefined], [2, true]);
+  });
+}
+
+test('without the consensus, an expired lease waits for a paused node beside a restarted one', async () => {
+  const { world, node } = await led();
+  world.recordMs = STALLED_MS;
+  world.start('b');
+  node('c').pausedUntil = world.now + 4000;
+  await world.pass(5000);
+  assert.deepEqual([world.active?.id, world.holders], ['a', ['a']]);
+});
+
 test('a restart of all nodes needs no waiting', async () => {
   const { world } = await led(THREE, 10);
   for (const id of THREE) world.start(id);
@@ -106,7 +127,7 @@ test('restarted nodes keep the promises that they have forgotten, also to a hold
 
 test('nodes that have forgotten a successor do not revive the lease before it', async () => {
   const { world, node } = await led();
-  node('a').diverged = { ...world.record };
+  Object.assign(node('a'), { diverged: { ...world.record }, isSealed: true });
   node('a').pausedUntil = world.now + 5000;
   world.isolate('a');
   await world.pass(4000);
@@ -114,6 +135,19 @@ test('nodes that have forgotten a successor do not revive the lease before it', 
   world.cut.clear();
   await world.pass(3000);
   assert.deepEqual([world.holders.length, world.active], [2, undefined]);
+});
+
+test('the end of an expired lease does not shorten the wait for a forgotten successor', async () => {
+  const { world, node } = await led();
+  Object.assign(node('a'), { diverged: { ...world.record }, pausedUntil: world.now + 5000 });
+  node('c').isSealed = true;
+  world.isolate('a');
+  await world.pass(5000);
+  world.cut.clear();
+  world.isolate('b');
+  world.start('c').isSealed = true;
+  await world.pass(4000);
+  assert.deepEqual(world.holders, ['a', 'b', 'a']);
 });
 
 test('a new majority waits for a holder that has missed the change of voters', async () => {
