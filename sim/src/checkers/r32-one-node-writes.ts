@@ -1,7 +1,7 @@
 import type { Json } from '@holdfast/core/model/logical/request';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { shown } from '../world/api.ts';
-import type { SeveralNodes } from '../world/several-nodes.ts';
+import type { Node, SeveralNodes } from '../world/several-nodes.ts';
 import type { RegisterCall, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
@@ -99,11 +99,16 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
   let unfitAt = Number.NEGATIVE_INFINITY;
   /** The time without the share that those round trips take at each moment's latency. */
   let now = 0;
+  let running: readonly Node[] = [];
   while (world.busy && world.violations.length === 0) {
     await world.scheduler.sleep(LOOK_MS);
     const { database, nodes, active } = cluster;
     now += (LOOK_MS * TAKEOVER_MS_MAX) / (TAKEOVER_MS_MAX + 2 * TAKEOVER_ROUND_TRIPS * database.latencyMs);
     if (active !== undefined || !database.serves) alone = now;
+    // A restart between two looks can interrupt the quorum too, and the new process counts only after a lease period.
+    const survivors = running.filter(({ process }) => process.alive).map(({ name }) => name);
+    if (world.scenario.store === 'raft' && !cluster.raft.hasQuorumAmong(survivors)) alone = now;
+    running = [...nodes.values()];
     const taker = [...nodes.values()].find(({ id, name }) => able.has(id) && name === database.holder()?.id);
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {

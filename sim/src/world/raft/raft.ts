@@ -104,13 +104,17 @@ export class SimRaft extends EtcdMembers {
 
   /** A node can take over only with a majority around it. */
   override get serves(): boolean {
+    return super.serves && this.apart.size === 0 && this.hasQuorumAmong(this.voters);
+  }
+
+  hasQuorumAmong(names: readonly string[]): boolean {
     const { voters } = this;
     const isFit = (name: string) => {
       const [member, { full, slowChance }] = [this.members.get(name), this.diskOf(name).knobs];
       const isWell = member?.process.paused === false && !this.cut.has(name) && !full && slowChance === 0;
       return isWell && member.replica.whyNotLead() === undefined;
     };
-    return super.serves && this.apart.size === 0 && 2 * voters.filter(isFit).length > voters.length;
+    return 2 * voters.filter((name) => names.includes(name) && isFit(name)).length > voters.length;
   }
 
   diskOf(name: string): MemberDisk {
