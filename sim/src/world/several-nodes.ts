@@ -74,6 +74,8 @@ export class SeveralNodes extends Machine {
   readonly nodes: Map<string, Node> = new Map();
   /** Nobody unseals a node until `calm`. */
   staysSealed = false;
+  /** The load balancer sends no request to a paused node until `calm`. */
+  skipsPaused = false;
   protected readonly random: Random;
   readonly #standbyReads: boolean;
   #runs = 0;
@@ -147,6 +149,7 @@ export class SeveralNodes extends Machine {
     super.calm();
     this.database.calm();
     this.staysSealed = false;
+    this.skipsPaused = false;
     for (const node of this.nodes.values()) if (node.process.paused) node.process.resume();
     if (this.up) for (const name of this.names) this.startNode(name);
   }
@@ -202,7 +205,7 @@ export class SeveralNodes extends Machine {
   }
 
   protected override take(request: Request, back: (reply: Reply) => void): void {
-    const nodes = [...this.nodes.values()];
+    const nodes = [...this.nodes.values()].filter(({ process }) => !(this.skipsPaused && process.paused));
     if (nodes.length === 0) {
       back({ kind: 'refused' });
       return;

@@ -19,6 +19,8 @@ type Target = {
 const TTL_MS = 4000;
 const DELAY_MS = 8000;
 const WRITE_MS = 600;
+/** From the last fault until the load balancer has removed the paused nodes. A write that waits at one says nothing of its site. */
+const HEALTH_CHECK_MS = 20_000;
 /** In one of so many worlds, a failed audit device hangs. */
 const HANG_EVERY = 3;
 
@@ -111,6 +113,8 @@ async function writeUntilServed(world: World): Promise<void> {
     const { episode, primary } = failovers;
     if (episode?.kind !== 'outage' && episode?.kind !== 'aftermath') return;
     const counts = episode.kind === 'aftermath' && world.now - episode.begun > TTL_MS;
+    if (counts && world.now - episode.begun > HEALTH_CHECK_MS)
+      for (const site of world.several) site.skipsPaused = true;
     void acknowledges(world, primary).then((isAcknowledged) => {
       if (isAcknowledged && counts && failovers.episode === episode)
         failovers.begin('faults', 'clients write again');
