@@ -86,7 +86,7 @@ const NAMES: Table<never> = [
   [/(?<=-exclude=)PATH/, 'kv/'],
   [/(?<=filter .*)PATH…?/, 'eu-data/'],
   [/(?<=performance.*[ =])(ID|…)/, 'us'],
-  [/(?<=revoke-secondary id=)(ID|…)/, 'dublin'],
+  [/(?<=revoke-secondary id=)(ID|…|‹id›)/, 'dublin'],
   [/(?<=secondary-token id=)…/, 'another'],
   [/‹shellWord.leader›/, 'https://leader:8200'],
   [/‹last.path›/, 'payments/'],

@@ -13,6 +13,8 @@ export type KnownSecondary = EnrolledSecondary & {
   readonly handedOver?: boolean;
   /** From an automatic failover until it follows this primary. Meanwhile it lacks `proves`, and so is no grantor of the write lease. */
   readonly inherited?: { readonly packageKeys: readonly string[]; readonly activation?: string } | undefined;
+  /** Of an inherited enrolment, also once it follows: its first pin, and the cluster IDs of the former primaries that may revoke it. */
+  readonly origin?: { readonly pin: string; readonly primaries: readonly string[] };
   /** It stopped at a rekey of `time` that this primary lacks. `against` is the nonce of this primary's shares then. */
   readonly lostRekey?: { readonly against: string; readonly time: number | undefined } | undefined;
 };

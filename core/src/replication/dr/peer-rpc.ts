@@ -57,6 +57,8 @@ export type PeerRequest =
       readonly packageKey: string;
       readonly keyProofs: readonly string[];
     }
+  /** A former primary names the enrolments that it has revoked, by their `origin`. */
+  | { readonly kind: 'revocations'; readonly pins: readonly string[] }
   | { readonly kind: 'observations'; readonly observations: readonly Observation[] }
   /** The caller has stopped at a rekey that the primary lacks, or an operator has resolved that since. */
   | { readonly kind: 'lost-rekey'; readonly isOpen: boolean; readonly time: number | undefined }
@@ -81,6 +83,7 @@ export type PeerResponses = {
         readonly successorProofs: readonly string[];
       }
     | { readonly refused: string };
+  readonly revocations: null;
   readonly observations: null;
   readonly 'lost-rekey': null;
   readonly 'carry-rekey': { readonly lacking: readonly string[] };

@@ -1,7 +1,8 @@
 /**
  * The roster: the secondaries that a primary passes on to the successor of an automatic failover (decision 125). Unlike the
  * registry it is replicated. A revocation changes both in one commit while the pair is disarmed, and the pair arms again only
- * when the designated secondary has that WAL entry.
+ * when the designated secondary has that WAL entry. A primary that cannot disarm may lose the entry in a failover, so it also
+ * keeps its revocations outside the WAL, until it has delivered them to a successor.
  *
  * Invariants
  *   R23  A roster counts only in the epoch and under the build that wrote it: an earlier release revokes without updating it.
@@ -9,7 +10,7 @@
  */
 
 import { sameJson } from '../../base/json.ts';
-import { HEARTBEAT_MS } from '../../base/limits.ts';
+import { HEARTBEAT_MS, SECONDARIES_MAX } from '../../base/limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -27,10 +28,15 @@ import { keyFor, openKey, type SuccessionKey } from './succession-key.ts';
 import { TICK_MS } from './witness/timing.ts';
 
 export const ROSTER_KEY = 'local/replication/dr/roster';
+/** The `origin` pins of revoked members, newest first. A pin names one enrolment, so delivering a replicated revocation does no harm. */
+const REVOCATIONS_KEY = 'own/replication/dr/revocations';
+/** A whole roster, and as many again that were enrolled before the write lease lapsed. */
+const REVOCATIONS_MAX = 2 * SECONDARIES_MAX;
 
 type Member = {
   readonly id: string;
   readonly clusterId: string;
+  readonly origin: NonNullable<KnownSecondary['origin']>;
   /** More than one during a renewal of its credentials. */
   readonly packageKeys: readonly string[];
   /** False while it has not followed this primary, whose record at the witness then does not list it. */
@@ -75,13 +81,29 @@ export function keepRoster(dr: DrParts, scope: Scope): void {
 }
 
 /** In the transaction of a revocation. */
-export async function removeFromRoster(tx: Tx, id: string): Promise<void> {
+export async function removeFromRoster(tx: Tx, id: string, epochId: string): Promise<void> {
   const roster = await getJson<Roster>(tx, ROSTER_KEY);
   if (roster === undefined) return;
   // Not only `id`: the roster may still name that cluster by an enrolment which this one has replaced.
   const members = membersOf(await listSecondaries(tx)).filter((member) => member.id !== id);
-  if (!sameJson(members, roster.members))
-    putJson(tx, ROSTER_KEY, { ...roster, members, successionKey: unrevokedKey(roster, members) });
+  if (sameJson(members, roster.members)) return;
+  putJson(tx, ROSTER_KEY, { ...roster, members, successionKey: unrevokedKey(roster, members) });
+  // The roster of an earlier epoch lists the enrolments of another primary, and nobody inherits it.
+  if (roster.epochId !== epochId) return;
+  const revoked = roster.members
+    .map(({ origin }) => origin.pin)
+    .filter((pin) => !members.some(({ origin }) => origin.pin === pin));
+  putJson(tx, REVOCATIONS_KEY, [...revoked, ...(await readRevocations(tx))].slice(0, REVOCATIONS_MAX));
+}
+
+export async function readRevocations(tx: ReadTx): Promise<readonly string[]> {
+  return (await getJson<readonly string[]>(tx, REVOCATIONS_KEY)) ?? [];
+}
+
+export async function forgetRevocations(tx: Tx, delivered: readonly string[]): Promise<void> {
+  const left = (await readRevocations(tx)).filter((pin) => !delivered.includes(pin));
+  if (left.length === 0) tx.delete(REVOCATIONS_KEY);
+  else putJson(tx, REVOCATIONS_KEY, left);
 }
 
 /** On a secondary: the last one that its primary has replicated. */
@@ -96,20 +118,24 @@ export async function inheritanceOf(
   former: KnownSecondary | undefined,
 ): Promise<Inheritance | undefined> {
   const { barrier, env } = deps;
-  const roster = await barrier
-    .read((tx) => getJson<Roster>(tx, ROSTER_KEY))
+  const [roster, revoked] = await barrier
+    .read(async (tx) => [await getJson<Roster>(tx, ROSTER_KEY), await readRevocations(tx)] as const)
     // A damaged roster must not prevent the failover. The report then names the clusters that need `follow`.
     .catch((error: unknown) => {
       log.write('warn', 'could not read the list of secondaries', { error: String(error) });
-      return undefined;
+      return [];
     });
   if (roster?.epochId !== barrier.ledger.head().epoch.id) return undefined;
   if (roster.software !== state.view().contact?.software) return undefined;
   const now = env.clock.now();
+  // An earlier primary that has rejoined has delivered its revocations, and may itself have been revoked since.
+  const isAbsent = (primary: string) => !roster.members.some(({ clusterId }) => clusterId === primary);
+  const replaced = former?.usedBy === undefined ? [] : [former.usedBy];
   const secondaries = roster.members
+    .filter(({ origin }) => !revoked?.includes(origin.pin))
     .filter(({ id, clusterId }) => id !== former?.id && clusterId !== deps.identity()?.clusterId)
     .filter(({ clusterId, hasFollowed }) => !hasFollowed || witnessed.includes(clusterId))
-    .map(({ id, clusterId, packageKeys }) => ({
+    .map(({ id, clusterId, origin, packageKeys }) => ({
       id,
       // No certificate has this pin. One of the former CA must not count here.
       pin: '',
@@ -118,6 +144,10 @@ export async function inheritanceOf(
       usedBy: clusterId,
       rotation: rotationOf(barrier),
       inherited: { packageKeys },
+      origin: {
+        pin: origin.pin,
+        primaries: [...replaced, ...origin.primaries.filter(isAbsent)].slice(0, RETIRED_MAX),
+      },
     }));
   const row = state.row();
   if (secondaries.length === 0 || row.mode !== 'secondary' || row.link === undefined) return undefined;
@@ -183,11 +213,14 @@ function packageKeysOf(clusterId: string, members: readonly Member[]): readonly 
 }
 
 function membersOf(known: readonly KnownSecondary[]): readonly Member[] {
-  return known.flatMap(({ id, usedBy, proves, packageKey, offers = [], inherited }): Member[] => {
+  return known.flatMap((row): Member[] => {
+    const { id, usedBy, proves, packageKey, offers = [], inherited } = row;
+    const origin = row.origin ?? { pin: row.firstPin ?? row.pin, primaries: [] };
     if (usedBy === undefined) return [];
-    if (inherited) return [{ id, clusterId: usedBy, packageKeys: inherited.packageKeys, hasFollowed: false }];
+    if (inherited)
+      return [{ id, clusterId: usedBy, origin, packageKeys: inherited.packageKeys, hasFollowed: false }];
     if (!proves || packageKey === undefined) return [];
     const packageKeys = [packageKey, ...offers.map((offer) => offer.packageKey)];
-    return [{ id, clusterId: usedBy, packageKeys, hasFollowed: true }];
+    return [{ id, clusterId: usedBy, origin, packageKeys, hasFollowed: true }];
   });
 }

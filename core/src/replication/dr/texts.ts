@@ -39,8 +39,12 @@ export const TEXT = {
   forceSkipped: (checks: readonly string[]) => `Force skipped these checks: ${checks.join(', ')}.`,
   otherCluster: (name: string, meant: string) =>
     `this cluster is ${name}, not ${JSON.stringify(meant.slice(0, 128))}: check the address`,
-  revocationUnconfirmed:
-    'the secondary is revoked on this cluster, but neither the designated secondary nor the witness confirmed that. If an automatic failover follows, revoke it on the new primary too',
+  revocationUnconfirmed: (id: string) =>
+    `The designated secondary does not know of this revocation. If it takes over, run "holdfast write sys/replication/dr/primary/revoke-secondary id=${id}" there. Otherwise the revoked secondary can follow it until this cluster rejoins.`,
+  inherited: (ids: readonly string[]) =>
+    `The automatic failover inherited these DR secondaries: ${ids.join(', ')}. If you revoked one during the outage, revoke it here too.`,
+  formerPrimaryRevoked: (id: string) =>
+    `The revoked DR secondary "${id}" is the former primary. It has not rejoined, so it may not have learned of the failover. Unless you are enrolling it again, make sure that it cannot start: it could serve as a second primary.`,
   noPrimaryToken:
     'the cluster that serves must authorize this one: give one of its tokens as "primary_token", or an activation token as "token". This is needed only because this cluster has no link to the primary; the replication status shows why',
   interrupted: (workflow: string, why: string) =>

@@ -27,8 +27,8 @@ export type PrimaryLink = {
   readonly identity: StoredCertificate;
   /** The X25519 pair to which the primary encrypts root keys for this secondary. */
   readonly packageKey: StoredKeyPair;
-  /** A performance primary has revoked these credentials. A cluster that replaces it may not know that. */
-  readonly isRevoked?: true;
+  /** The primary has revoked these credentials. A cluster that replaces it may not know that. */
+  readonly isRevoked?: true | undefined;
   /** The root key rotation after which these credentials were renewed. Absent in those of an activation token. */
   readonly rotation?: string | undefined;
   /** Newest first. They reach a peer that missed a rotation, or whoever has the keys of that time. */

@@ -104,7 +104,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     const isKeyRetired = await hasRetiredRootKey(deps.barrier);
     const isDamaged = isPartialSync && (await deps.barrier.read(lastCheck))?.corrupted === true;
 
-    const { promotion, isSuspended } = await change({
+    const { promotion, isSuspended, inheritedIds } = await change({
       transition: 'promote',
       reason: 'promoted to DR primary',
       async prepare() {
@@ -130,6 +130,8 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       known_lost: lost ?? 'unknown',
       forced: isPartialSync,
     });
+    if (inheritedIds.length > 0)
+      dr.observer.event('secondaries-inherited', 'info', TEXT.inherited(inheritedIds));
     return accepted(
       WARNING.promote,
       isPartialSync ? TEXT.promotedPartialSync : undefined,
@@ -207,7 +209,8 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   };
   const opened = await barrier.openEpoch(dr.self.identity(was.setId).clusterId, write, highestKnown, planned);
   assert(opened.epoch.counter > highestKnown, 'a promotion outranks every epoch that it knows of');
-  return { promotion: opened.result, isSuspended: suspension !== undefined };
+  const inheritedIds = inherited?.secondaries.map(({ id }) => id) ?? [];
+  return { promotion: opened.result, isSuspended: suspension !== undefined, inheritedIds };
 }
 
 /** The primary was demoted, and everything that it wrote is here. */

@@ -1,6 +1,6 @@
 /** revoke-secondary: deletes the enrolment and closes its connection at once. */
-import { Refusal } from '../../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
 import type { Dr } from '../dr.ts';
 import { findSecondary, removeSecondary } from '../known-secondaries.ts';
@@ -10,15 +10,22 @@ import { failoverIn, type PrimaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import { withRivals } from '../witness/settings.ts';
 
-export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promise<Response> {
+type Options = {
+  readonly id: string;
+  /** Runs in the transaction, and may refuse. */
+  readonly check?: (tx: ReadTx) => Promise<void>;
+};
+
+export function revokeSecondary(dr: Dr, options: Options): Promise<Response> {
   return dr.roles.command(async () => {
     mustAllow(dr.state.role(), 'revoke-secondary');
     checkSecondaryId(options.id);
     const known = await dr.deps.barrier.read((tx) => findSecondary(tx, options.id));
     const isAtRisk = await dr.witness.whileDisarmed('a secondary is being revoked', async () => {
       await dr.deps.barrier.transact(async (tx) => {
+        await options.check?.(tx);
         await removeSecondary(tx, options.id);
-        await removeFromRoster(tx, options.id);
+        await removeFromRoster(tx, options.id, dr.deps.barrier.ledger.head().epoch.id);
         await dr.store.amendIn(tx, 'primary', (row) => keepGrantors(row, dr.guard.promotable()));
       });
       dr.roles.primary()?.disconnect(options.id);
@@ -27,9 +34,21 @@ export function revokeSecondary(dr: Dr, options: { readonly id: string }): Promi
     });
     if (known?.usedBy !== undefined) dr.observer.secondaryRevoked(known.usedBy);
     dr.log.write('info', 'revoked a secondary', { secondary: options.id });
-    if (isAtRisk) throw new Refusal(504, TEXT.revocationUnconfirmed);
+    if (isAtRisk) report(dr, 'revocation-unconfirmed', 'error', TEXT.revocationUnconfirmed(options.id));
+    if (isAbsentPrimary(dr, known?.usedBy))
+      report(dr, 'former-primary-revoked', 'warn', TEXT.formerPrimaryRevoked(options.id));
     return NO_CONTENT;
   });
+}
+
+function report({ log, observer }: Dr, kind: string, level: 'warn' | 'error', text: string): void {
+  log.write(level, text);
+  observer.event(kind, level, text);
+}
+
+function isAbsentPrimary({ state }: Dr, clusterId: string | undefined): boolean {
+  const settings = failoverIn(state.row());
+  return settings?.mode === 'on' && clusterId !== undefined && clusterId === settings.absentPrimary;
 }
 
 /** Whether the designated secondary may still take over with a roster that lists `clusterId`. */

@@ -86,6 +86,8 @@ export class DrFollower extends Follower<WalReceiver> {
       .dial(current, { ...hello, packageKey: current.packageKey.publicKey }, signal)
       .catch(async (error: unknown) => {
         if (isUnknownLink(error) && current === link.current) await this.#greetOlderPrimary(hello, signal);
+        const isRevoked = error instanceof DrRefusal && error.code === 'revoked';
+        if (isRevoked && current === link.current && !current.isRevoked) await link.renew({ isRevoked });
         throw error;
       });
     this.#address = dialled.address;

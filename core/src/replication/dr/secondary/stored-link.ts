@@ -31,6 +31,7 @@ export class StoredLink {
       ...withAddressesOf(link, latest),
       primaryClusterId: welcome.clusterId,
       primaryClusterName,
+      isRevoked: undefined,
     };
     if (JSON.stringify(next) === JSON.stringify(link)) return;
     this.#link = next;

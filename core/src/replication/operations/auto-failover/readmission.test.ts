@@ -5,10 +5,15 @@ import { test } from 'node:test';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { DR, type Site } from '../../../testing/sites.ts';
 import { isPrimary, TTL_MS, witnessedPair } from '../../../testing/witnessed-pair.ts';
-import { ROSTER_KEY } from '../../dr/roster.ts';
+import { findSecondary } from '../../dr/known-secondaries.ts';
+import { ROSTER_KEY, readRevocations } from '../../dr/roster.ts';
 import { fileOf, snapshotOf } from '../../testing/snapshot.ts';
 
 const UNKNOWN = /^stopped: .* may have been revoked/;
+
+const enrolment = (on: Site, id = 'c') => on.vault.core.barrier.read((tx) => findSecondary(tx, id));
+const undelivered = (on: Site) => on.vault.core.barrier.read(readRevocations);
+const history = async (on: Site) => JSON.stringify((await on.read(`${DR}/events`)).at('data'));
 
 /** Under another name than `c`, the third cluster has no witness. */
 async function three(name = 'c') {
@@ -40,6 +45,12 @@ async function three(name = 'c') {
     },
     revoke: async (on: Site, id = name) =>
       (await sites.settle(on.send('update', `${DR}/primary/revoke-secondary`, { id }))).status,
+    delivered: (by: Site) => sites.until('delivered', async () => (await undelivered(by)).length === 0),
+    async enrollAgain(site: Site, on: Site, id = site.name) {
+      const made = await sites.settle(on.write(`${DR}/primary/secondary-token`, { id }));
+      await sites.settle(site.operate('update-primary', { token: made.text('wrap_info.token') }));
+      await sites.inSync(on, site);
+    },
     async rotate(on: Site) {
       await sites.settle(on.write('sys/rotate/root'));
       await pass(3000);
@@ -50,6 +61,16 @@ async function three(name = 'c') {
         return text.test(`${rejoin?.state}: ${rejoin?.reason}`);
       }),
   };
+}
+
+/** `a` has revoked `c`, which neither `c` nor the new primary `b` knows. */
+async function lostRevocation() {
+  const world = await three();
+  world.isolate();
+  world.links('cut', world.a, world.b);
+  assert.equal(await world.revoke(world.a), 204);
+  await world.failOver();
+  return world;
 }
 
 for (const name of ['c', 'unwitnessed']) {
@@ -94,7 +115,8 @@ test('an absent secondary is no grantor, and follows after two failovers and res
 });
 
 test('a secondary that the old primary revoked stays out, also after a restore', async () => {
-  const { sites, a, b, revoke, armed, failOver, shows } = await three();
+  const { sites, a, b, links, revoke, armed, failOver, shows } = await three();
+  links('cut', a);
   const snapshot = await snapshotOf(a.vault.core);
   assert.equal(await revoke(a), 204);
   await sites.settle(
@@ -111,15 +133,103 @@ test('a secondary that the old primary revoked stays out, also after a restore',
   await shows(UNKNOWN);
 });
 
-test('a revocation that a failover may lose is not acknowledged, and holds once repeated', async () => {
-  const { a, b, isolate, links, revoke, failOver, shows } = await three();
-  isolate();
-  links('cut', b);
-  assert.equal(await revoke(a), 504);
-  await failOver();
+test('a revocation that a failover has lost holds once repeated', async () => {
+  const { b, links, revoke, shows } = await lostRevocation();
+  assert.match(await history(b), /inherited these DR secondaries: c\./);
   assert.equal(await revoke(b), 204);
+  assert.doesNotMatch(await history(b), /former-primary-revoked|revocation-unconfirmed/);
   links('heal', b);
   await shows(UNKNOWN);
+});
+
+for (const hasFollowed of [false, true]) {
+  test(`a restarted primary delivers a lost revocation ${hasFollowed ? 'after' : 'before'} the readmission`, async () => {
+    const { sites, a, b, c, links, restart, rearm, delivered, write } = await lostRevocation();
+    await restart(a);
+    if (hasFollowed) {
+      links('heal', b);
+      await sites.inSync(b, c);
+    }
+    await rearm();
+    await delivered(a);
+    assert.equal(await enrolment(b), undefined);
+    assert.match(await history(a), /does not know of this revocation.*revoke-secondary id=c/);
+    assert.match(await history(b), /revocation-applied/);
+    assert.equal(await write(b), 200);
+  });
+}
+
+test('a lost revocation spares an enrolment that an operator has made on the new primary', async () => {
+  const { a, b, rearm, delivered, sites } = await lostRevocation();
+  await sites.settle(b.write(`${DR}/primary/secondary-token`, { id: 'c' }));
+  await rearm();
+  await delivered(a);
+  assert.ok(await enrolment(b));
+});
+
+test('a replicated revocation spares a later enrolment on the old primary', async () => {
+  const { sites, a, b, c, revoke, enrollAgain, pass, armed, failOver, rearm, delivered } = await three();
+  assert.equal(await revoke(a), 204);
+  await pass(2000);
+  await enrollAgain(c, a);
+  await pass(2000);
+  await armed();
+  await failOver();
+  await rearm();
+  await delivered(a);
+  await sites.inSync(b, c);
+  assert.ok(await enrolment(b));
+});
+
+test('a revoked former primary revokes nobody, until an operator enrolls it again', async () => {
+  const { sites, a, b, witness, revoke, pass, enrollAgain, delivered } = await lostRevocation();
+  assert.equal(await revoke(b, (await b.vault.core.replication.autoFailover.status()).secondary), 204);
+  assert.match(await history(b), /former-primary-revoked/);
+  witness.a.link = 'up';
+  sites.network.heal(a.address, b.address);
+  await pass(15_000);
+  assert.equal((await a.vault.core.replication.autoFailover.status()).rejoin?.state, 'stopped');
+  assert.ok(await enrolment(b));
+  await sites.settle(a.write(`${DR}/primary/demote`));
+  await enrollAgain(a, b);
+  await delivered(a);
+  assert.equal(await enrolment(b), undefined);
+});
+
+test('a secondary that was never the primary revokes nobody', async () => {
+  const { sites, b, c, failOver, restart, delivered } = await three();
+  await failOver();
+  await sites.inSync(b, c);
+  const pins = [(await enrolment(b))?.origin?.pin];
+  await c.vault.core.barrier.transact(async (tx) => putJson(tx, 'own/replication/dr/revocations', pins));
+  await restart(c);
+  await delivered(c);
+  assert.ok(await enrolment(b));
+});
+
+test('a secondary that has learned of its revocation does not ask for readmission', async () => {
+  const { a, b, c, configure, armed, isolate, links, revoke, pass, failOver, restart, shows } = await three();
+  await configure({ maxLossMs: 0 });
+  await armed();
+  isolate();
+  links('cut', b);
+  assert.equal(await revoke(a), 204);
+  await pass(2000);
+  await failOver();
+  links('cut', a);
+  await restart(c);
+  links('heal', b);
+  await shows(/^stopped: .* rejected this cluster as revoked/);
+});
+
+test('a revocation after the takeover, on a primary without its write lease, is delivered too', async () => {
+  const { a, b, links, failOver, revoke, rearm, delivered } = await three();
+  links('cut', a);
+  await failOver();
+  assert.equal(await revoke(a), 204);
+  await rearm();
+  await delivered(a);
+  assert.equal(await enrolment(b), undefined);
 });
 
 test('an absent secondary that is revoked just before the second failover is not inherited', async () => {
@@ -156,7 +266,7 @@ test('a disk from before a root key rotation stays out, and the present one foll
 
 for (const id of ['c', 'other']) {
   test(`a secondary that missed a rotation needs a token, whose ID "${id}" replaces the inherited one`, async () => {
-    const { sites, a, b, c, links, rotate, failOver, shows } = await three();
+    const { a, b, c, links, rotate, failOver, shows, enrollAgain } = await three();
     // The first rotation needs every secondary.
     await rotate(a);
     links('cut', a, b);
@@ -164,9 +274,7 @@ for (const id of ['c', 'other']) {
     await rotate(b);
     links('heal', b);
     await shows(/^stopped: .* rotation that this cluster missed/);
-    const made = await sites.settle(b.write(`${DR}/primary/secondary-token`, { id }));
-    await sites.settle(c.operate('update-primary', { token: made.text('wrap_info.token') }));
-    await sites.inSync(b, c);
+    await enrollAgain(c, b, id);
     assert.equal(await b.status('known_secondaries.length'), 2);
   });
 }

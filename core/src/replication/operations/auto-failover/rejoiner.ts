@@ -32,6 +32,7 @@ import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
 import { follows } from '../workflows/steps.ts';
 import { type Readmission, requestReadmission } from './readmission.ts';
 import { saveLastFailover } from './records.ts';
+import { deliverRevocations } from './revocations.ts';
 
 const BY_HAND = 'Run "holdfast operator dr follow" on this cluster, with a token of the new primary.';
 const RUNNING: RejoinStatus = { state: 'running', reason: '' };
@@ -50,6 +51,8 @@ export class Rejoiner {
   #backoffMs = 0;
   /** False once the journal is known to hold no unfinished rejoin. */
   #mayResume = true;
+  /** When to deliver the revocations of this cluster, monotonic. Each role has its own, which a late response cannot change. */
+  #delivery = { dueAt: Number.NEGATIVE_INFINITY };
 
   constructor(dr: Dr, peers: PeerRegistry, run: RunWorkflow) {
     this.#dr = dr;
@@ -75,6 +78,7 @@ export class Rejoiner {
   roleStarting(): void {
     this.#status = RUNNING;
     this.#backoffMs = 0;
+    this.#delivery = { dueAt: Number.NEGATIVE_INFINITY };
   }
 
   status(): RejoinStatus | null {
@@ -83,7 +87,9 @@ export class Rejoiner {
   }
 
   async #advance(signal: Signal): Promise<void> {
-    if (this.#dr.deps.witness === undefined && failoverIn(this.#dr.state.row()) === undefined) return;
+    const row = this.#dr.state.row();
+    if (this.#dr.deps.witness === undefined && failoverIn(row) === undefined) return;
+    if (row.mode === 'secondary' && row.link && follows(this.#dr)) await this.#deliver(row.link, signal);
     if (!this.#isReplaced()) await this.#seekSuccessor();
     if (!this.#isReplaced()) return this.#resume();
     const status = await this.#attempt(signal).catch((error: unknown) => this.#failed(error));
@@ -99,6 +105,9 @@ export class Rejoiner {
     const credentials = former ?? (await agreedLink(dr));
     if (credentials === undefined)
       return stopped(`This cluster has no credentials for the new primary. ${BY_HAND}`);
+    if (former?.isRevoked)
+      return stopped(`The former primary has rejected this cluster as revoked. ${BY_HAND}`);
+    if (former === undefined) await this.#deliver(credentials, signal);
     const lostRekey = await this.#lostRekey();
     if (lostRekey !== undefined) return lostRekey;
     const response = await (former
@@ -110,6 +119,22 @@ export class Rejoiner {
     this.#mayResume = true;
     await this.#follow(link);
     return RUNNING;
+  }
+
+  /** A failure does not hold up the rejoin, which the new primary may need for its write lease. Release 0.3.0 always declines. */
+  async #deliver(link: Link, signal: Signal): Promise<void> {
+    const { clock } = this.#dr.deps.env;
+    const delivery = this.#delivery;
+    if (clock.monotonic() < delivery.dueAt) return;
+    try {
+      await deliverRevocations(this.#dr, link, signal);
+      delivery.dueAt = Number.POSITIVE_INFINITY;
+    } catch (error) {
+      delivery.dueAt = clock.monotonic() + RECONNECT_REFUSED_MS;
+      this.#dr.log.write('debug', 'could not deliver revocations to the new primary; retrying', {
+        error: reasonOf(error),
+      });
+    }
   }
 
   async #askSuccessor(link: Link, signal: Signal): Promise<Readmission> {

@@ -34,6 +34,7 @@ import type { Connection } from '../../link/network.ts';
 import { reasonOf } from '../../skeleton/words.ts';
 import { readmit } from '../auto-failover/readmission.ts';
 import { addObservations, currentFailover } from '../auto-failover/records.ts';
+import { applyRevocations } from '../auto-failover/revocations.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
 import type { WorkflowParts } from './parts.ts';
@@ -76,6 +77,10 @@ async function dispatch(
       return rejoin(dr, from);
     case 'readmit':
       return readmit(dr, request);
+    case 'revocations':
+      if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
+      await applyRevocations(dr, request.pins, from);
+      return null;
     case 'observations':
       if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
       await addObservations(dr, request.observations);

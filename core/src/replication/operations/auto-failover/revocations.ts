@@ -1,0 +1,63 @@
+/**
+ * How a revocation that an automatic failover has lost reaches the new primary (decision 125).
+ *
+ * Invariants
+ *   R23  A caller revokes only enrolments that were inherited from it, and only while it is enrolled itself. An activation token
+ *        creates an enrolment without an `origin`, which no peer can revoke.
+ */
+
+import type { Signal } from '../../../base/env.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { revokeSecondary } from '../../dr/commands/revoke-secondary.ts';
+import type { DrContext } from '../../dr/context.ts';
+import type { Dr } from '../../dr/dr.ts';
+import { listSecondaries } from '../../dr/known-secondaries.ts';
+import { askOver } from '../../dr/peer-rpc.ts';
+import { forgetRevocations, readRevocations } from '../../dr/roster.ts';
+import type { Link } from '../../dr/rows.ts';
+import { peerPin } from '../../link/dial.ts';
+import { holdsPin } from '../../link/enroll/registry.ts';
+import type { Connection } from '../../link/network.ts';
+
+const PATH = 'sys/replication/dr/primary/revoke-secondary';
+
+/** On a former primary, whose `link` leads to the present one. */
+export async function deliverRevocations({ deps }: DrContext, link: Link, signal: Signal): Promise<void> {
+  const pins = await deps.barrier.read(readRevocations);
+  if (pins.length === 0) return;
+  await askOver(deps, link, { kind: 'revocations', pins }, signal);
+  await deps.barrier.transact((tx) => forgetRevocations(tx, pins));
+}
+
+/** On the new primary. The caller repeats its request after any failure. */
+export async function applyRevocations(dr: Dr, pins: readonly string[], from: Connection): Promise<void> {
+  const { env, barrier, relay } = dr.deps;
+  const callerPin = peerPin(env, from);
+  for (const id of await barrier.read((tx) => revocableIds(tx, callerPin, pins))) {
+    await relay?.record({ path: PATH, body: { id }, from: from.remoteAddress });
+    await revokeSecondary(dr, {
+      id,
+      async check(tx) {
+        if (!(await revocableIds(tx, callerPin, pins)).includes(id))
+          throw badRequest('its secondaries have changed meanwhile');
+      },
+    });
+    const text = `Revoked the inherited DR secondary "${id}", because the former primary had revoked it. It may have replicated from this cluster since the failover.`;
+    dr.log.write('warn', text);
+    dr.observer.event('revocation-applied', 'warn', text);
+  }
+}
+
+async function revocableIds(
+  tx: ReadTx,
+  callerPin: string,
+  pins: readonly string[],
+): Promise<readonly string[]> {
+  const enrolled = await listSecondaries(tx);
+  const caller = enrolled.find((known) => holdsPin(known, callerPin))?.usedBy;
+  if (caller === undefined) return [];
+  return enrolled
+    .filter(({ origin }) => origin?.primaries.includes(caller) && pins.includes(origin.pin))
+    .map(({ id }) => id);
+}
