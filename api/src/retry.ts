@@ -5,6 +5,11 @@ export function isPassingStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501);
 }
 
+/** Exponential backoff: the pause doubles with each retry, which counts from 0. */
+export function backoffMs(retry: number, firstMs: number, msMax: number = Number.POSITIVE_INFINITY): number {
+  return Math.min(firstMs * 2 ** retry, msMax);
+}
+
 /** Up to half as long again, so that clients that failed together do not return together. `random` is from 0 to 1. */
 export function jittered(ms: number, random: number): number {
   return Math.round(ms * (1 + random / 2));

@@ -1,5 +1,6 @@
 /** The real world for parts of the product that run without a server: no log and no metrics. */
 
+import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env } from '@holdfast/core/base/env';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { directLibraries } from '@holdfast/server/libraries/direct';
@@ -13,6 +14,8 @@ export const env: Env = {
   timers: systemTimers(),
   crypto: nodeCrypto(directLibraries),
   libraries: directLibraries,
+  budget: new BackgroundBudget(),
+  jobs: new Set(),
   log: silent,
   metrics: {
     increment: () => undefined,

@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
+import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env } from '@holdfast/core/base/env';
 import { HTTP_REQUESTS_IN_FLIGHT_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
@@ -87,6 +88,8 @@ export async function startServer(options: {
     crypto: nodeCrypto(),
     ...sumThread(),
     libraries: threadLibraries,
+    budget: new BackgroundBudget(),
+    jobs: new Set(),
     threadsOf,
     log,
     metrics: registry,

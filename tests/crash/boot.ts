@@ -2,6 +2,8 @@
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { BackgroundBudget } from '@holdfast/core/base/budget';
+import type { JobStatus } from '@holdfast/core/base/jobs';
 import { text } from '../../core/src/base/bytes.ts';
 import type { Log } from '../../core/src/base/env.ts';
 import type { Request } from '../../core/src/model/logical/request.ts';
@@ -70,6 +72,8 @@ export async function bootImage(
     timers: systemTimers(),
     crypto: nodeCrypto(directLibraries),
     libraries: directLibraries,
+    budget: new BackgroundBudget(),
+    jobs: new Set<JobStatus>(),
     log: watchedLog(complain),
     metrics: registry,
   };

@@ -31,7 +31,7 @@ const SILENT: Log = { write: ignore, named: () => SILENT };
 
 /** `blocked` hears of each call that the copy tries to make. */
 export function isolationOf(
-  { clock, entropy, timers, crypto, libraries }: Env,
+  { clock, entropy, timers, crypto, libraries, budget }: Env,
   blocked: () => void,
 ): Isolation {
   const refuse = async (): Promise<never> => {
@@ -40,7 +40,7 @@ export function isolationOf(
   };
   const metrics = { increment: ignore, gauge: ignore, sample: ignore, withdraw: ignore };
   return {
-    env: { clock, entropy, timers, crypto, libraries, log: SILENT, metrics },
+    env: { clock, entropy, timers, crypto, libraries, log: SILENT, metrics, budget, jobs: new Set() },
     network: { connect: refuse, listen: async () => ({ close: done }) },
     unwrapAtPrimary: refuse,
     outside: {

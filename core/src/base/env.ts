@@ -1,7 +1,9 @@
 /** What core takes from the world. Only composition roots (server/src/main.ts, sim) make a real one. */
 
+import type { BackgroundBudget } from './budget.ts';
 import type { Bytes } from './bytes.ts';
 import type { Crypto } from './crypto.ts';
+import type { JobStatus } from './jobs.ts';
 import type { Libraries } from './libraries.ts';
 import type { Owner } from './shares.ts';
 
@@ -64,6 +66,9 @@ export type Env = {
   readonly libraries: Libraries;
   readonly log: Log;
   readonly metrics: Metrics;
+  readonly budget: BackgroundBudget;
+  /** The background jobs of this node. `Jobs` keeps it current. */
+  readonly jobs: Set<Readonly<JobStatus>>;
   /** Runs `sumOfPiece` of archive/scan-check.ts on another thread. Absent where there is no core for one. */
   readonly sumOnThread?: (piece: Bytes) => Promise<Int32Array>;
   /** The same `crypto` and `libraries`, whose work on threads counts as that of `owner`. Absent where there are no threads. */

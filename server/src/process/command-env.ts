@@ -1,4 +1,6 @@
 /** The `Env` of a command that works on a server's files or storage, and is no server itself. */
+
+import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { threadLibraries } from '../libraries/threaded.ts';
@@ -14,6 +16,8 @@ export function commandEnv(log: Log): Env {
     entropy: systemEntropy(),
     crypto: nodeCrypto(),
     libraries: threadLibraries,
+    budget: new BackgroundBudget(),
+    jobs: new Set(),
     metrics: createMetrics({ clock }),
   };
 }

@@ -186,7 +186,7 @@ export class RequestWorkers {
   }
 
   #tick(): void {
-    const { pool, nodeHeaders } = this.#deps;
+    const { env, pool, nodeHeaders } = this.#deps;
     const own = this.#meter.read();
     this.#mainLoad = own.active;
     if (this.#state.kind === 'waiting' && pool.size() < CONNECTIONS_PER_THREAD_MIN) {
@@ -198,6 +198,7 @@ export class RequestWorkers {
     const answered = available.reduce((sum, worker) => sum + worker.report().answered, 0);
     this.#noteWrites(answered + own.answered);
     this.#noteFetches(answered);
+    env.budget.noteRequests(env.clock.monotonic(), answered);
     const loads = this.#loadsOf(available);
     const moves = this.#areUseful() ? movesOf(this.#plan, loads) : { main: 0, workers: loads.workers };
     const hasRoom = this.connections() < WORKERS_PART * this.#deps.connectionsMax;

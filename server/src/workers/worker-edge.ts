@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8';
 import type { MessagePort } from 'node:worker_threads';
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { assert } from '@holdfast/core/base/assert';
+import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { paceOf } from '@holdfast/core/base/pace';
 import { createRequestWorker, type RequestWorker } from '@holdfast/core/requests/workers/worker';
@@ -63,6 +64,8 @@ export class WorkerEdge {
       entropy: systemEntropy(),
       timers: systemTimers(),
       ...this.#offloader.env(),
+      budget: new BackgroundBudget(),
+      jobs: new Set(),
       log: this.#log(''),
       metrics: new MetricsWriter(start.metrics),
     };

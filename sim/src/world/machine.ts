@@ -2,6 +2,7 @@
 
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { accountsBackend } from '@holdfast/core/backends/engines/testing/accounts';
+import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env, Log } from '@holdfast/core/base/env';
 import type { Outside } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -344,6 +345,8 @@ export class Machine {
         watch: (key, nonce, aad, plaintext) => watch.sealed(this, key, nonce, aad, plaintext),
       }),
       libraries: directLibraries,
+      budget: new BackgroundBudget(),
+      jobs: new Set(),
       log: log(''),
       metrics: {
         increment: () => undefined,

@@ -4,6 +4,7 @@ import { directCiphers } from '../../../../server/src/crypto/ciphers.ts';
 import { directKeys } from '../../../../server/src/crypto/keys.ts';
 import { nodeCrypto } from '../../../../server/src/crypto/node-crypto.ts';
 import { directLibraries } from '../../../../server/src/libraries/direct.ts';
+import { BackgroundBudget } from '../budget.ts';
 import { type Bytes, concat, utf8 } from '../bytes.ts';
 import type { Clock, Entropy, Env, Labels, Log, LogLevel, Metrics, Signal, Timers } from '../env.ts';
 
@@ -52,6 +53,8 @@ export function testEnv(seed = 'holdfast'): TestEnv {
     entropy: seededEntropy(seed),
     crypto: { ...inNoTime(nodeCrypto(directLibraries)), keys: directKeys(), ciphers: directCiphers() },
     libraries: inNoTime(directLibraries),
+    budget: new BackgroundBudget(),
+    jobs: new Set(),
     log: recordingLog(),
     metrics: recordingMetrics(),
   };

@@ -291,7 +291,7 @@ class Call {
   }
 
   #measure({ misdirected }: HttpAnswer, started: number): void {
-    const { clock, metrics } = this.#deps.core.env;
+    const { budget, clock, metrics } = this.#deps.core.env;
     if (this.#standby !== undefined) {
       metrics.increment(misdirected ? 'vault.ha.standby.declined' : 'vault.ha.standby.served');
       if (misdirected) return;
@@ -300,7 +300,10 @@ class Call {
     // Health probes and scrapes would hide the latency of clients. Vault leaves them out too.
     if (access === 'unauthenticated' && outsideTransaction && !this.#work.request.token) return;
     const name = access === 'login' ? 'vault.core.handle_login_request' : 'vault.core.handle_request';
-    metrics.sample(name, clock.monotonic() - started);
+    const now = clock.monotonic();
+    metrics.sample(name, now - started);
+    // An operator's request may spend its time waiting for background work.
+    budget.noteRequests(now, 1, this.#head.path.startsWith('sys/') ? 0 : now - started);
   }
 
   /** Long work leaves the gate, so that no seal waits for it. A worker cannot. */

@@ -1,0 +1,115 @@
+/**
+ * The time that a node gives to background work (docs/decisions/0130-background-work.md).
+ *
+ * Invariants
+ *   -   Under full client load, all throttled work together gets BACKGROUND_SHARE_MAX of the time.
+ *   -   Work pays after each step, and holds no lock or permit. So work that hangs blocks no other.
+ *   -   No pause exceeds PAUSE_MS_MAX, so no work starves.
+ */
+import type { Env, Signal } from './env.ts';
+import { type Pace, paceOf } from './pace.ts';
+
+export const BACKGROUND_SHARE_MAX = 0.2;
+/** A request counts for its duration, within these bounds. So 500 requests a second are always full load. */
+const REQUEST_MS_MIN = 2;
+const REQUEST_MS_MAX = 100;
+/** The time constant of the load average. */
+const LOAD_WINDOW_MS = 500;
+/** Request workers report in bursts. The average may exceed full load by enough to bridge the gaps. */
+const OVERLOAD_MAX = 3;
+/** Health probes and status polls stay below this load. */
+const IDLE_LOAD = 0.05;
+/** Shorter pauses are added up. */
+const PAUSE_MS_MIN = 10;
+const PAUSE_MS_MAX = 1000;
+/** Work that takes no step for this long after its pause has ended or hangs, and its share goes to the others. */
+const CLAIM_MS = 500;
+
+/** The largest fraction of the time that some work takes under full load, and on an idle node (by default all of it). */
+export type TimeShare = { readonly busy: number; readonly idle?: number };
+
+/** Each node has one, in `Env`. All times are monotonic. */
+export class BackgroundBudget {
+  readonly #claims = new Map<Throttle, { readonly share: number; readonly until: number }>();
+  #load = 0;
+  #loadAt = 0;
+
+  /** Counts client requests, or the writes that another node has served. */
+  noteRequests(now: number, count: number, eachMs = 0): void {
+    const busyMs = count * Math.min(REQUEST_MS_MAX, Math.max(REQUEST_MS_MIN, eachMs));
+    this.#load = Math.min(OVERLOAD_MAX, this.#decayed(now) + busyMs / LOAD_WINDOW_MS);
+    this.#loadAt = now;
+  }
+
+  /** Returns the client load, from 0 (idle) to 1. */
+  load(now: number): number {
+    const load = this.#decayed(now);
+    return load < IDLE_LOAD ? 0 : Math.min(1, load);
+  }
+
+  /** Returns the pause that `workMs` costs. Shares that exceed the budget together are scaled down alike. */
+  charge(owner: Throttle, now: number, { busy, idle = 1 }: TimeShare, workMs: number): number {
+    let claimed = busy;
+    for (const [other, { share, until }] of this.#claims) {
+      if (until < now || other === owner) this.#claims.delete(other);
+      else claimed += share;
+    }
+    const granted = busy * Math.min(1, BACKGROUND_SHARE_MAX / claimed);
+    const pauseMs = workMs * Math.max(1 / idle - 1, this.load(now) * (1 / granted - 1));
+    this.#claims.set(owner, { share: busy, until: now + Math.min(pauseMs, PAUSE_MS_MAX) + CLAIM_MS });
+    return pauseMs;
+  }
+
+  #decayed(now: number): number {
+    return this.#load * Math.exp(Math.min(0, this.#loadAt - now) / LOAD_WINDOW_MS);
+  }
+}
+
+/** Keeps one piece of long work within the node's budget. */
+export class Throttle {
+  share: TimeShare;
+  readonly #env: Pick<Env, 'budget' | 'clock' | 'timers'>;
+  readonly #signal: Signal | undefined;
+  readonly #pace: Pace;
+  #resumedAt: number;
+  #owedMs = 0;
+
+  constructor(env: Pick<Env, 'budget' | 'clock' | 'timers'>, share: TimeShare, signal?: Signal) {
+    this.share = share;
+    this.#env = env;
+    this.#signal = signal;
+    this.#pace = paceOf(env);
+    this.#resumedAt = env.clock.monotonic();
+  }
+
+  /** Await it after each step. By default, all the time since the last pause was work. Rejects when the signal is aborted. */
+  async pause(workMs?: number): Promise<void> {
+    if (this.#signal?.aborted) throw this.#signal.reason;
+    const ms = this.pauseMs(workMs);
+    await (ms > 0 ? this.#env.timers.sleep(ms, this.#signal) : this.#pace());
+    this.#resumedAt = this.#env.clock.monotonic();
+  }
+
+  /** The same for a caller that sleeps by itself. Time since the last pause that was not work counts as a pause. */
+  pauseMs(workMs: number = Number.POSITIVE_INFINITY): number {
+    const now = this.#env.clock.monotonic();
+    const elapsedMs = Math.max(0, now - this.#resumedAt);
+    const workedMs = Math.min(workMs, elapsedMs);
+    const costMs = this.#env.budget.charge(this, now, this.share, workedMs);
+    this.#owedMs = Math.max(0, this.#owedMs + costMs - (elapsedMs - workedMs));
+    const ms = this.#owedMs < PAUSE_MS_MIN ? 0 : Math.min(this.#owedMs, PAUSE_MS_MAX);
+    if (ms > 0) this.#owedMs = 0;
+    this.#resumedAt = now + ms;
+    return ms;
+  }
+}
+
+/** Returns the interval after a periodic pass that took `workMs`, so that such passes take about `share` of the time. */
+export function intervalAfter(
+  workMs: number,
+  share: number,
+  msMin: number,
+  msMax: number = Number.POSITIVE_INFINITY,
+): number {
+  return Math.min(msMax, Math.max(msMin, workMs * (1 / share)));
+}

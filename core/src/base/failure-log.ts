@@ -1,0 +1,42 @@
+/** Logs a failure that repeats: when its reason changes, and otherwise once a minute. */
+import { messageOf } from '@holdfast/api/values';
+import { AssertionError } from './assert.ts';
+import type { Clock, Log, LogLevel } from './env.ts';
+
+const REPEAT_MS = 60_000;
+
+export class FailureLog {
+  readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #quietMs: number;
+  #failingSince: number | undefined;
+  #logged: { readonly level: LogLevel; readonly reason: string; readonly at: number } | undefined;
+
+  /** For the first `quietMs`, failures are logged at debug level: a start or an election causes some. */
+  constructor(clock: Clock, log: Log, quietMs = 0) {
+    this.#clock = clock;
+    this.#log = log;
+    this.#quietMs = quietMs;
+  }
+
+  /** Why the last attempt failed. Undefined after a success. */
+  get reason(): string | undefined {
+    return this.#logged?.reason;
+  }
+
+  failed(wanted: LogLevel, message: string, error: unknown): void {
+    const [at, last] = [this.#clock.monotonic(), this.#logged];
+    this.#failingSince ??= at;
+    const level = at - this.#failingSince < this.#quietMs ? 'debug' : wanted;
+    const isBug = [AssertionError, TypeError, RangeError].some((kind) => error instanceof kind);
+    const reason = isBug ? String(error) : messageOf(error);
+    if (reason === last?.reason && level === last.level && at - last.at < REPEAT_MS) return;
+    this.#logged = { level, reason, at };
+    this.#log.write(level, message, { reason });
+  }
+
+  succeeded(): void {
+    this.#failingSince = undefined;
+    this.#logged = undefined;
+  }
+}

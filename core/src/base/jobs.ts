@@ -1,0 +1,160 @@
+/** Named background jobs on a scope. A job outlasts its failures, and its status is in `env.jobs` until the scope ends. */
+import { backoffMs } from '@holdfast/api/retry';
+import { assert } from './assert.ts';
+import type { Env, LogLevel, Signal } from './env.ts';
+import { FailureLog } from './failure-log.ts';
+import { isSealedRefusal } from './refusal.ts';
+import { createScope, type Scope, ScopeEnded } from './scope.ts';
+import { Wakeup } from './wakeup.ts';
+
+export type Job<Result = unknown> = {
+  /** It becomes a metric label, so it holds no IDs or paths. */
+  readonly name: string;
+  /** The log line for a failure. A function may choose it, or handle the failure and return nothing. */
+  readonly failure: FailureLine | ((error: unknown) => FailureLine | undefined);
+  /** See `FailureLog`. */
+  readonly quietMs?: number;
+  run(signal: Signal): Promise<Result>;
+};
+
+type FailureLine = readonly [level: LogLevel, message: string];
+
+/** The backoff after failures. */
+type Retried = { readonly retryMs: readonly [first: number, max: number] };
+
+/** Times are ms since 1970. */
+export type JobStatus = {
+  readonly name: string;
+  running: number;
+  /** Counts the failures since the last success. */
+  failures: number;
+  lastSuccess?: number;
+  lastError?: { readonly time: number; readonly error: unknown };
+};
+
+type JobsEnv = Pick<Env, 'clock' | 'timers' | 'log' | 'jobs'>;
+type State = JobStatus & { readonly log: FailureLog; dueAt: number };
+
+export class Jobs {
+  readonly #env: JobsEnv;
+  readonly #states = new Map<string, State>();
+  readonly #wakeups = new Set<Wakeup>();
+  #scope: Scope | undefined;
+
+  /** Without `scope`, jobs run between `start` and `stop`. */
+  constructor(env: JobsEnv, subsystem?: string, scope?: Scope) {
+    this.#env = subsystem === undefined ? env : { ...env, log: env.log.named(subsystem) };
+    this.#scope = scope;
+  }
+
+  /** `parent` aborts the jobs, and `stop` then waits for them. */
+  start(parent?: Signal): void {
+    assert(this.#scope === undefined, 'jobs stop before they start again');
+    this.#scope = createScope(parent);
+  }
+
+  async stop(): Promise<void> {
+    const scope = this.#scope;
+    this.#scope = undefined;
+    await scope?.end();
+  }
+
+  /** Like the other ways to run a job, it does nothing once the scope has ended. */
+  once(job: Job): void {
+    this.#spawn(job, async (state, signal) => void (await this.#attempt(job, state, signal)));
+  }
+
+  /** Runs `job` after each interval. */
+  every(intervalMs: number, job: Job): void {
+    assert(this.#scope !== undefined, 'a periodic job is added after the start');
+    this.#spawn(job, async (state, signal) => {
+      for (;;) {
+        await this.#env.timers.sleep(intervalMs, signal);
+        await this.#attempt(job, state, signal);
+      }
+    });
+  }
+
+  /** Runs `job` now, and again after the pause that it returns. `wakeup` cuts that pause short. */
+  loop(job: Job<number | 'done'> & Retried, wakeup: Wakeup = new Wakeup(this.#env.timers)): void {
+    this.#spawn(job, async (state, signal) => {
+      this.#wakeups.add(wakeup);
+      for (;;) {
+        const pauseMs = (await this.#attempt(job, state, signal)) ?? retryMsOf(job, state);
+        if (pauseMs === 'done') return;
+        await wakeup.sleep(pauseMs, signal);
+      }
+    });
+  }
+
+  /** Ends the pauses of all loops. One that is running repeats without a pause. */
+  wake(): void {
+    for (const wakeup of this.#wakeups) wakeup.wake();
+  }
+
+  /** Runs `job` once, unless it is running, or in the pause or backoff after its last run. */
+  ifDue(job: Job & Retried & { readonly pauseMs: number }): void {
+    const { clock } = this.#env;
+    this.#spawn(job, async (state, signal) => {
+      if (clock.monotonic() < state.dueAt) return;
+      state.dueAt = Number.POSITIVE_INFINITY;
+      await this.#attempt(job, state, signal);
+      state.dueAt = clock.monotonic() + (state.failures > 0 ? retryMsOf(job, state) : job.pauseMs);
+    });
+  }
+
+  #spawn(job: Job, task: (state: State, signal: Signal) => Promise<void>): void {
+    const scope = this.#scope;
+    if (scope === undefined || scope.signal.aborted) return;
+    const state = this.#states.get(job.name) ?? this.#register(job, scope.signal);
+    scope.run(
+      (signal) => task(state, signal),
+      (error) => state.log.failed('error', `${job.name} stopped after an error`, error),
+    );
+  }
+
+  #register({ name, quietMs }: Job, signal: Signal): State {
+    const { clock, log, jobs } = this.#env;
+    const state = {
+      name,
+      running: 0,
+      failures: 0,
+      dueAt: clock.monotonic(),
+      log: new FailureLog(clock, log, quietMs),
+    };
+    this.#states.set(name, state);
+    jobs.add(state);
+    signal.addEventListener('abort', () => {
+      this.#states.delete(name);
+      this.#wakeups.clear();
+      jobs.delete(state);
+    });
+    return state;
+  }
+
+  /** Resolves with undefined after a failure. */
+  async #attempt<Result>(job: Job<Result>, state: State, signal: Signal): Promise<Result | undefined> {
+    state.running += 1;
+    try {
+      const result = await job.run(signal);
+      state.failures = 0;
+      state.lastSuccess = this.#env.clock.now();
+      state.log.succeeded();
+      return result;
+    } catch (error) {
+      if (signal.aborted && error instanceof ScopeEnded) throw error;
+      state.failures += 1;
+      state.lastError = { time: this.#env.clock.now(), error };
+      const line = typeof job.failure === 'function' ? job.failure(error) : job.failure;
+      const isStopping = signal.aborted || error instanceof ScopeEnded || isSealedRefusal(error);
+      if (line !== undefined) state.log.failed(isStopping ? 'debug' : line[0], line[1], error);
+      return undefined;
+    } finally {
+      state.running -= 1;
+    }
+  }
+}
+
+function retryMsOf({ retryMs }: Retried, { failures }: JobStatus): number {
+  return backoffMs(failures - 1, ...retryMs);
+}

@@ -1,0 +1,40 @@
+/** A wait that another task can cut short. */
+import type { Signal, Timers } from './env.ts';
+import { createScope } from './scope.ts';
+
+export class Wakeup {
+  readonly #timers: Timers;
+  readonly #waiters = new Set<() => void>();
+  #isPending = false;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  wake(): void {
+    this.#isPending = true;
+    for (const check of this.#waiters) check();
+  }
+
+  /** The pause of one loop. A wake-up while the loop works skips its next pause. Rejects when `signal` is aborted. */
+  async sleep(ms: number, signal?: Signal): Promise<void> {
+    if (!this.#isPending) await this.#wait(() => true, ms, signal);
+    this.#isPending = false;
+    if (signal?.aborted) throw signal.reason;
+  }
+
+  /** Resolves when `holds` is true, which each wake-up checks, or after `ms`. Any number of tasks may wait. */
+  async until(holds: () => boolean, ms: number): Promise<void> {
+    if (!holds() && ms > 0) await this.#wait(holds, ms);
+  }
+
+  async #wait(holds: () => boolean, ms: number, signal?: Signal): Promise<void> {
+    const wait = createScope(signal);
+    const check = () => void (holds() && wait.end());
+    this.#waiters.add(check);
+    await this.#timers.sleep(ms, wait.signal).catch(() => undefined);
+    this.#waiters.delete(check);
+    // Ending the scope removes its listener from `signal`.
+    void wait.end();
+  }
+}
