@@ -15,6 +15,7 @@ import type { Asker } from '@holdfast/core/base/crypto';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { MOST, OverShare, type Owner, type Release, Shares } from '@holdfast/core/base/shares';
 import { Turns } from '@holdfast/core/base/turns';
+import { heapLimitsOf } from '../threads/heap-limits.ts';
 import { type CipherOperations, cipherOperations } from './cipher-operations.ts';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
@@ -177,7 +178,13 @@ function freeThread(): Thread | undefined {
 }
 
 function start(): Thread {
-  const worker = new Worker(PROGRAM, { eval: true, name: 'keys', env: {}, argv: [] });
+  const worker = new Worker(PROGRAM, {
+    eval: true,
+    name: 'keys',
+    env: {},
+    argv: [],
+    resourceLimits: heapLimitsOf('helper'),
+  });
   const thread: Thread = { worker, job: undefined, idle: undefined };
   threads.add(thread);
   worker.on('message', ({ value, error }: { value?: unknown; error?: string }) => {

@@ -4,6 +4,7 @@ import { existsSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { type Transferable, Worker } from 'node:worker_threads';
 import { HARDENING_FLAGS } from '../process/hardening.ts';
+import { heapLimitsOf } from './heap-limits.ts';
 
 export const THREAD_NAMES = ['libraries', 'databases', 'hsm', 'requests', 'sums'] as const;
 
@@ -55,7 +56,8 @@ export function openThreadPrograms(): void {
 export function startWorker(name: ThreadName, start?: unknown, transferList: Transferable[] = []): Worker {
   openThreadPrograms();
   const file = files.get(name);
-  const options = { name, workerData: { ...file, start }, transferList };
+  const resourceLimits = heapLimitsOf(name === 'requests' ? name : 'helper');
+  const options = { name, workerData: { ...file, start }, transferList, resourceLimits };
   return file === undefined
     ? new Worker(new URL(`${name}-main.ts`, import.meta.url), options)
     : new Worker(LOADER, { ...options, eval: true });
