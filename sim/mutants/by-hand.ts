@@ -185,7 +185,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'cached-although-changed',
     file: 'storage/barrier/barrier-tx.ts',
-    find: 'if (ledgerTx.unchanged(key)) cache.offer(key, value, reader);',
+    find: 'if (isKept && ledgerTx.unchanged(key)) cache.offer(key, value, reader);',
     replace: 'cache.offer(key, value, reader);',
     breaks: 'a read caches a value that a concurrent commit has replaced',
     profile: 'read-while-written',

@@ -203,6 +203,10 @@ export const REVOKED_PREFIXES_MAX = 128;
 export const AUDIT_TOKENS_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Memory for the plaintext entries that a barrier keeps: 12,000 secrets of 300 bytes with their histories. */
 export const BARRIER_CACHE_BYTES_MAX: number = 24 * 1024 * 1024;
+/** Memory for the listings that it keeps: 100,000 short names. */
+export const LISTING_CACHE_BYTES_MAX: number = 6 * 1024 * 1024;
+/** Memory for what is derived from entries: compiled policies, groups, and the rights of callers. */
+export const DERIVED_CACHE_BYTES_MAX: number = 32 * 1024 * 1024;
 /** Cost of bcrypt for stored passwords (Go's default, about 70 ms). */
 export const PASSWORD_HASH_COST = 10;
 /** Longest password, bytes: bcrypt reads no more. */

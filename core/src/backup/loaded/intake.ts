@@ -146,6 +146,8 @@ function ledgerOver(rows: Rows, head: () => Head): Ledger {
       range: (range) => rows.range(range),
       observe: () => undefined,
       unchanged: () => true,
+      observeAll: () => undefined,
+      allUnchanged: () => true,
     },
     missing,
   );

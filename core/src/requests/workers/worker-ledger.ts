@@ -9,13 +9,14 @@
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import { needsWriter } from '../../base/refusal.ts';
-import type { Entry, Key, Range } from '../../storage/engine/engine.ts';
+import { type Entry, type Key, prefixEnd, type Range } from '../../storage/engine/engine.ts';
 import { type ReadRange, RecentWrites } from '../../storage/ledger/commit/recent-writes.ts';
 import {
   type CommitResult,
   Conflict,
   type Head,
   type LedgerTransaction,
+  type ReadSet,
 } from '../../storage/ledger/ledger.ts';
 import { packWrites, type SessionFacts, type ToWriter } from './calls.ts';
 import type { Change } from './change-ring.ts';
@@ -100,7 +101,7 @@ export class WorkerLedger {
   async validate(transaction: LedgerTransaction): Promise<void> {
     const own = ours(transaction);
     // A shared storage may be ahead of a standby node. The Merkle index reveals that of a value, but not of a listing.
-    if (this.#trailsStorage && own.ranges().length > 0) await this.writer.call('follow');
+    if (this.#trailsStorage && own.hasRanges) await this.writer.call('follow');
     if (!own.conflicts()) return;
     // The change may be in progress, and the next attempt would meet it again.
     await this.writer.call('settled');
@@ -150,9 +151,12 @@ class WorkerTransaction implements LedgerTransaction {
   /** Sequence number at the first read of each key. */
   readonly #reads = new Map<Key, number>();
   readonly #ranges: (ReadRange & { readonly sequence: number })[] = [];
+  readonly #sets: { readonly reads: ReadSet; readonly sequence: number }[] = [];
+  readonly #begunAt: number;
 
   constructor(ledger: WorkerLedger) {
     this.#ledger = ledger;
+    this.#begunAt = ledger.sequence;
   }
 
   async get(key: Key): Promise<Bytes | undefined> {
@@ -163,6 +167,15 @@ class WorkerTransaction implements LedgerTransaction {
 
   observe(key: Key): void {
     if (!this.#reads.has(key)) this.#reads.set(key, this.#ledger.sequence);
+  }
+
+  observeAll(reads: ReadSet): void {
+    this.#sets.push({ reads, sequence: this.#ledger.sequence });
+  }
+
+  allUnchanged(reads: ReadSet): boolean {
+    this.#ledger.follow();
+    return !this.#ledger.recent.changedAmong(reads, this.#begunAt);
   }
 
   unchanged(key: Key): boolean {
@@ -188,17 +201,24 @@ class WorkerTransaction implements LedgerTransaction {
   }
 
   keys(): readonly Key[] {
-    return [...this.#reads.keys()];
+    return [...this.#reads.keys(), ...this.#sets.flatMap(({ reads }) => [...reads.all().keys])];
   }
 
   ranges(): readonly ReadRange[] {
-    return this.#ranges;
+    const folders = this.#sets.flatMap(({ reads }) => [...reads.all().folders]);
+    return [...this.#ranges, ...folders.map((from) => ({ from, to: prefixEnd(from) }))];
+  }
+
+  get hasRanges(): boolean {
+    return this.#ranges.length > 0 || this.#sets.some(({ reads }) => reads.mayBeAhead);
   }
 
   conflicts(): boolean {
     const ledger = this.#ledger;
     ledger.follow();
     for (const [key, sequence] of this.#reads) if (ledger.recent.changed(key, sequence)) return true;
+    for (const { reads, sequence } of this.#sets)
+      if (ledger.recent.changedAmong(reads, sequence)) return true;
     return this.#ranges.some((range) => ledger.recent.changedWithin(range, range.sequence));
   }
 }

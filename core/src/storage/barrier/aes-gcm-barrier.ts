@@ -68,6 +68,11 @@ const ENCRYPTIONS_STEP = 1024;
 const SEALED_AT_ONCE_MAX = 128;
 /** Terms that an epoch skips after a possible loss of records: years of daily rotation without a secondary. */
 const LOST_TERMS_MAX = 999;
+/**
+ * How long a standby node keeps listings. The Merkle index does not reveal a row that one lacks, and the active node's repair of a
+ * shared storage is in no WAL entry.
+ */
+const STANDBY_LISTING_MS_MAX = 60_000;
 
 type Attempt<T> = {
   readonly tx: BarrierTx;
@@ -101,6 +106,7 @@ class AesGcmBarrier implements BarrierControl {
   #encryptions = 0;
   #encryptionsStored = 0;
   #cipherUses = 0;
+  #listingsEndAt = 0;
 
   constructor(ledger: Ledger, env: LedgerEnv, reportEncryption?: () => void) {
     this.ledger = ledger;
@@ -502,6 +508,11 @@ class AesGcmBarrier implements BarrierControl {
 
   readCaughtUp<T>(work: (tx: ReadTx) => Promise<T>): Promise<T> {
     const keyring = () => this.#open();
+    const now = this.#env.clock.monotonic();
+    if (now >= this.#listingsEndAt) {
+      this.#caughtUpCache.forgetListings();
+      this.#listingsEndAt = now + STANDBY_LISTING_MS_MAX;
+    }
     return this.#retry(async () => {
       keyring();
       const ledgerTx = this.ledger.begin();
@@ -518,6 +529,7 @@ class AesGcmBarrier implements BarrierControl {
         tx.end();
         // A conflict replaces the result, or the failure.
         await this.ledger.validate(ledgerTx, true);
+        tx.confirmListings();
       }
     });
   }

@@ -1,6 +1,7 @@
 /** One attempt at a transaction: logical keys and plaintext above, a ledger transaction below. */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import { detached, textsBytes } from '../../base/footprint.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { LARGE_BYTES, paceOf } from '../../base/pace.ts';
@@ -9,13 +10,18 @@ import { slabUtf8 } from '../../base/slab.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
-import type { Cached, EntryCache } from './entry-cache.ts';
+import { Derived, type DerivedCache, ReadsOf } from './derived-cache.ts';
+import type { Cached, DerivedCaches, EntryCache } from './entry-cache.ts';
 import { openEnvelope, type Place, termOf, USE_ENTRY } from './envelope.ts';
 import { keyringFor, type OpenKeyring } from './keyring.ts';
 import { listNames, scanKeys } from './listing.ts';
-import type { Parse, ParsedForm, Tx } from './store.ts';
+import type { Derivation, Parse, ParsedForm, ReadTx, Tx } from './store.ts';
 
 const CLASSED = /^(shared|local|own)\//;
+/** A transaction with more writes uses no derived value, since each write is compared with the value's reads. */
+const COMPARED_WRITES_MAX = 64;
+/** A transaction that needs more of a cache adds no more to it. It would evict what the next one like it needs first. */
+const USED_PART_MAX = 3 / 4;
 
 export type TxParts = {
   readonly ledgerTx: LedgerTransaction;
@@ -37,22 +43,26 @@ export class BarrierTx implements Tx {
   readonly #parts: TxParts;
   /** The last miss of `parsed`. A write reads its entry twice, first to tell a creation from an update. */
   #missed: { readonly key: string; readonly parse: Parse<unknown>; readonly parsed: unknown } | undefined;
+  readonly #derivedCaches: DerivedCaches | undefined;
+  #derivedBytes = 0;
+  #unconfirmed: Derived[] | undefined;
   #cacheHits = 0;
   #ended = false;
 
   constructor(parts: TxParts) {
     this.#parts = parts;
+    this.#derivedCaches = parts.cache.derived();
   }
 
   get isOutsideSet(): boolean {
     return this.#parts.keyring().set === undefined;
   }
 
-  async get(key: string, reader?: Namespace): Promise<Bytes | undefined> {
+  async get(key: string, reader?: Namespace, isKept = true): Promise<Bytes | undefined> {
     this.#assertOpen(key);
     if (this.writes.has(key)) return this.writes.get(key);
     const cached = this.#cached(key);
-    return cached === undefined ? await this.#stored(key, reader) : cached.value?.slice();
+    return cached === undefined ? await this.#stored(key, reader, isKept) : cached.value?.slice();
   }
 
   async parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
@@ -81,7 +91,7 @@ export class BarrierTx implements Tx {
     return cached;
   }
 
-  async #stored(key: string, reader: Namespace | undefined): Promise<Bytes | undefined> {
+  async #stored(key: string, reader: Namespace | undefined, isKept = true): Promise<Bytes | undefined> {
     const { ledgerTx, cache, env } = this.#parts;
     this.reads += 1;
     const begun = env.clock.monotonic();
@@ -89,7 +99,7 @@ export class BarrierTx implements Tx {
     // The ledger has hashed it, and the caller will parse it.
     if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
-    if (ledgerTx.unchanged(key)) cache.offer(key, value, reader);
+    if (isKept && ledgerTx.unchanged(key)) cache.offer(key, value, reader);
     env.metrics.increment('vault.cache.miss');
     env.metrics.sample('vault.barrier.get', env.clock.monotonic() - begun);
     return value;
@@ -115,20 +125,122 @@ export class BarrierTx implements Tx {
   async list(
     prefix: string,
     page?: { readonly after?: string; readonly limit?: number },
+    reader?: Namespace,
+    isKept = true,
   ): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
     const { ledgerTx, env } = this.#parts;
     const begun = env.clock.monotonic();
     this.reads += 2;
-    const names = await listNames((range) => ledgerTx.range(range), prefix, page);
+    const read = () => listNames((range) => ledgerTx.range(range), prefix, page);
+    const form = `list ${page?.limit} ${JSON.stringify(page?.after)}`;
+    const names = await (isKept ? this.#listing(prefix, form, reader, read) : read());
     env.metrics.sample('vault.barrier.list', env.clock.monotonic() - begun);
     return names;
   }
 
-  async scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
+  async scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
     this.reads += 2;
-    return scanKeys((range) => this.#parts.ledgerTx.range(range), prefix, limit, after);
+    const read = () => scanKeys((range) => this.#parts.ledgerTx.range(range), prefix, limit, after);
+    // Later pages belong to a walk over much data.
+    return after === undefined ? this.#listing(prefix, `scan ${limit}`, reader, read) : read();
+  }
+
+  async #listing(
+    prefix: string,
+    form: string,
+    reader: Namespace | undefined,
+    read: () => Promise<readonly string[]>,
+  ): Promise<readonly string[]> {
+    const cache = this.#derivedCaches?.listings;
+    if (cache === undefined || prefix.startsWith('own/')) return await read();
+    // `form` has no line break, so no two listings have the same key.
+    const key = [prefix, form].join('\n');
+    const known = this.#known(cache, key);
+    // This cache holds only listings.
+    if (known !== undefined) return known.value as readonly string[];
+    const names = await read();
+    if (!cache.admits(key)) return names;
+    const listing = new Derived();
+    listing.readFrom(prefix, true);
+    listing.finish(key, names, textsBytes(names));
+    if (!this.#mayKeep(cache, listing)) return names;
+    listing.value = Object.freeze(detached(names));
+    cache.keep(listing, reader);
+    return names;
+  }
+
+  /** `whole` is the value that this one is a part of. */
+  derived<T>(derivation: Derivation<T>, whole?: Derived): Promise<T> | undefined {
+    assert(!this.#ended, 'the transaction has ended');
+    const cache = this.#derivedCaches?.values;
+    if (cache === undefined) return undefined;
+    const known = this.#known(cache, derivation.key);
+    const derived = known ?? new Derived();
+    // Also when it fails, for `whole` may catch the error.
+    whole?.parts.push(derived);
+    // The key names its kind.
+    return known ? Promise.resolve(known.value as T) : this.#compute(cache, derivation, derived);
+  }
+
+  async #compute<T>(cache: DerivedCache, derivation: Derivation<T>, derived: Derived): Promise<T> {
+    const { key, kind, reader } = derivation;
+    const value = await derivation.compute(this.#recording(derivation, derived));
+    derived.finish(key, value, kind.bytesOf(value));
+    if (cache.admits(key) && this.#mayKeep(cache, derived)) cache.keep(derived, reader);
+    return value;
+  }
+
+  #recording<T>({ kind, isOutsideSet }: Derivation<T>, derived: Derived): ReadTx {
+    const isKept = !kind.replacesEntries;
+    const noted = (key: string, isFolder: boolean) => {
+      derived.readFrom(key, isFolder);
+      return key;
+    };
+    return {
+      isOutsideSet,
+      get: (key, reader) => this.get(noted(key, false), reader, isKept),
+      parsed: (key, parse, reader) => this.parsed(noted(key, false), parse, reader),
+      list: (prefix, page, reader) => this.list(noted(prefix, true), page, reader, isKept),
+      scan: (prefix, limit, after, reader) => this.scan(noted(prefix, true), limit, after, reader),
+      derived: (part) => this.derived(part, derived),
+    };
+  }
+
+  /** A hit counts as all the reads that the value was computed from. */
+  #known(cache: DerivedCache, key: string): Derived | undefined {
+    const derived = cache.get(key);
+    if (derived === undefined) return undefined;
+    const reads = new ReadsOf(cache, derived);
+    if (this.#mayHaveWritten(reads)) return undefined;
+    this.#parts.ledgerTx.observeAll(reads);
+    this.reads += 2;
+    this.#cacheHits += 1;
+    this.#derivedBytes += derived.totalBytes;
+    if (derived.mayBeAhead) {
+      this.#unconfirmed ??= [];
+      this.#unconfirmed.push(derived);
+    }
+    return derived;
+  }
+
+  #mayKeep(cache: DerivedCache, derived: Derived): boolean {
+    this.#derivedBytes += derived.bytes;
+    if (this.#derivedBytes > USED_PART_MAX * cache.bytesMax) return false;
+    const reads = new ReadsOf(cache, derived);
+    return !this.#mayHaveWritten(reads) && this.#parts.ledgerTx.allUnchanged(reads);
+  }
+
+  #mayHaveWritten(reads: ReadsOf): boolean {
+    if (this.writes.size > COMPARED_WRITES_MAX) return true;
+    for (const key of this.writes.keys()) if (reads.includes(key)) return true;
+    return false;
+  }
+
+  /** After a standby node's validation, which has followed the storage: the cached listings that it used were not ahead. */
+  confirmListings(): void {
+    for (const derived of this.#unconfirmed ?? []) derived.mayBeAhead = false;
   }
 
   afterCommit(effect: (position: Position) => void): void {

@@ -11,6 +11,8 @@ import { type Owner, ownerOf, Shares } from '../../base/shares.ts';
 const FREE_PART = 1 / 16;
 /** Up to this part nobody displaces the system's entries. */
 const RESERVED_PART = 1 / 4;
+/** An entry goes when it has been the longest unused so many times, so idle tenants do not keep their part. */
+export const SPARED_MAX = 16;
 const OWNERS_MAX = 1024;
 
 /** Mount tables, namespaces, the policies of the root namespace, replication. */
@@ -39,6 +41,12 @@ export class CacheShares extends Shares {
     const owner = ownerOf(reader, folder);
     this.#owners.set(folder, { reader, owner });
     return owner;
+  }
+
+  /** The key of a listing begins with its prefix. Any other value belongs to its namespace. */
+  ownerOfDerived(key: string, reader: Namespace | undefined): Owner {
+    const owner = this.ownerOfKey(key, reader);
+    return owner === SYSTEM && reader !== undefined ? ownerOf(reader, '') : owner;
   }
 
   /** Whether an entry of `holder` stays when `taker` needs room. */

@@ -6,12 +6,17 @@
 
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
-import { BARRIER_CACHE_BYTES_MAX } from '../../base/limits.ts';
+import {
+  BARRIER_CACHE_BYTES_MAX,
+  DERIVED_CACHE_BYTES_MAX,
+  LISTING_CACHE_BYTES_MAX,
+} from '../../base/limits.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import type { Owner } from '../../base/shares.ts';
 import { CacheAdmission } from './cache-admission.ts';
-import { CacheShares } from './cache-shares.ts';
+import { CacheShares, SPARED_MAX } from './cache-shares.ts';
+import { DerivedCache } from './derived-cache.ts';
 import type { Parse, ParsedForm } from './store.ts';
 
 /** Memory of an entry beside its key and value: map, list, array and its buffer. */
@@ -21,8 +26,6 @@ const PARSED_BYTES_PER_BYTE = 2;
 
 /** Until this part of it is used, the cache takes every entry that is read. */
 const OPEN_PART = 1 / 2;
-/** An entry goes when it has been the longest unused so many times, so idle tenants do not keep their part. */
-const SPARED_MAX = 16;
 
 /** The bytes are the cache's own: nobody may change them. An undefined value says that there is no such entry. */
 export type Cached = {
@@ -48,12 +51,15 @@ type Writing = { commits: number; events: number; readonly wanted: boolean };
 /** The beginning of one commit, and the change that it makes itself. */
 const EVENTS_OF_ONE_COMMIT = 2;
 
+export type DerivedCaches = { readonly listings: DerivedCache; readonly values: DerivedCache };
+
 export class EntryCache {
   readonly #entries = new RecentlyUsed<Entry>(Number.POSITIVE_INFINITY);
   readonly #writing = new Map<string, Writing>();
   readonly #bytesMax: number;
   #shares: CacheShares;
   #admission: CacheAdmission | undefined;
+  #derived: DerivedCaches | undefined;
   #enabled = false;
 
   constructor(bytesMax: number = BARRIER_CACHE_BYTES_MAX) {
@@ -63,6 +69,17 @@ export class EntryCache {
 
   get enabled(): boolean {
     return this.#enabled;
+  }
+
+  /** They follow the same changes, and `clear` closes them. Undefined while it is not enabled. */
+  derived(): DerivedCaches | undefined {
+    if (!this.#enabled) return undefined;
+    this.#derived ??= {
+      // Most folders are listed once, such as those of a token that is revoked.
+      listings: new DerivedCache(LISTING_CACHE_BYTES_MAX, 0),
+      values: new DerivedCache(DERIVED_CACHE_BYTES_MAX, OPEN_PART * DERIVED_CACHE_BYTES_MAX),
+    };
+    return this.#derived;
   }
 
   enable(enabled: boolean): void {
@@ -152,6 +169,8 @@ export class EntryCache {
   }
 
   forget(key: string): void {
+    this.#derived?.listings.forget(key);
+    this.#derived?.values.forget(key);
     const writing = this.#writing.get(key);
     const entry = this.#entries.get(key);
     if (entry && writing?.wanted) entry.isStale = true;
@@ -159,7 +178,15 @@ export class EntryCache {
     if (writing !== undefined) writing.events += 1;
   }
 
+  forgetListings(): void {
+    this.#derived?.listings.forgetListings();
+    this.#derived?.values.forgetListings();
+  }
+
   clear(): void {
+    this.#derived?.listings.close();
+    this.#derived?.values.close();
+    this.#derived = undefined;
     this.#entries.clear();
     this.#shares = new CacheShares(this.#bytesMax);
     for (const writing of this.#writing.values()) writing.events = Number.POSITIVE_INFINITY;

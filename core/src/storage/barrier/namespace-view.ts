@@ -111,15 +111,17 @@ class NamespaceTx implements Tx {
   }
 
   list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
-    return this.root.list(storedKey(this.namespace, prefix), page);
+    return this.root.list(storedKey(this.namespace, prefix), page, this.namespace);
   }
 
   async scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
     const stored = storedKey(this.namespace, prefix);
-    if (stored === prefix) return this.root.scan(prefix, limit, after);
+    if (stored === prefix) return this.root.scan(prefix, limit, after, this.namespace);
     if (after !== undefined && !after.startsWith(prefix) && after > prefix) return [];
     const behind = after?.startsWith(prefix) ? stored + after.slice(prefix.length) : undefined;
-    return (await this.root.scan(stored, limit, behind)).map((key) => prefix + key.slice(stored.length));
+    return (await this.root.scan(stored, limit, behind, this.namespace)).map(
+      (key) => prefix + key.slice(stored.length),
+    );
   }
 
   afterCommit(effect: Parameters<Tx['afterCommit']>[0]): void {

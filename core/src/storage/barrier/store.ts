@@ -16,6 +16,25 @@ export type Parse<T> = (bytes: Bytes) => T;
 /** `build` gives what `parse` would make of a written value, at less cost. It is called after the commit, or never. */
 export type ParsedForm<T = unknown> = { readonly parse: Parse<T>; readonly build: () => T };
 
+/** A constant for one type of derived values. */
+export type DerivedKind<T> = {
+  /** One word that no other kind has. */
+  readonly name: string;
+  /** Memory of a value, without the derived values that it refers to. */
+  readonly bytesOf: (value: T) => number;
+  /** Requests need only the value, so the entries and listings that it is read from are not cached for it. */
+  readonly replacesEntries?: boolean;
+};
+
+/** See `derive`. */
+export type Derivation<T> = {
+  readonly key: string;
+  readonly kind: DerivedKind<T>;
+  readonly reader: Namespace | undefined;
+  readonly isOutsideSet: boolean | undefined;
+  readonly compute: (tx: ReadTx) => Promise<T>;
+};
+
 /** Keys begin with their class: `shared/`, `local/` or `own/` (see ledger.ts). */
 export interface ReadTx {
   /** True when this cluster has never been in a performance replication set, which spares reads. Anything else says nothing. */
@@ -31,14 +50,17 @@ export interface ReadTx {
   parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined>;
   /**
    * Names directly below `prefix` (which ends with "/"), sorted, as Vault lists: entries by name, folders
-   * once with a trailing "/". `after` and `limit` page through them.
+   * once with a trailing "/". `after` and `limit` page through them. The result may be shared with other transactions.
    */
   list(
     prefix: string,
     page?: { readonly after?: string; readonly limit?: number },
+    reader?: Namespace,
   ): Promise<readonly string[]>;
   /** All keys below `prefix` in order, whole keys, at most `limit`, beginning after `after`. */
-  scan(prefix: string, limit: number, after?: string): Promise<readonly string[]>;
+  scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]>;
+  /** For `derive`. Undefined without a cache. A wrapper that changes or watches what is read leaves it out. */
+  derived?<T>(derivation: Derivation<T>): Promise<T> | undefined;
 }
 
 export interface Tx extends ReadTx {

@@ -2,9 +2,9 @@
 import type { Bytes } from '../../base/bytes.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Position } from '../ledger/ledger.ts';
-import type { Parse, ParsedForm, Tx } from './store.ts';
+import type { Derivation, Parse, ParsedForm, Tx } from './store.ts';
 
-/** In the order of use, with repetitions. Listings and deletions are not recorded. */
+/** In the order of use, with repetitions. Listings, deletions and the reads of `derive` are not recorded. */
 export type Touched = { readonly read: string[]; readonly written: string[] };
 
 export class TrackedTx implements Tx {
@@ -39,12 +39,16 @@ export class TrackedTx implements Tx {
     this.#tx.delete(key);
   }
 
-  list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
-    return this.#tx.list(prefix, page);
+  list(prefix: string, page?: Parameters<Tx['list']>[1], reader?: Namespace): Promise<readonly string[]> {
+    return this.#tx.list(prefix, page, reader);
   }
 
-  scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
-    return this.#tx.scan(prefix, limit, after);
+  scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]> {
+    return this.#tx.scan(prefix, limit, after, reader);
+  }
+
+  derived<T>(derivation: Derivation<T>): Promise<T> | undefined {
+    return this.#tx.derived?.(derivation);
   }
 
   afterCommit(effect: (position: Position) => void): void {

@@ -101,9 +101,21 @@ export interface LedgerTransaction {
   observe(key: Key): void;
   /** Whether nothing has written `key` since this transaction first read it, nor is about to. */
   unchanged(key: Key): boolean;
+  /** `observe` for many keys. Validating them costs a step for each write since, and none for each of them. */
+  observeAll(reads: ReadSet): void;
+  /** Whether nothing has written any of `reads` since this transaction began, nor is about to. */
+  allUnchanged(reads: ReadSet): boolean;
   range(range: Range): Promise<readonly Entry[]>;
   put(key: Key, value: Bytes): void;
   delete(key: Key): void;
+}
+
+/** The keys, and the prefixes of the listings, that a cached value was computed from. */
+export interface ReadSet {
+  /** A shared storage may have shown one of its listings a commit that this standby node has yet to follow. */
+  readonly mayBeAhead: boolean;
+  includes(key: Key): boolean;
+  all(): { readonly keys: ReadonlySet<Key>; readonly folders: ReadonlySet<Key> };
 }
 
 export type CommitResult = {

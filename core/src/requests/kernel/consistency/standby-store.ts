@@ -4,7 +4,7 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Namespace } from '../../../base/namespace.ts';
 import { NotActive } from '../../../base/refusal.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
-import type { Parse, ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
+import type { Derivation, Parse, ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 
 export function standbyStore(barrier: BarrierControl): Store {
   return {
@@ -38,12 +38,16 @@ class StandbyTx implements Tx {
     return this.#tx.parsed(this.#replicated(key), parse, reader);
   }
 
-  list(prefix: string, page?: Parameters<Tx['list']>[1]): Promise<readonly string[]> {
-    return this.#tx.list(this.#replicated(prefix), page);
+  list(prefix: string, page?: Parameters<Tx['list']>[1], reader?: Namespace): Promise<readonly string[]> {
+    return this.#tx.list(this.#replicated(prefix), page, reader);
   }
 
-  scan(prefix: string, limit: number, after?: string): Promise<readonly string[]> {
-    return this.#tx.scan(this.#replicated(prefix), limit, after);
+  scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]> {
+    return this.#tx.scan(this.#replicated(prefix), limit, after, reader);
+  }
+
+  derived<T>(derivation: Derivation<T>): Promise<T> | undefined {
+    return this.#tx.derived?.(derivation);
   }
 
   put(): never {

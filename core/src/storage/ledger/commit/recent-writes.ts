@@ -80,17 +80,22 @@ export class RecentWrites {
 
   /** Whether a key of `range` may have been written by a commit after number `sequence`. */
   changedWithin(range: ReadRange, sequence: number): boolean {
+    return this.changedAmong({ includes: (key) => isWithin(key, range) }, sequence);
+  }
+
+  /** The same for any set of keys. */
+  changedAmong(reads: { includes(key: Key): boolean }, sequence: number): boolean {
     if (sequence < this.#floor) return true;
     if (
       this.#batches.some(
-        (batch) => batch.sequence > sequence && batch.keys.some((key) => isWithin(key, range)),
+        (batch) => batch.sequence > sequence && batch.keys.some((key) => reads.includes(key)),
       )
     )
       return true;
     for (let at = this.#writes.length - 1; at >= this.#start; at--) {
       const { sequence: written, key } = this.#writes[at] as Written;
       if (written <= sequence) return false;
-      if (isWithin(key, range)) return true;
+      if (reads.includes(key)) return true;
     }
     return false;
   }

@@ -21,7 +21,7 @@ import {
 } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
 import { keyClassOf } from '../layout/rows.ts';
-import { DamagedEntry, type LedgerTransaction } from '../ledger.ts';
+import { DamagedEntry, type LedgerTransaction, type ReadSet } from '../ledger.ts';
 import { find, lookup } from '../merkle/trie.ts';
 import type { StateMachine } from '../state-machine.ts';
 import type { ReadRange } from './recent-writes.ts';
@@ -39,6 +39,8 @@ export class Transaction implements LedgerTransaction {
   /** Sequence number at the first read of each key. */
   readonly #reads = new Map<Key, number>();
   readonly #ranges: (ReadRange & { readonly sequence: number })[] = [];
+  readonly #sets: { readonly reads: ReadSet; readonly sequence: number }[] = [];
+  readonly #begunAt: number;
 
   static of(transaction: LedgerTransaction): Transaction {
     assert(transaction instanceof Transaction, 'the transaction was not begun here');
@@ -47,6 +49,7 @@ export class Transaction implements LedgerTransaction {
 
   constructor(machine: StateMachine) {
     this.machine = machine;
+    this.#begunAt = machine.sequence;
   }
 
   async get(key: Key): Promise<Bytes | undefined> {
@@ -83,6 +86,14 @@ export class Transaction implements LedgerTransaction {
     for (const { from, to } of ranges) this.#ranges.push({ from, to, sequence });
   }
 
+  observeAll(reads: ReadSet): void {
+    this.#sets.push({ reads, sequence: this.machine.sequence });
+  }
+
+  allUnchanged(reads: ReadSet): boolean {
+    return !this.machine.recent.changedAmong(reads, this.#begunAt);
+  }
+
   unchanged(key: Key): boolean {
     const sequence = this.#reads.get(key);
     return sequence !== undefined && !this.machine.recent.changed(key, sequence);
@@ -114,13 +125,14 @@ export class Transaction implements LedgerTransaction {
   }
 
   get hasRanges(): boolean {
-    return this.#ranges.length > 0;
+    return this.#ranges.length > 0 || this.#sets.some(({ reads }) => reads.mayBeAhead);
   }
 
   /** Whether anything that was read may have changed since. */
   conflicts(): boolean {
     const { recent } = this.machine;
     for (const [key, sequence] of this.#reads) if (recent.changed(key, sequence)) return true;
+    for (const { reads, sequence } of this.#sets) if (recent.changedAmong(reads, sequence)) return true;
     return this.#ranges.some((range) => recent.changedWithin(range, range.sequence));
   }
 

@@ -1,0 +1,27 @@
+/** Values that many transactions compute from the same entries (docs/decisions/0126-derived-values.md). */
+import { inNamespace } from './namespace-view.ts';
+import type { DerivedKind, ReadTx } from './store.ts';
+
+/**
+ * The result of `compute`, which the barrier keeps until a commit changes anything that it read. It is shared, and so read-only.
+ *
+ * `compute` depends only on `name`, the namespace, and what it reads through the transaction that it is given: not on the time.
+ * It reads nothing below `own/`, and no key material, since `TrackedTx` does not see its reads. A failure is not kept.
+ */
+export function derive<T>(
+  tx: ReadTx,
+  kind: DerivedKind<T>,
+  name: string,
+  compute: (tx: ReadTx) => Promise<T>,
+): Promise<T> {
+  const { namespace, isOutsideSet } = tx;
+  const place = namespace === undefined ? '' : JSON.stringify([namespace.id, namespace.path]);
+  const derived = inNamespace(tx, undefined).derived?.({
+    key: [kind.name, isOutsideSet ? '' : 'set', place, name].join(' '),
+    kind,
+    reader: namespace,
+    isOutsideSet,
+    compute: (root) => compute(inNamespace(root, namespace)),
+  });
+  return derived ?? compute(tx);
+}
