@@ -28,6 +28,7 @@ const EXHAUSTIVE = [
   'backends/accounts/found-users.test.ts',
   'backends/engines/aws/failover.test.ts',
   'backends/engines/database/failover.test.ts',
+  'backends/engines/identity/large-groups.test.ts',
   'backends/engines/transit/import.test.ts',
   'backends/engines/transit/put-back.test.ts',
   'cluster/election/dr-pair.test.ts',

@@ -213,3 +213,18 @@ test('numbers that a double cannot print back are kept as they were written', ()
 test('errors never repeat the text', () => {
   refused('{"password": hunter2}', 400, /^failed to parse JSON input: malformed at line 1, column 14$/);
 });
+
+test('only the strings in a top-level list of entity IDs pass the limit on values', () => {
+  const limits = { ...JSON_BODY_LIMITS, takesEntityIds: true };
+  const list = (count: number, item = '"a"') => `[${Array(count).fill(item)}]`;
+  const body = `{"member_entity_ids": ${list(200_000)}}`;
+  assert.equal((parse(body, limits) as { member_entity_ids: string[] }).member_entity_ids.length, 200_000);
+  refused(body, 413, /too many/, JSON_BODY_LIMITS);
+  for (const other of [
+    `{"member_entity_ids":${list(200_001)}}`,
+    `{"member_entity_ids":${list(10_001, '{}')}}`,
+    `{"policies":${list(10_001)}}`,
+    `{"metadata":${body}}`,
+  ])
+    refused(other, 413, /too many/, limits);
+});

@@ -15,6 +15,7 @@ import { NOTHING_PASSED, NotText, passedAfter, textOf, textsOf } from '@holdfast
 import type { Bytes } from './bytes.ts';
 import {
   DOCUMENT_MEMBERS_MAX,
+  ENTITY_IDS_MAX,
   JSON_DEPTH_MAX,
   JSON_FREE_FORM_MEMBERS_MAX,
   JSON_FREE_FORM_MEMBERS_OF_ONE_MAX,
@@ -35,7 +36,11 @@ export type JsonLimits = {
   readonly stringMax: number;
   /** `large-integers` keeps only those that a double cannot tell from their neighbours. */
   readonly exactNumbers: boolean | 'large-integers';
+  /** The top-level `ENTITY_ID_FIELDS` may list `ENTITY_IDS_MAX` strings, which count towards no other limit. */
+  readonly takesEntityIds?: boolean;
 };
+
+export const ENTITY_ID_FIELDS: ReadonlySet<string> = new Set(['member_entity_ids', 'entity_ids']);
 
 /** For bodies whose members the endpoint declares. */
 export const JSON_BODY_LIMITS: JsonLimits = {
@@ -183,6 +188,7 @@ class Reader {
   /** What lies before `#source`. */
   #before = NOTHING_PASSED;
   #members = 0;
+  #entityIds = 0;
   /** Where a key stands that its object has already. */
   #repeated: string | undefined;
 
@@ -289,12 +295,16 @@ class Reader {
   }
 
   /** The others: objects, lists and long strings. */
-  *#long(depth: number): Steps<unknown> {
+  *#long(depth: number, key = ''): Steps<unknown> {
     const opening = this.#source[this.#at];
     if (opening === '"') return yield* this.#longString();
     if (depth >= this.#limits.depthMax) throw new Refusal(413, 'JSON body is nested too deep');
     this.#at += 1;
-    return yield* opening === '{' ? this.#object(depth + 1) : this.#list(depth + 1);
+    if (opening === '{') return yield* this.#object(depth + 1);
+    return yield* this.#list(
+      depth + 1,
+      depth === 1 && this.#limits.takesEntityIds && ENTITY_ID_FIELDS.has(key),
+    );
   }
 
   *#object(depth: number): Steps<unknown> {
@@ -310,7 +320,7 @@ class Reader {
       if ((this.#peek() ?? (yield* this.#later())) !== ':') throw this.#malformed();
       this.#at += 1;
       if (this.#peek() === undefined) yield* this.#later();
-      const value = this.#scalar() ?? (yield* this.#long(depth));
+      const value = this.#scalar() ?? (yield* this.#long(depth, key));
       object[key] = value === NULL ? null : value;
       letter = this.#peek() ?? (yield* this.#later());
       if (letter !== ',') break;
@@ -323,11 +333,12 @@ class Reader {
     return object;
   }
 
-  *#list(depth: number): Steps<unknown> {
+  *#list(depth: number, hasEntityIds = false): Steps<unknown> {
     const items: unknown[] = [];
     let letter = this.#peek() ?? (yield* this.#later());
     while (letter !== ']' || items.length > 0) {
-      this.#count(items.length + 1);
+      const isId = hasEntityIds && this.#source[this.#at] === '"' && ++this.#entityIds <= ENTITY_IDS_MAX;
+      if (!isId) this.#count(items.length + 1);
       const value = this.#scalar() ?? (yield* this.#long(depth));
       items.push(value === NULL ? null : value);
       letter = this.#peek() ?? (yield* this.#later());

@@ -183,6 +183,8 @@ export const SHUTDOWN_MS_MAX = 10_000;
 export const UI_FILE_BYTES_MAX: number = 8 * 1024 * 1024;
 /** Most files of the web interface. */
 export const UI_FILES_MAX = 2000;
+/** Most entity IDs in one request. The members of a group share one WAL entry, with 39 bytes each. */
+export const ENTITY_IDS_MAX = 200_000;
 /** Most groups an entity may be in through groups in groups. */
 export const GROUPS_OF_ENTITY_MAX = 1000;
 /** Lengths a password policy may ask for, characters (Vault's bounds). */

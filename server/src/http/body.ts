@@ -179,10 +179,13 @@ const STEP_BYTES: number = 64 * 1024;
 /** Paths whose bodies are declared member by member; all others may hold what is the client's own. */
 const DECLARED = /^(?:sys(?!\/(?:import|audit-hash)\/)|auth|identity)\//;
 const DOCUMENTS: ReadonlySet<string> = new Set(['sys/wrapping/wrap']);
+/** A namespace may come first. */
+const WITH_ENTITY_IDS = /(?:^|\/)(?:identity\/(?:group|entity\/batch-delete)|sys\/import\/group)(?:\/|$)/;
 
 function limitsFor(path: string): JsonLimits {
   if (DOCUMENTS.has(path)) return JSON_DOCUMENT_LIMITS;
-  return DECLARED.test(path) ? JSON_BODY_LIMITS : JSON_FREE_FORM_LIMITS;
+  const limits = DECLARED.test(path) ? JSON_BODY_LIMITS : JSON_FREE_FORM_LIMITS;
+  return WITH_ENTITY_IDS.test(path) ? { ...limits, takesEntityIds: true } : limits;
 }
 
 /**

@@ -11,7 +11,7 @@ import { addTombstone } from '../mounts/tombstones.ts';
 import { policyNames } from '../policy/names.ts';
 import type { TemplateIdentity } from '../policy/template.ts';
 import { type Alias, aliasKeys, type StringMap } from './alias.ts';
-import { type Group, groupsOfEntity, leaveGroups } from './group.ts';
+import { type GroupHead, groupsOfEntity, leaveGroups } from './group.ts';
 import { aliasKey, entityKey, entityNameKey, factorKey, localKey, mergedKey } from './keys.ts';
 import { storeLocalAliases, withLocalAliases } from './local-aliases.ts';
 import { deleteSecrets } from './mfa/secrets.ts';
@@ -214,11 +214,11 @@ export async function policiesOf(tx: ReadTx, entity: Entity): Promise<readonly s
   return allPolicies(entity, [...direct, ...inherited]);
 }
 
-function allPolicies(entity: Entity, groups: readonly Group[]): readonly string[] {
+function allPolicies(entity: Entity, groups: readonly GroupHead[]): readonly string[] {
   return policyNames([...entity.policies, ...groups.flatMap((group) => group.policies)]);
 }
 
-function templateOf(entity: Entity, groups: readonly Group[]): TemplateIdentity {
+function templateOf(entity: Entity, groups: readonly GroupHead[]): TemplateIdentity {
   return {
     entity: {
       id: entity.id,
@@ -236,7 +236,7 @@ function templateOf(entity: Entity, groups: readonly Group[]): TemplateIdentity 
   };
 }
 
-export function templateGroup({ id, name, metadata }: Group): TemplateIdentity['groups'][number] {
+export function templateGroup({ id, name, metadata }: GroupHead): TemplateIdentity['groups'][number] {
   return { id, name, metadata: metadata ?? {} };
 }
 

@@ -6,7 +6,7 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import { policyNames } from '../policy/names.ts';
 import { type IdentityOfToken, templateGroup } from './entity.ts';
 import { GROUPS_FOLDER, type Member, memberFolder, membersFolder } from './foreign-members.ts';
-import { foldersAmong, type Group, getGroup, groupsAbove } from './group.ts';
+import { foldersAmong, type GroupHead, groupHead, groupsAbove } from './group.ts';
 
 /** An identity, and the namespace of its entity. */
 export type Person = IdentityOfToken & { readonly namespace: Namespace | undefined };
@@ -55,10 +55,10 @@ export async function membershipIn(
       throw badRequest(`the entity is in too many groups of ${path || 'the root namespace'}`);
     await pace();
   }
-  const groups = new Map<string, Group>();
+  const groups = new Map<string, GroupHead>();
   const directIds: string[] = [];
   for (const groupId of indexedIds) {
-    const group = await getGroup(tx, groupId);
+    const group = await groupHead(tx, groupId);
     // The index may be left from a filtered namespace that had this path.
     const matching = group?.ancestorMembers?.filter((member) => folders.has(memberFolder(member))) ?? [];
     if (group !== undefined && matching.length > 0) groups.set(groupId, group);
@@ -67,7 +67,7 @@ export async function membershipIn(
   }
   if (groups.size === 0) return undefined;
   for (const groupId of await groupsAbove(tx, [...groups.keys()])) {
-    const group = await getGroup(tx, groupId);
+    const group = await groupHead(tx, groupId);
     if (group !== undefined) groups.set(groupId, group);
     await pace();
   }

@@ -6,6 +6,7 @@
  */
 
 import { EMPTY } from '../../base/bytes.ts';
+import { FETCH_PARALLEL_MAX } from '../../base/limits.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import type { Pace } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -16,6 +17,7 @@ import { featureKey } from '../../storage/ledger/features.ts';
 import { holdsNamespace } from '../mounts/builtin.ts';
 import { inAncestors, inNamespaceById } from '../namespaces/lineage.ts';
 import { eachDescendant, NAMESPACES } from '../namespaces/registry.ts';
+import { idsWithout } from './id-lists.ts';
 import { entityKey, GROUP_SOURCES, groupKey, mergedKey, OPEN_GROUPS } from './keys.ts';
 import { isAnyMode } from './policy-mode.ts';
 
@@ -68,7 +70,7 @@ export async function resolveMembers(
   pace: Pace,
 ): Promise<Members> {
   const hasNamespaces = (await tx.get(featureKey('namespaces'))) !== undefined;
-  const nearest = [tx, ...(await inAncestors(tx)).toReversed()];
+  const nearest = (await inAncestors(tx)).toReversed();
   const searched = inNamespace(tx, (await isAnyMode(tx)) ? undefined : (writer ?? tx).namespace);
   const budget = { left: SEARCH_READS_MAX };
   const foreign: Member[] = [];
@@ -77,25 +79,24 @@ export async function resolveMembers(
     const ids = given[kind];
     if (ids === undefined) foreign.push(...foreignBefore);
     if (ids === undefined || !hasNamespaces) return ids ?? ownBefore;
-    const here = namespaceId(tx.namespace);
-    const homes = new Map([
-      ...ownBefore.map((id) => [id, here] as const),
-      ...foreignBefore.map((member) => [member.id, member.namespaceId] as const),
-    ]);
-    const own: string[] = [];
-    for (const id of new Set(ids)) {
-      const key = KEY_OF[kind](id);
+    const homes = new Map(foreignBefore.map((member) => [member.id, member.namespaceId]));
+    const added = await idsWithout(ids, await idsWithout(ownBefore, [...homes.keys()], pace), pace);
+    const here = await storedAmong(tx, kind, added, pace);
+    const others: string[] = [];
+    for (const id of added) {
+      await pace();
+      if (here.has(id) && !homes.has(id)) continue;
       const home =
         homes.get(id) ??
-        (await firstWith(nearest, key)) ??
+        (await firstWith(nearest, KEY_OF[kind](id))) ??
         (await onlyWith(searched, { kind, id }, budget, pace));
       if (home === undefined)
         throw badRequest(`invalid ${kind === 'group' ? 'member group' : kind} ID "${id}"`);
-      if (home === here) own.push(id);
-      else foreign.push({ namespaceId: home, kind, id });
-      await pace();
+      if (home === namespaceId(tx.namespace)) continue;
+      foreign.push({ namespaceId: home, kind, id });
+      others.push(id);
     }
-    return own;
+    return idsWithout(ids, others, pace);
   };
   const memberEntityIds = await ownOf('entity', before?.memberEntityIds);
   const memberGroupIds = await ownOf('group', before?.memberGroupIds);
@@ -104,6 +105,22 @@ export async function resolveMembers(
       `a group has at most ${FOREIGN_MEMBERS_MAX} members from other namespaces; add a group that contains them`,
     );
   return { memberEntityIds, memberGroupIds, ancestorMembers: foreign.length === 0 ? undefined : foreign };
+}
+
+/** Those of `ids` that the namespace of `tx` has. */
+export async function storedAmong(
+  tx: ReadTx,
+  kind: Member['kind'],
+  ids: readonly string[],
+  pace: Pace,
+): Promise<ReadonlySet<string>> {
+  const stored = new Set<string>();
+  const read = async (id: string) => (await tx.get(KEY_OF[kind](id))) && stored.add(id);
+  for (let at = 0; at < ids.length; at += FETCH_PARALLEL_MAX) {
+    await Promise.all(ids.slice(at, at + FETCH_PARALLEL_MAX).map(read));
+    await pace();
+  }
+  return stored;
 }
 
 /** Whether some get nothing from the group, because they would need the mode `any`. */
@@ -132,13 +149,13 @@ export async function foreignMemberIds(
   return [...ids];
 }
 
-/** Brings the index from the members `before` of a group to those `after`. */
+/** Brings the index from the members `before` of a group to those `after`. Returns the number of writes. */
 export function indexForeignMembers(
   tx: Tx,
   groupId: string,
   before: readonly Member[] = [],
   after: readonly Member[] = [],
-): void {
+): number {
   const keysOf = (members: readonly Member[]) =>
     new Set([
       ...members.map(
@@ -150,8 +167,11 @@ export function indexForeignMembers(
       ...(members.length > 0 ? [OPEN_GROUPS + groupId] : []),
     ]);
   const [stored, wanted] = [keysOf(before), keysOf(after)];
-  for (const key of stored) if (!wanted.has(key)) tx.delete(key);
-  for (const key of wanted) if (!stored.has(key)) tx.put(key, EMPTY);
+  const removed = [...stored].filter((key) => !wanted.has(key));
+  const added = [...wanted].filter((key) => !stored.has(key));
+  for (const key of removed) tx.delete(key);
+  for (const key of added) tx.put(key, EMPTY);
+  return removed.length + added.length;
 }
 
 /** For a namespace that is being deleted: takes one of its groups out of the index. False when none is left. */

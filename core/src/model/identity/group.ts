@@ -1,18 +1,20 @@
 /** Groups of entities and of other groups. Members have the policies of the group and of all groups above it. */
 
+import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
-import { GROUPS_OF_ENTITY_MAX } from '../../base/limits.ts';
+import { GROUPS_OF_ENTITY_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';
-import { badRequest } from '../../base/refusal.ts';
-import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import { getFrozenJson, getJson, parseFrozen, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import { policyNames } from '../policy/names.ts';
-import { indexForeignMembers, type Members } from './foreign-members.ts';
-import { forgetMembers } from './gone-members.ts';
+import { indexForeignMembers, type Members, storedAmong } from './foreign-members.ts';
+import { forgetMembers, hasLeftMembers, refuseEarlyReturn } from './gone-members.ts';
+import { idsWithout } from './id-lists.ts';
 import {
   entityGroupKey,
-  entityKey,
   GROUP_PARENTS,
   groupAliasKey,
   groupFactorKey,
@@ -21,6 +23,14 @@ import {
   groupNameKey,
   groupParentKey,
 } from './keys.ts';
+import {
+  deleteShards,
+  isSharded,
+  readShards,
+  setInShard,
+  withShardedGroups,
+  writeShards,
+} from './member-shards.ts';
 
 /** What an auth method calls an external group. */
 export type GroupAlias = {
@@ -55,15 +65,53 @@ export type Group = {
   readonly alias?: GroupAlias;
 };
 
-/** The group `id`, or undefined. */
-export function getGroup(tx: ReadTx, id: string): Promise<Group | undefined> {
-  return getJson<Group>(tx, groupKey(id));
+/** All that the request of a member needs. */
+export type GroupHead = Omit<Group, 'memberEntityIds' | 'memberGroupIds'>;
+
+/** The entry of a group whose member entities are in shards. It has no list that an older version could take for all of them. */
+export type ShardedGroup = Omit<Group, 'memberEntityIds'> & { readonly shardedCount: number };
+
+/** With it, `saveGroup` may move the member entities into shards, or back. */
+export type Sharding = {
+  readonly useFeature: (feature: Feature) => Promise<void>;
+  /** The transaction takes any number of writes. */
+  readonly isUnbounded?: boolean;
+};
+
+/** Room in a WAL entry for what a request writes beside memberships: the group, its name, a token's use. */
+const OTHER_WRITES_MAX = 8;
+/** Each sharded group costs every entity a read, so one that shrinks to this size gets rows again. */
+const UNSHARDED_MEMBERS_MAX = 1000;
+
+/** IDs have no brackets, and no other field with such a name holds a list. */
+const MEMBER_LISTS = /,"member(?:Entity|Group)Ids":\[[^\]]*\]/g;
+
+/** The group `id` with all its members, or undefined. */
+export async function getGroup(tx: ReadTx, id: string, pace: Pace = UNPACED): Promise<Group | undefined> {
+  const stored = await getJson<Group | ShardedGroup>(tx, groupKey(id));
+  return stored && 'shardedCount' in stored ? withMembers(stored, await readShards(tx, id, pace)) : stored;
+}
+
+export function withMembers(
+  { shardedCount: _, ...rest }: ShardedGroup,
+  memberEntityIds: readonly string[],
+): Group {
+  return { ...rest, memberEntityIds };
+}
+
+/** The group `id`, or undefined. Its member lists are not parsed. */
+export function groupHead(tx: ReadTx, id: string): Promise<GroupHead | undefined> {
+  return tx.parsed(groupKey(id), parseHead);
+}
+
+function parseHead(bytes: Bytes): GroupHead {
+  return parseFrozen(utf8(text(bytes).replace(MEMBER_LISTS, '')));
 }
 
 /** The group called `name`, case ignored, or undefined. */
-export async function groupByName(tx: ReadTx, name: string): Promise<Group | undefined> {
+export async function groupByName(tx: ReadTx, name: string, pace?: Pace): Promise<Group | undefined> {
   const id = await getJson<string>(tx, groupNameKey(name));
-  return id === undefined ? undefined : getGroup(tx, id);
+  return id === undefined ? undefined : getGroup(tx, id, pace);
 }
 
 /** The group that the auth method calls `name`, case ignored, or undefined. */
@@ -137,39 +185,46 @@ export async function saveGroup(
   group: Group,
   before: Group | undefined,
   pace: Pace = UNPACED,
+  sharding?: Sharding,
 ): Promise<void> {
   await pace();
   const policies = policyNames(group.policies);
   if (policies.includes('root')) throw badRequest('policies cannot contain root');
-  const entities = [...new Set(group.memberEntityIds)];
-  const groups = [...new Set(group.memberGroupIds)];
-  await checkMembers(tx, group.id, entities, groups, before, pace);
+  if (before === undefined) await refuseEarlyReturn(tx, group.id);
+  const entities = await changeOf(before?.memberEntityIds ?? [], group.memberEntityIds, pace);
+  const groups = await changeOf(before?.memberGroupIds ?? [], group.memberGroupIds, pace);
+  await checkMembers(tx, group.id, entities.joined, groups.joined, pace);
 
   const nameKey = groupNameKey(group.name);
   const owner = await getJson<string>(tx, nameKey);
   if (owner !== undefined && owner !== group.id) throw badRequest('group name is already in use');
   if (before !== undefined && groupNameKey(before.name) !== nameKey) tx.delete(groupNameKey(before.name));
-  putJson(tx, nameKey, group.id);
+  if (owner === undefined) putJson(tx, nameKey, group.id);
 
   await moveAlias(tx, group, before);
-  await moveMembers(tx, pace, before?.memberEntityIds ?? [], entities, (id) => entityGroupKey(id, group.id));
-  await moveMembers(tx, pace, before?.memberGroupIds ?? [], groups, (id) => groupParentKey(id, group.id));
-  indexForeignMembers(tx, group.id, before?.ancestorMembers, group.ancestorMembers);
-  putJson(tx, groupKey(group.id), {
+  await moveRows(tx, pace, groups, (id) => groupParentKey(id, group.id));
+  const foreignRows = indexForeignMembers(tx, group.id, before?.ancestorMembers, group.ancestorMembers);
+  const saved: Group = {
     ...group,
     policies,
-    memberEntityIds: entities,
-    memberGroupIds: groups,
+    memberEntityIds: entities.after,
+    memberGroupIds: groups.after,
     modifyIndex: (before?.modifyIndex ?? 0) + 1,
-  });
+  };
+  const room = RECORD_OPS_MAX - OTHER_WRITES_MAX - rowsOf(groups) - foreignRows;
+  const store = (await isSharded(tx, group.id)) ? storeSharded : storeUnsharded;
+  await store(tx, saved, { entities, room, pace, sharding });
 }
 
 /** Removes the group from its members, from the groups it is in, and itself. */
 export async function deleteGroup(tx: Tx, group: Group, pace: Pace = UNPACED): Promise<void> {
-  await forgetMembers(tx, group.id, group.memberEntityIds);
+  if (await isSharded(tx, group.id)) await deleteShards(tx, group.id);
+  else await forgetMembers(tx, group.id, group.memberEntityIds);
   indexForeignMembers(tx, group.id, group.ancestorMembers);
   for (const id of group.memberGroupIds) tx.delete(groupParentKey(id, group.id));
-  for (const parent of await groupsOf(tx, await parentIds(tx, group.id))) {
+  for (const parentId of await parentIds(tx, group.id)) {
+    const parent = await getGroup(tx, parentId, pace);
+    if (parent === undefined) continue;
     const memberGroupIds = parent.memberGroupIds.filter((id) => id !== group.id);
     await saveGroup(tx, { ...parent, memberGroupIds }, parent, pace);
   }
@@ -183,12 +238,17 @@ export function parentIds(tx: ReadTx, groupId: string): Promise<readonly string[
   return tx.list(groupParentKey(groupId));
 }
 
+/** Ids of the groups that have the entity itself as a member. Deleted ones may be among them. */
+export async function directGroupIds(tx: ReadTx, entityId: string): Promise<readonly string[]> {
+  return withShardedGroups(tx, entityId, await tx.list(entityGroupKey(entityId)));
+}
+
 /** The groups an entity is in, directly and through groups in groups. */
 export async function groupsOfEntity(
   tx: ReadTx,
   entityId: string,
-): Promise<{ readonly direct: readonly Group[]; readonly inherited: readonly Group[] }> {
-  const directIds = await tx.list(entityGroupKey(entityId));
+): Promise<{ readonly direct: readonly GroupHead[]; readonly inherited: readonly GroupHead[] }> {
+  const directIds = await directGroupIds(tx, entityId);
   const inheritedIds = await groupsAbove(tx, directIds);
   return {
     direct: await groupsOf(tx, directIds),
@@ -198,26 +258,41 @@ export async function groupsOfEntity(
 
 /** Takes a deleted entity out of its groups. */
 export async function leaveGroups(tx: Tx, entityId: string, pace: Pace): Promise<void> {
-  for (const group of await groupsOf(tx, await tx.list(entityGroupKey(entityId)))) {
-    if (group.type === 'external') {
-      leaveExternalGroup(tx, entityId, group.id);
-      continue;
-    }
-    const memberEntityIds = group.memberEntityIds.filter((id) => id !== entityId);
-    await saveGroup(tx, { ...group, memberEntityIds }, group, pace);
-  }
+  for (const id of await directGroupIds(tx, entityId)) await replaceMember(tx, id, { from: entityId }, pace);
 }
 
 /** Puts the entity `to` into every group that `from` is in itself, in its place. */
 export async function inheritMemberships(tx: Tx, from: string, to: string, pace: Pace): Promise<void> {
-  for (const group of await groupsOf(tx, await tx.list(entityGroupKey(from)))) {
-    if (group.type === 'external') {
-      leaveExternalGroup(tx, from, group.id);
-      joinExternalGroup(tx, to, group.id);
-    } else {
-      const memberEntityIds = group.memberEntityIds.map((id) => (id === from ? to : id));
-      await saveGroup(tx, { ...group, memberEntityIds }, group, pace);
+  for (const id of await directGroupIds(tx, from)) await replaceMember(tx, id, { from, to }, pace);
+}
+
+/** Takes the entity `from` out of a group, and puts `to` into it, which must exist. */
+export async function replaceMember(
+  tx: Tx,
+  groupId: string,
+  { from, to }: { readonly from?: string; readonly to?: string },
+  pace: Pace,
+): Promise<void> {
+  await pace();
+  const group = await getJson<Group | ShardedGroup>(tx, groupKey(groupId));
+  if (group === undefined) return;
+  const changed = { ...group, modifyIndex: group.modifyIndex + 1 };
+  if (group.type === 'external') {
+    if (from !== undefined) leaveExternalGroup(tx, from, groupId);
+    if (to !== undefined) joinExternalGroup(tx, to, groupId);
+  } else if ('shardedCount' in group) {
+    let { shardedCount } = group;
+    if (from !== undefined) shardedCount += await setInShard(tx, groupId, from, false);
+    if (to !== undefined) shardedCount += await setInShard(tx, groupId, to, true);
+    putJson(tx, groupKey(groupId), { ...changed, shardedCount });
+  } else {
+    const memberEntityIds = group.memberEntityIds.filter((id) => id !== from);
+    if (from !== undefined) tx.delete(entityGroupKey(from, groupId));
+    if (to !== undefined && !memberEntityIds.includes(to)) {
+      memberEntityIds.push(to);
+      putJson(tx, entityGroupKey(to, groupId), true);
     }
+    putJson(tx, groupKey(groupId), { ...changed, memberEntityIds });
   }
 }
 
@@ -232,14 +307,14 @@ export async function externalGroupChanges(
   const joined = new Set<string>();
   const left: string[] = [];
   for (const name of names) {
-    const id = await getJson<string>(tx, groupFactorKey(mountAccessor, name));
+    const id = await getFrozenJson<string>(tx, groupFactorKey(mountAccessor, name));
     if (id === undefined) continue;
     known.add(name);
     joined.add(id);
   }
   for (const id of await tx.list(entityGroupKey(entityId))) {
     if (joined.delete(id)) continue;
-    const group = await getGroup(tx, id);
+    const group = await groupHead(tx, id);
     if (group?.type !== 'external') continue;
     if (group.alias === undefined || group.alias.mountAccessor === mountAccessor) left.push(id);
   }
@@ -276,16 +351,13 @@ async function moveAlias(tx: Tx, group: Group, before: Group | undefined): Promi
 async function checkMembers(
   tx: ReadTx,
   groupId: string,
-  entities: readonly string[],
-  groups: readonly string[],
-  before: Group | undefined,
+  newEntities: readonly string[],
+  newGroups: readonly string[],
   pace: Pace,
 ): Promise<void> {
-  for (const id of without(entities, before?.memberEntityIds)) {
-    if ((await tx.get(entityKey(id))) === undefined) throw badRequest(`invalid entity ID "${id}"`);
-    await pace();
-  }
-  const newGroups = without(groups, before?.memberGroupIds);
+  const stored = await storedAmong(tx, 'entity', newEntities, pace);
+  if (stored.size < newEntities.length)
+    throw badRequest(`invalid entity ID "${newEntities.find((id) => !stored.has(id))}"`);
   if (newGroups.length === 0) return;
   const above = new Set([groupId, ...(await groupsAbove(tx, [groupId]))]);
   for (const id of newGroups) {
@@ -328,34 +400,101 @@ export async function foldersAmong(
   return names.length > FOLDERS_LISTED_MAX ? undefined : new Set(names.map((name) => name.slice(0, -1)));
 }
 
-async function groupsOf(tx: ReadTx, ids: readonly string[]): Promise<readonly Group[]> {
-  const groups: Group[] = [];
+async function groupsOf(tx: ReadTx, ids: readonly string[]): Promise<readonly GroupHead[]> {
+  const groups: GroupHead[] = [];
   for (const id of ids) {
-    const group = await getGroup(tx, id);
+    const group = await groupHead(tx, id);
     if (group !== undefined) groups.push(group);
   }
   return groups;
 }
 
-async function moveMembers(
+type Change = Readonly<Record<'before' | 'after' | 'joined' | 'left', readonly string[]>>;
+
+type Storing = {
+  readonly entities: Change;
+  /** The rows of member entities that the WAL entry still takes. */
+  readonly room: number;
+  readonly pace: Pace;
+  readonly sharding: Sharding | undefined;
+};
+
+async function changeOf(before: readonly string[], wanted: readonly string[], pace: Pace): Promise<Change> {
+  if (wanted === before) return { before, after: before, joined: [], left: [] };
+  const after = await idsWithout(wanted, [], pace);
+  const joined = await idsWithout(after, before, pace);
+  return { before, after, joined, left: await idsWithout(before, after, pace) };
+}
+
+function rowsOf({ joined, left }: Change): number {
+  return joined.length + left.length;
+}
+
+/** The feature starts only with a write that has no room otherwise. */
+async function storeUnsharded(
+  tx: Tx,
+  group: Group,
+  { entities, room, pace, sharding }: Storing,
+): Promise<void> {
+  const isLarge =
+    (rowsOf(entities) > Math.max(0, room) && !sharding?.isUnbounded) ||
+    (entities.after.length > RECORD_OPS_MAX && (await tx.get(featureKey('large-groups'))) !== undefined);
+  if (sharding === undefined) putJson(tx, groupKey(group.id), group);
+  else if (isLarge || !putIfItFits(tx, group)) {
+    putWithoutEntities(tx, group);
+    await sharding.useFeature('large-groups');
+    await forgetMembers(tx, group.id, entities.before);
+    return writeShards(tx, group.id, entities.after, pace);
+  }
+  await moveRows(tx, pace, entities, (id) => entityGroupKey(id, group.id));
+}
+
+async function storeSharded(
+  tx: Tx,
+  group: Group,
+  { entities, room, pace, sharding }: Storing,
+): Promise<void> {
+  const isSmall = entities.after.length <= UNSHARDED_MEMBERS_MAX && room >= 2 * UNSHARDED_MEMBERS_MAX;
+  if (sharding && isSmall && !(await hasLeftMembers(tx, group.id)) && putIfItFits(tx, group)) {
+    await deleteShards(tx, group.id);
+    return moveRows(tx, pace, { joined: entities.after, left: [] }, (id) => entityGroupKey(id, group.id));
+  }
+  putWithoutEntities(tx, group);
+  if (rowsOf(entities) > 0) await writeShards(tx, group.id, entities.after, pace);
+}
+
+/** Only the transaction knows `max_entry_size`. */
+function putIfItFits(tx: Tx, group: Group): boolean {
+  try {
+    putJson(tx, groupKey(group.id), group);
+    return true;
+  } catch (failure) {
+    if (failure instanceof Refusal && failure.status === 413) return false;
+    throw failure;
+  }
+}
+
+function putWithoutEntities(tx: Tx, { memberEntityIds, ...rest }: Group): void {
+  putJson(tx, groupKey(rest.id), { ...rest, shardedCount: memberEntityIds.length } satisfies ShardedGroup);
+}
+
+async function moveRows(
   tx: Tx,
   pace: Pace,
-  before: readonly string[],
-  after: readonly string[],
+  { joined, left }: Pick<Change, 'joined' | 'left'>,
   keyOf: (id: string) => string,
 ): Promise<void> {
-  for (const id of without(before, after)) {
+  for (const id of left) {
     tx.delete(keyOf(id));
     await pace();
   }
-  for (const id of without(after, before)) {
+  for (const id of joined) {
     putJson(tx, keyOf(id), true);
     await pace();
   }
 }
 
-/** By a set, for a group may have thousands of members. */
-function without(ids: readonly string[], others: readonly string[] = []): readonly string[] {
+function without(ids: readonly string[], others: readonly string[]): readonly string[] {
   const known = new Set(others);
   return ids.filter((id) => !known.has(id));
 }

@@ -9,7 +9,9 @@
  *   group/<id>, group-name/<name>  the same for groups
  *   entity-group/<entity>/<group>  membership, written with the group
  *   group-member/<group>/<entity>  the same for external groups, which logins join by thousands without a common entry
- *   gone-group/<group>             members of a deleted group that are still to be removed
+ *   group-shard/<group>/<0..255>   the member entities of a large internal group, which have no rows (member-shards.ts)
+ *   sharded-groups                 the IDs of those groups
+ *   gone-group/<group>             members of a deleted or newly sharded group whose rows are still to be removed
  *   group-alias/<id>               the id of the group that the alias belongs to
  *   group-factor/<accessor>/<name> likewise, by mount and by what the auth method calls the group
  *   group-parent/<group>/<parent>  membership of groups in groups
@@ -51,6 +53,9 @@ export const GROUP_MEMBERS = `${ROOT}group-member/`;
 /** With no entity it is the prefix of all members of the external group. */
 export const groupMemberKey = (groupId: string, entityId = ''): string =>
   `${GROUP_MEMBERS}${groupId}/${entityId}`;
+export const GROUP_SHARDS = `${ROOT}group-shard/`;
+export const groupShardKey = (groupId: string, shard: number): string => `${GROUP_SHARDS}${groupId}/${shard}`;
+export const SHARDED_GROUPS = `${ROOT}sharded-groups`;
 export const GONE_GROUPS = `${ROOT}gone-group/`;
 export const goneGroupKey = (id: string): string => `${GONE_GROUPS}${id}`;
 export const GROUP_ALIASES = `${ROOT}group-alias/`;

@@ -10,6 +10,7 @@ export type Feature =
   | 'adopted-recovery-keys'
   | 'group-aliases-local'
   | 'group-policy-any'
+  | 'large-groups'
   | 'lease-count-quotas'
   | 'local-auto-failover'
   | 'local-imported-tokens'
@@ -28,6 +29,7 @@ export const FEATURES: readonly Feature[] = [
   'adopted-recovery-keys',
   'group-aliases-local',
   'group-policy-any',
+  'large-groups',
   'lease-count-quotas',
   'local-auto-failover',
   'local-imported-tokens',

@@ -10,7 +10,7 @@ import {
 } from '@holdfast/api/endpoints/identity';
 import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { badRequest } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import {
   deleteEntity,
   type Entity,
@@ -78,13 +78,22 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
     },
     reach: async (ids, { env, writeAll, signal }) => {
       const pace = paceOf(env);
-      for (let at = 0; at < ids.length && !signal.aborted; at += DELETED_AT_ONCE_MAX) {
-        await writeAll(async (tx) => {
-          for (const id of ids.slice(at, at + DELETED_AT_ONCE_MAX)) {
-            await remove(env, tx, await getEntity(tx, id));
-            await pace();
-          }
-        });
+      let count = DELETED_AT_ONCE_MAX;
+      for (let at = 0; at < ids.length && !signal.aborted; ) {
+        const batch = ids.slice(at, at + count);
+        try {
+          await writeAll(async (tx) => {
+            for (const id of batch) {
+              await remove(env, tx, await getEntity(tx, id));
+              await pace();
+            }
+          });
+          at += batch.length;
+        } catch (failure) {
+          // Their aliases and memberships are too many for one WAL entry.
+          if (!(failure instanceof Refusal && failure.status === 413) || batch.length === 1) throw failure;
+          count = Math.ceil(batch.length / 2);
+        }
       }
     },
     handle: async () => NO_CONTENT,

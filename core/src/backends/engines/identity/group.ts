@@ -16,6 +16,7 @@ import {
   type Group,
   getGroup,
   groupByName,
+  groupHead,
   groupsAbove,
   newGroup,
   saveGroup,
@@ -30,45 +31,49 @@ import { checkedMetadata } from './metadata.ts';
 import { checkedId, checkedName } from './name.ts';
 import { groupInfo, shownGroup } from './shown.ts';
 
-type Call = Pick<Context, 'tx' | 'env' | 'caller'>;
+type Call = Pick<Context, 'tx' | 'env' | 'caller' | 'useFeature'>;
 
 const IDLE_MEMBERS =
   'Members from outside this namespace and its ancestors get the policies of this group only while group_policy_application_mode is "any".';
 
 export const groupRoute = route(identityGroup, {
   update: async (call) => {
-    const { tx, fields } = call;
+    const { tx, env, fields } = call;
     if (fields.id !== undefined && fields.id !== '') return changeById(call, fields.id, fields);
-    const named = fields.name ? await groupByName(tx, fields.name) : undefined;
+    const named = fields.name ? await groupByName(tx, fields.name, paceOf(env)) : undefined;
     return save(call, named, fields);
   },
 });
 
 export const groupIdsRoute = route(identityGroupIds, {
   list: listed(GROUPS, async (tx, id, pace) => {
-    const group = await getGroup(tx, id);
+    const group = await getGroup(tx, id, pace);
     return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group, pace) }];
   }),
 });
 
 export const groupNamesRoute = route(identityGroupNames, {
   list: listed(GROUPS, async (tx, id) => {
-    const group = await getGroup(tx, id);
+    const group = await groupHead(tx, id);
     return group === undefined ? [] : [{ key: group.name }];
   }),
 });
 
 export const groupIdRoute = route(identityGroupId, {
-  read: async ({ tx, env, fields }) => show(tx, env, await getGroup(tx, fields.id)),
+  read: async ({ tx, env, fields }) => show(tx, env, await getGroup(tx, fields.id, paceOf(env))),
   update: (call) => changeById(call, call.fields.id, call.fields),
-  delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id)),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id, paceOf(env))),
 });
 
 export const groupNameRoute = route(identityGroupName, {
-  read: async ({ tx, env, fields }) => show(tx, env, await groupByName(tx, fields.name)),
+  read: async ({ tx, env, fields }) => show(tx, env, await groupByName(tx, fields.name, paceOf(env))),
   update: async (call) =>
-    save(call, checkedId(await groupByName(call.tx, call.fields.name), call.fields.id), call.fields),
-  delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name)),
+    save(
+      call,
+      checkedId(await groupByName(call.tx, call.fields.name, paceOf(call.env)), call.fields.id),
+      call.fields,
+    ),
+  delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name, paceOf(env))),
 });
 
 type Given = {
@@ -81,13 +86,17 @@ type Given = {
 };
 
 async function changeById(call: Call, id: string, given: Given): Promise<Response> {
-  const before = await getGroup(call.tx, id);
+  const before = await getGroup(call.tx, id, paceOf(call.env));
   if (before === undefined) throw badRequest('invalid group ID');
   return save(call, before, given);
 }
 
 /** Makes a group, which is told, or changes the one given, which is not. */
-async function save({ tx, env, caller }: Call, before: Group | undefined, given: Given): Promise<Response> {
+async function save(
+  { tx, env, caller, useFeature }: Call,
+  before: Group | undefined,
+  given: Given,
+): Promise<Response> {
   const base = before ?? newGroup(env);
   const type = groupType(given.type, before);
   if (type === 'external') {
@@ -106,7 +115,7 @@ async function save({ tx, env, caller }: Call, before: Group | undefined, given:
     ...(await resolveMembers(tx, members, before, caller?.token, paceOf(env))),
     lastUpdateTime: env.clock.now(),
   };
-  await saveGroup(tx, group, before, paceOf(env));
+  await saveGroup(tx, group, before, paceOf(env), { useFeature });
   const response = before === undefined ? { data: { id: group.id, name: group.name } } : NO_CONTENT;
   return (await hasIdleMembers(tx, group))
     ? { ...response, status: 200, warnings: [IDLE_MEMBERS] }

@@ -22,8 +22,8 @@ export const lookupEntityRoute = route(identityLookupEntity, {
 export const lookupGroupRoute = route(identityLookupGroup, {
   update: async ({ tx, env, fields }) => {
     const group = await found(criterion(fields), {
-      id: (id) => getGroup(tx, id),
-      name: (name) => groupByName(tx, name),
+      id: (id) => getGroup(tx, id, paceOf(env)),
+      name: (name) => groupByName(tx, name, paceOf(env)),
       aliasId: (id) => groupByAliasId(tx, id),
       factors: (accessor, name) => groupByFactors(tx, accessor, name),
     });

@@ -14,6 +14,7 @@ import {
   parentIds,
 } from '../../../model/identity/group.ts';
 import { foreignParents, type Survey, surveyMemberships } from '../../../model/identity/group-survey.ts';
+import { sortedIds } from '../../../model/identity/id-lists.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
@@ -24,7 +25,7 @@ const INCOMPLETE =
 
 /** Go has no value for these while they are empty, and clients of Vault have seen `null` ever since. */
 function orNull<T extends object | null>(value: T): T | null {
-  return value !== null && Object.keys(value).length === 0 ? null : value;
+  return value !== null && (Array.isArray(value) ? value : Object.keys(value)).length === 0 ? null : value;
 }
 
 export type Mounts = ReadonlyMap<string, MountEntry>;
@@ -119,7 +120,7 @@ export async function shownGroup(tx: ReadTx, group: Group, pace: Pace): Promise<
     creation_time: rfc3339(group.creationTime),
     id: group.id,
     last_update_time: rfc3339(group.lastUpdateTime),
-    member_entity_ids: orNull((await allEntityIds(tx, group)).toSorted()),
+    member_entity_ids: orNull(await sortedIds(await allEntityIds(tx, group), pace)),
     member_group_ids: orNull(
       [...group.memberGroupIds, ...(await foreignMemberIds(tx, group, 'group'))].sort(),
     ),

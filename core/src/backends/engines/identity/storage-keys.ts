@@ -7,6 +7,7 @@ import {
   GROUP_ALIASES,
   GROUP_MEMBERS,
   GROUP_PARENTS,
+  GROUP_SHARDS,
   GROUP_SOURCES,
   GROUPS,
   LOCAL_ENTITIES,
@@ -14,6 +15,7 @@ import {
   localKey,
   OPEN_GROUPS,
   ROOT,
+  SHARDED_GROUPS,
 } from '../../../model/identity/keys.ts';
 import { ENFORCEMENTS } from '../../../model/identity/mfa/enforcements.ts';
 import { METHODS } from '../../../model/identity/mfa/methods.ts';
@@ -45,6 +47,8 @@ export const identityKeys: KeyTable = keyTable([
 
   { keys: GROUPS, class: 'grant', putBack: 'kernel' },
   { keys: GROUP_MEMBERS, class: 'grant', putBack: 'kernel' },
+  { keys: GROUP_SHARDS, class: 'grant', putBack: 'kernel' },
+  { keys: SHARDED_GROUPS, class: 'index', path: 'group' },
   { keys: `${ROOT}group-name/`, class: 'index', path: 'group' },
   { keys: GROUP_ALIASES, class: 'index', path: 'group' },
   { keys: `${ROOT}group-factor/`, class: 'index', path: 'group' },

@@ -4,7 +4,7 @@
  */
 import type { Decoded } from '@holdfast/api/protobuf';
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
-import { paceOf } from '../../../base/pace.ts';
+import { mapInTurns, paceOf } from '../../../base/pace.ts';
 import type { Member } from '../../../model/identity/foreign-members.ts';
 import {
   type Group,
@@ -64,7 +64,7 @@ async function convertGroup(item: Item, stored: Decoded<typeof GROUP>): Promise<
   if (type === 'external') {
     if (foreign.length > 0)
       throw new Unconvertible('an external group cannot have members from other namespaces');
-    for (const id of own) joinExternalGroup(item.tx, id, group.id);
+    await mapInTurns(own, paceOf(item.env), (id) => joinExternalGroup(item.tx, id, group.id));
   }
   await save(item, group, {
     ...(alias && { alias }),
@@ -113,7 +113,7 @@ async function nestBucket(item: Item): Promise<void> {
   }
   for (const [parentId, ids] of children) {
     const home = await homeOf(item, parentId, groupKey(idOf(parentId)));
-    const parent = home && (await getGroup(home.tx, parentId));
+    const parent = home && (await getGroup(home.tx, parentId, paceOf(item.env)));
     if (home === undefined || parent === undefined) continue;
     if (home === item) {
       await save(home, parent, { memberGroupIds: [...parent.memberGroupIds, ...ids].sort() });
@@ -141,11 +141,12 @@ async function admitForeign(item: Item, groupId: string, home: Item): Promise<st
 }
 
 /** `saveGroup` counts a change, and a conversion is none. */
-function save({ tx, env }: Item, before: Group, added: Partial<Group>): Promise<void> {
+function save({ tx, env, useFeature }: Item, before: Group, added: Partial<Group>): Promise<void> {
   return saveGroup(
     tx,
     { ...before, ...added },
     { ...before, modifyIndex: before.modifyIndex - 1 },
     paceOf(env),
+    { useFeature, isUnbounded: true },
   );
 }

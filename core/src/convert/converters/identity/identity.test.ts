@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Schema } from '@holdfast/api/protobuf';
 import { type Encodable, encode } from '../../../../../server/src/libraries/protobuf.ts';
 import { constraintsOf } from '../../../backends/engines/identity/mfa/constraints.ts';
+import { testEnv } from '../../../base/testing/env.ts';
 import { converted } from '../../../testing/convert/converted.ts';
 import { type TestMount, TestSource } from '../../../testing/convert/source.ts';
 import { BUCKET, ENFORCEMENT, ENTITY, GROUP, MFA_METHOD } from './messages.ts';
@@ -185,4 +186,16 @@ test('the open defaults of the OIDC provider never replace what is excluded', as
   assert.deepEqual((await call('read', 'identity/oidc/provider/default')).at('data.allowed_client_ids'), []);
   const { blockers } = await converted(t, source, { exclude: ['identity/oidc/key/default'] });
   assert.match(blockers.join(), /^identity\/oidc\/client\/app: its key/);
+});
+
+test('a group whose members exceed one entry arrives whole, with its member groups', async (t) => {
+  const source = new TestSource();
+  const entityIds = Array.from({ length: 80 }, (_, i) => String(i).padStart(120, '0'));
+  putEntities(source.identity, ...entityIds.map((id) => ({ id })));
+  putGroups(source.identity, { id: 'all', entityIds }, { id: 'ops', parentIds: ['all'] });
+  const { call } = await converted(t, source, { env: Object.assign(testEnv(), { entryBytesMax: 8192 }) });
+  const all = await call('read', 'identity/group/id/all');
+  assert.deepEqual([all.at('data.member_entity_ids'), all.at('data.member_group_ids')], [entityIds, ['ops']]);
+  assert.deepEqual((await call('read', `identity/entity/id/${entityIds[7]}`)).at('data.group_ids'), ['all']);
+  assert.ok((await call('read', 'sys/features')).at('data.in_use.large-groups'));
 });

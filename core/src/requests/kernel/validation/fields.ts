@@ -11,12 +11,13 @@ import { isObject, parseBool } from '@holdfast/api/values';
 import { utf8 } from '../../../base/bytes.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import {
+  ENTITY_ID_FIELDS,
   exactNumberText,
   JSON_BODY_LIMITS,
   JSON_DOCUMENT_LIMITS,
   parseJsonBody,
 } from '../../../base/json.ts';
-import { JSON_KEYS_MAX } from '../../../base/limits.ts';
+import { ENTITY_IDS_MAX, JSON_KEYS_MAX } from '../../../base/limits.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { suggestion } from '../../../base/suggest.ts';
 import { parseDuration } from '../../../base/time.ts';
@@ -65,10 +66,10 @@ function convertBool(value: unknown): boolean | typeof WRONG {
   return value === '' ? false : (parseBool(value) ?? WRONG);
 }
 
-function convertList(value: unknown): readonly string[] | typeof WRONG {
+function convertList(value: unknown, partsMax = JSON_KEYS_MAX): readonly string[] | typeof WRONG {
   if (typeof value === 'string') {
-    const parts = value === '' ? [] : value.split(',', JSON_KEYS_MAX + 1);
-    if (parts.length > JSON_KEYS_MAX) throw new Refusal(413, 'JSON body has too many fields');
+    const parts = value === '' ? [] : value.split(',', partsMax + 1);
+    if (parts.length > partsMax) throw new Refusal(413, 'JSON body has too many fields');
     return parts.map((part) => part.trim());
   }
   if (isObject(value) && Object.keys(value).length === 0) return [];
@@ -141,7 +142,10 @@ function parsedObjects(name: string, field: Field, value: unknown): unknown {
 function convert(name: string, field: Field, given: unknown): unknown {
   const value = parsedObjects(name, field, given);
   const isOneEntry = field.whole && typeof value === 'string' && value !== '';
-  const converted = CONVERT[field.type](isOneEntry ? [value] : value);
+  const converted =
+    field.type === 'list' && ENTITY_ID_FIELDS.has(name)
+      ? convertList(value, ENTITY_IDS_MAX)
+      : CONVERT[field.type](isOneEntry ? [value] : value);
   if (converted === WRONG) {
     const got = Array.isArray(value) ? 'list' : value === null ? 'null' : typeof value;
     const why =

@@ -14,6 +14,8 @@ import {
   memberEntityIds,
   saveGroup,
 } from '../../../model/identity/group.ts';
+import { idsWithout } from '../../../model/identity/id-lists.ts';
+import { isSharded } from '../../../model/identity/member-shards.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -27,19 +29,20 @@ export const groupRoute = withSubject(
     async update({ tx, env, fields, caller, useFeature }) {
       const identity = identityOf(fields);
       const type = fields.type === 'external' ? 'external' : 'internal';
-      const before = await getGroup(tx, identity.id);
+      const pace = paceOf(env);
+      const before = await getGroup(tx, identity.id, pace);
       if (before !== undefined && before.type !== type) throw badRequest('group type cannot be changed');
-      const present = new Set(before && (await memberEntityIds(tx, before)));
+      const present = before ? await memberEntityIds(tx, before) : [];
       const given = { entity: fields.member_entity_ids ?? [], group: fields.member_group_ids ?? [] };
-      const resolved = await resolveMembers(tx, given, before, caller?.token, paceOf(env));
+      const resolved = await resolveMembers(tx, given, before, caller?.token, pace);
       if (type === 'external' && resolved.ancestorMembers)
         throw badRequest('an external group has no members from other namespaces');
-      const wanted = new Set(resolved.memberEntityIds);
-      const differing = [...new Set([...present, ...wanted])].filter(
-        (id) => present.has(id) !== wanted.has(id),
-      );
-      const moved = new Set(differing.slice(0, MOVED_MAX));
-      const members = [...new Set([...wanted, ...present])].filter((id) => present.has(id) !== moved.has(id));
+      const extra = await idsWithout(present, resolved.memberEntityIds, pace);
+      const missing = await idsWithout(resolved.memberEntityIds, present, pace);
+      const differing = extra.length + missing.length;
+      const moved = (await isSharded(tx, identity.id)) ? differing : Math.min(differing, MOVED_MAX);
+      const left = extra.slice(0, moved);
+      const joined = missing.slice(0, moved - left.length);
       const aliases =
         type === 'external' && fields.alias?.['id'] !== undefined ? [aliasOf(fields.alias)] : [];
       const [alias] = await withLocalFlags(tx, aliases);
@@ -50,13 +53,13 @@ export const groupRoute = withSubject(
         metadata: fields.metadata ?? null,
         policies: fields.policies ?? [],
         ...resolved,
-        memberEntityIds: type === 'internal' ? members : [],
+        memberEntityIds: type === 'internal' ? await idsWithout(present.concat(joined), left, pace) : [],
         modifyIndex: 0,
         ...(alias && { alias }),
       };
-      await saveGroup(tx, group, before, paceOf(env));
-      if (type === 'external') await moveExternal(tx, group.id, moved, present, paceOf(env));
-      return { data: { complete: differing.length === moved.size } };
+      await saveGroup(tx, group, before, pace, { useFeature });
+      if (type === 'external') await moveExternal(tx, group.id, left, joined, pace);
+      return { data: { complete: differing === moved } };
     },
   }),
   ({ tx, fields }: SystemContext<typeof sysImportGroup>) =>
@@ -66,13 +69,13 @@ export const groupRoute = withSubject(
 async function moveExternal(
   tx: Tx,
   groupId: string,
-  moved: ReadonlySet<string>,
-  present: ReadonlySet<string>,
+  left: readonly string[],
+  joined: readonly string[],
   pace: Pace,
 ): Promise<void> {
-  for (const id of moved) {
-    if (present.has(id)) leaveExternalGroup(tx, id, groupId);
-    else if (await getEntity(tx, id)) joinExternalGroup(tx, id, groupId);
+  for (const id of left) leaveExternalGroup(tx, id, groupId);
+  for (const id of joined) {
+    if (await getEntity(tx, id)) joinExternalGroup(tx, id, groupId);
     else throw badRequest(`invalid entity ID "${id}"`);
     await pace();
   }

@@ -5,8 +5,8 @@
 
 import { lastMfaSecret, wasDisabledLater } from '../../../backends/engines/identity/recovery.ts';
 import { sameJson } from '../../../base/json.ts';
-import { paceOf } from '../../../base/pace.ts';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { type Pace, paceOf } from '../../../base/pace.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import type { Alias } from '../../../model/identity/alias.ts';
 import {
   type Entity,
@@ -16,16 +16,21 @@ import {
   entityOfToken,
   getEntity,
 } from '../../../model/identity/entity.ts';
+import { refuseEarlyReturn } from '../../../model/identity/gone-members.ts';
 import {
+  directGroupIds,
   type Group,
   getGroup,
   groupByAliasId,
   groupByFactors,
   groupByName,
+  groupHead,
   parentIds,
+  replaceMember,
   saveGroup,
 } from '../../../model/identity/group.ts';
-import { entityGroupKey, entityKey, goneGroupKey, groupKey } from '../../../model/identity/keys.ts';
+import { sortedIds } from '../../../model/identity/id-lists.ts';
+import { entityKey, groupKey } from '../../../model/identity/keys.ts';
 import { METHODS } from '../../../model/identity/mfa/methods.ts';
 import { secretKey } from '../../../model/identity/mfa/secrets.ts';
 import {
@@ -43,7 +48,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
 import { absorb, isOfLogin, nameOfEntity } from '../replication/put-back/of-identity.ts';
 
-type Lookup<T> = (tx: ReadTx, name: string) => Promise<T | undefined>;
+type Lookup<T> = (tx: ReadTx, name: string, pace: Pace) => Promise<T | undefined>;
 type MemberList = 'memberEntityIds' | 'memberGroupIds';
 
 const ALIAS_IS_TAKEN = 'The alias was replaced, or belongs to somebody else now.';
@@ -68,9 +73,10 @@ function byIdOrName<T extends Entity | Group>(
     needsLater: true,
     async plan(at, from, to) {
       mustBeInPlace(from, to, 'it returns with its ID');
-      const past = await lookup(at.past.view, from);
+      const pace = paceOf(at.env);
+      const past = await lookup(at.past.view, from, pace);
       if (past === undefined) return undefined;
-      const [here, namesake] = [await byId(at.tx, past.id), await byName(at.tx, past.name)];
+      const [here, namesake] = [await byId(at.tx, past.id, pace), await byName(at.tx, past.name, pace)];
       if (namesake !== undefined && namesake.id !== past.id)
         throw badRequest(`another ${kind} has the name ${quoted(past.name)} now: rename or delete it first`);
       // A policy on the former name does not cover it any more.
@@ -104,7 +110,7 @@ async function planEntity(at: Recovering, past: Entity, here: Entity | undefined
       here || later.isKnown ? '' : ' So do the MFA secrets of the snapshot: later changes are unknown.';
     remarks.push({ effect: 'regains', reason: `${name} ${what}.${secrets}` });
   }
-  const groupIds = await at.past.view.list(entityGroupKey(past.id));
+  const groupIds = await directGroupIds(at.past.view, past.id);
   const join = await rejoining(
     at,
     { id: past.id, name, isDeleted: !here },
@@ -218,10 +224,12 @@ async function rejoining(
   const { tx, rights } = at;
   const pace = paceOf(at.env);
   const joined: string[] = [];
+  const present =
+    groupIds.length === 0 ? [] : await (list === 'memberGroupIds' ? parentIds : directGroupIds)(tx, id);
   for (const groupId of groupIds) {
     await pace();
-    const group = await getGroup(tx, groupId);
-    if (group?.type === 'external' || group?.[list].includes(id)) continue;
+    const group = await groupHead(tx, groupId);
+    if (group?.type === 'external' || (group && present.includes(groupId))) continue;
     const path = `group/id/${groupId}`;
     const remark = (effect: Remark['effect'], reason: string) =>
       remarks.push({ path, kind: 'group', effect, reason });
@@ -235,7 +243,11 @@ async function rejoining(
   }
   return async () => {
     for (const groupId of joined) {
-      const group = await getGroup(tx, groupId);
+      if (list === 'memberEntityIds') {
+        await replaceMember(tx, groupId, { to: id }, pace);
+        continue;
+      }
+      const group = await getGroup(tx, groupId, pace);
       if (group !== undefined) await saveGroup(tx, { ...group, [list]: [...group[list], id] }, group, pace);
     }
   };
@@ -248,8 +260,8 @@ async function planGroup(
   here: Group | undefined,
 ): Promise<RecoveryPlan> {
   const { tx, env } = at;
-  if ((await tx.get(goneGroupKey(past.id))) !== undefined)
-    throw new Refusal(409, 'the members of the deleted group are still being removed; try again');
+  const pace = paceOf(env);
+  if (here === undefined) await refuseEarlyReturn(tx, past.id);
   const remarks: Remark[] = [];
   const name = quoted(past.name);
   const { alias: _alias, ...rest } = past;
@@ -261,7 +273,7 @@ async function planGroup(
     memberGroupIds: await presentMembers(at, 'group', past, here, remarks),
     lastUpdateTime: env.clock.now(),
   };
-  const isSame = here !== undefined && sameJson(contentOf(group), contentOf(here));
+  const isSame = here !== undefined && sameJson(await contentOf(group, pace), await contentOf(here, pace));
   const joining = past.type === 'external' ? ' Its members join it at their next login or renewal.' : '';
   if (!isSame)
     remarks.unshift({
@@ -283,19 +295,26 @@ async function planGroup(
     ),
   );
   return {
-    here: here && jsonEntry(contentOf(here, returning)),
+    here: here && jsonEntry(await contentOf(here, pace, returning)),
     isSame,
     remarks,
     async apply() {
       if (alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
-      await saveGroup(tx, group, here, paceOf(env));
+      await saveGroup(tx, group, here, pace, {
+        useFeature: (feature) => replication.versionGate.use(tx, feature),
+      });
       await join();
     },
   };
 }
 
-function contentOf(group: Group, ignored: ReadonlySet<string> = new Set()): unknown {
-  const members = [...group.memberEntityIds, ...group.memberGroupIds].filter((id) => !ignored.has(id)).sort();
+async function contentOf(
+  group: Group,
+  pace: Pace,
+  ignored: ReadonlySet<string> = new Set(),
+): Promise<unknown> {
+  const groupIds = group.memberGroupIds.filter((id) => !ignored.has(id));
+  const members = await sortedIds(group.memberEntityIds.concat(groupIds), pace);
   return [
     group.name,
     group.policies,
@@ -346,7 +365,7 @@ async function presentMembers(
   const [pace, present, ids] = [paceOf(at.env), new Set(here?.[list]), new Set<string>()];
   for (const id of past[list]) {
     await pace();
-    const member = await (kind === 'entity' ? entityOfToken : getGroup)(at.tx, id);
+    const member = await (kind === 'entity' ? entityOfToken : groupHead)(at.tx, id);
     const remark = (effect: Remark['effect'], reason: string) =>
       remarks.push({ path: `${kind}/id/${member?.id ?? id}`, kind, effect, reason });
     if (member === undefined)

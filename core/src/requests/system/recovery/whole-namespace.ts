@@ -45,7 +45,7 @@ import { confirmPermits, type Outcome, type Run, type Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 
 /** Those that its identity data may need. A restore may have ended their use on this cluster. */
-const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-local'];
+const FEATURES_OF_IDENTITY: readonly Feature[] = ['login-mfa', 'group-aliases-local', 'large-groups'];
 
 const NEW_ID =
   'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';

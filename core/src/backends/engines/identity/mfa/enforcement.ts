@@ -4,7 +4,7 @@ import { uuid } from '../../../../base/ids.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { sharedEntity } from '../../../../model/identity/entity.ts';
-import { getGroup } from '../../../../model/identity/group.ts';
+import { groupHead } from '../../../../model/identity/group.ts';
 import {
   allEnforcements,
   ENFORCEMENTS,
@@ -31,7 +31,7 @@ const LISTS = [
   ['methodIds', 'mfa_method_ids', usableMethod, "one of the provided method ids doesn't exist"],
   ['accessors', 'auth_method_accessors', authMount, 'one of the auth method accessors provided is invalid'],
   ['types', 'auth_method_types', mountOfType, 'one of the auth method types provided is invalid'],
-  ['groupIds', 'identity_group_ids', getGroup, "one of the provided group ids doesn't exist"],
+  ['groupIds', 'identity_group_ids', groupHead, "one of the provided group ids doesn't exist"],
   ['entityIds', 'identity_entity_ids', sharedEntity, "one of the provided entity ids doesn't exist"],
 ] as const;
 

@@ -122,7 +122,7 @@ export async function lostWrites(
   const ofGroups = await groupPutBack(
     core,
     kept,
-    groups.map((group) => group.changes[0]?.value),
+    groups.flatMap((group) => group.changes),
   );
   const all = [
     ...ofMounts.filter(({ item }) => item && isWanted(item.rule) && !comesWithNamespace(item)),

@@ -5,7 +5,7 @@
 
 import type { Bytes } from '../../../../base/bytes.ts';
 import { sameJson } from '../../../../base/json.ts';
-import { type Pace, paceOf } from '../../../../base/pace.ts';
+import { mapInTurns, type Pace, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
   deleteEntity,
@@ -26,17 +26,24 @@ import {
   groupsAbove,
   inheritMemberships,
   leaveExternalGroup,
+  type ShardedGroup,
   saveGroup,
+  withMembers,
 } from '../../../../model/identity/group.ts';
+import { idsWithout, sortedIds } from '../../../../model/identity/id-lists.ts';
 import {
   ENTITIES,
   entityKey,
   GROUP_MEMBERS,
+  GROUP_SHARDS,
   GROUPS,
+  groupKey,
+  groupShardKey,
   LOCAL_ENTITIES,
   mergedKey,
 } from '../../../../model/identity/keys.ts';
 import { type LocalRow, localRow } from '../../../../model/identity/local-aliases.ts';
+import { shardOf } from '../../../../model/identity/member-shards.ts';
 import { allEnforcements } from '../../../../model/identity/mfa/enforcements.ts';
 import { inheritSecrets } from '../../../../model/identity/mfa/secrets.ts';
 import {
@@ -54,13 +61,22 @@ import { mayRestrict } from '../../../../model/policy/widening.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+import type { Feature } from '../../../../storage/ledger/features.ts';
 import type { Core } from '../../../kernel/core.ts';
-import { lostChanges } from '../stranded/lost-changes.ts';
+import { type LostChange, lostChanges } from '../stranded/lost-changes.ts';
 
 const MERGES = 'its user has logged in here since and got another entity: put-back merges that one into it';
 
+const LACKS_MEMBERS =
+  'this cluster has deleted the group, and the lost write lacks its member list: recover the group from a snapshot first';
+
 const GROUP_PUT_BACK: PutBack = {
-  ...namedRows('group', GROUPS, 'group/id/'),
+  kind: 'group',
+  pathOf(key) {
+    const id = groupIdOf(key);
+    return id && `group/id/${id}`;
+  },
+  plan: copyRows,
   restrictions: groupRestrictions,
 };
 
@@ -92,21 +108,24 @@ export const MEMBER_RULES: readonly LostRule[] = [
   },
 ];
 
-/** Reads the set once more, for the lost entities among the members of `groups`. */
+/** Reads the set once more, for the lost entities among the members that `changes` of groups name. */
 export async function groupPutBack(
   core: Core,
   kept: KeptSet,
-  groups: readonly (Bytes | undefined)[],
+  changes: readonly LostChange[],
 ): Promise<PutBack> {
   const pace = paceOf(core.env);
   const wanted = new Set<string>();
-  for (const stored of groups) {
-    for (const id of parsed<Group>(stored)?.memberEntityIds ?? []) wanted.add(entityKey(id));
+  for (const { key, value } of changes) {
+    const ids = key.startsWith(GROUP_SHARDS)
+      ? parsed<readonly string[]>(value)
+      : parsed<Partial<Group>>(value)?.memberEntityIds;
+    for (const id of ids ?? []) wanted.add(entityKey(id));
     await pace();
   }
-  const changes =
+  const entities =
     wanted.size === 0 ? [] : await lostChanges(core, kept, { wants: ({ key }) => wanted.has(key) });
-  const members = new Map([...changes].map(({ key, value }) => [key, value]));
+  const members = new Map([...entities].map(({ key, value }) => [key, value]));
   return { ...GROUP_PUT_BACK, plan: (at, rows) => planGroup(core, at, rows, members) };
 }
 
@@ -193,26 +212,24 @@ async function entityRestrictions(
   return isAlike && !(await narrows(tx, here.policies, lost.policies)) ? [] : [{}];
 }
 
-async function groupRestrictions({ tx }: Mending, rows: LostRows): Promise<readonly Restriction[]> {
-  const [key, stored] = onlyRow(rows);
-  const lost = parsed<Group>(stored);
-  const here = await getGroup(tx, key.slice(GROUPS.length));
+async function groupRestrictions({ tx, env }: Mending, rows: LostRows): Promise<readonly Restriction[]> {
+  const pace = paceOf(env);
+  const { here, written: lost } = await groupsOfWrite(tx, rows, pace);
   if (lost === undefined) return [{}];
-  const membersOf = (group?: Group) =>
-    new Set([
-      ...(group?.memberEntityIds ?? []),
-      ...(group?.memberGroupIds ?? []),
-      ...(group?.ancestorMembers ?? []).map(memberFolder),
-    ]);
+  const membersOf = (group?: Group) => [
+    ...(group?.memberEntityIds ?? []),
+    ...(group?.memberGroupIds ?? []),
+    ...(group?.ancestorMembers ?? []).map(memberFolder),
+  ];
   const [before, after] = [membersOf(here), membersOf(lost)];
   const factsOf = ({ name, metadata, alias }: Group) => [name, metadata, alias?.name, alias?.mountAccessor];
   const isNarrower =
-    [...before].some((id) => !after.has(id)) ||
+    (await idsWithout(before, after, pace)).length > 0 ||
     (here !== undefined && !sameJson(factsOf(here), factsOf(lost))) ||
     (await narrows(tx, here?.policies ?? [], lost.policies)) ||
     // New members come under what its policies deny.
-    (after.size > before.size && (await narrows(tx, [], lost.policies))) ||
-    (after.size > before.size && (await requiresMfa(tx, lost.id)));
+    (after.length > before.length && (await narrows(tx, [], lost.policies))) ||
+    (after.length > before.length && (await requiresMfa(tx, lost.id)));
   return isNarrower ? [{}] : [];
 }
 
@@ -269,22 +286,60 @@ async function planGroup(
   rows: LostRows,
   members: LostRows,
 ): Promise<PutBackPlan> {
-  const [[key, stored] = ['']] = rows;
-  const here = await getGroup(tx, key.slice(GROUPS.length));
   const pace = paceOf(env);
-  const written = parsed<Group>(stored);
+  const { here, written, lacksMembers } = await groupsOfWrite(tx, rows, pace);
   const lost = written && { ...written, memberEntityIds: await membersHere(tx, written, members, pace) };
+  const isSame = (await groupContent(here, pace)) === (await groupContent(lost, pace));
+  const useFeature = (feature: Feature) => replication.versionGate.use(tx, feature);
   const plan: PutBackPlan = {
     action: lost === undefined ? 'delete' : 'write',
-    state: contentOf(here) === contentOf(lost) ? 'same' : untouched ? 'ready' : 'conflict',
+    state: isSame ? 'same' : untouched ? 'ready' : 'conflict',
     name: (lost ?? here)?.name,
     async apply() {
-      if (lost?.alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
-      await (lost ? saveGroup(tx, lost, here, pace) : here && deleteGroup(tx, here, pace));
+      if (lost?.alias?.local) await useFeature('group-aliases-local');
+      await (lost ? saveGroup(tx, lost, here, pace, { useFeature }) : here && deleteGroup(tx, here, pace));
     },
   };
-  const rival = lost && madeSince(await groupByName(tx, lost.name), lost);
+  if (lacksMembers) return refused(plan, LACKS_MEMBERS);
+  const rival = lost && madeSince(await groupByName(tx, lost.name, pace), lost);
   return rival === undefined ? plan : barred(plan, `the group ${rival.id}`);
+}
+
+function groupIdOf(key: string): string | undefined {
+  const prefix = [GROUPS, GROUP_SHARDS].find((one) => key.startsWith(one));
+  return prefix && key.slice(prefix.length).split('/')[0];
+}
+
+/**
+ * A group as it is here, and as the lost writes left it. A write of the member list stores all shards, while the deletion of an
+ * entity stores one. This cluster then supplies the others.
+ */
+async function groupsOfWrite(
+  tx: ReadTx,
+  rows: LostRows,
+  pace: Pace,
+): Promise<{
+  readonly here: Group | undefined;
+  readonly written: Group | undefined;
+  readonly lacksMembers?: boolean;
+}> {
+  const id = groupIdOf(onlyRow(rows)[0]) ?? '';
+  const here = await getGroup(tx, id, pace);
+  // Each write stores the group's own entry, so shards without it were only repaired.
+  const stored = rows.has(groupKey(id)) ? parsed<Group | ShardedGroup>(rows.get(groupKey(id))) : here;
+  if (stored === undefined || !('shardedCount' in stored)) return { here, written: stored };
+  const ids: string[] = [];
+  for (const [key, value] of rows) {
+    if (key.startsWith(GROUP_SHARDS))
+      for (const member of parsed<readonly string[]>(value) ?? []) ids.push(member);
+    await pace();
+  }
+  const isPartial = ids.length < stored.shardedCount;
+  if (isPartial)
+    await mapInTurns(here?.memberEntityIds ?? [], pace, (member) => {
+      if (!rows.has(groupShardKey(id, shardOf(member)))) ids.push(member);
+    });
+  return { here, written: withMembers(stored, ids), lacksMembers: isPartial && here === undefined };
 }
 
 /** A successor stands in for a member that this cluster lacks. */
@@ -329,6 +384,10 @@ function madeSince<T extends Entity | Group>(owner: T | undefined, lost: T): T |
 
 function barred(plan: PutBackPlan, rival: string): PutBackPlan {
   const danger = `this cluster has made ${rival} in its place: change that one by hand, or delete it first`;
+  return refused(plan, danger);
+}
+
+function refused(plan: PutBackPlan, danger: string): PutBackPlan {
   return {
     ...plan,
     state: 'conflict',
@@ -339,9 +398,16 @@ function barred(plan: PutBackPlan, rival: string): PutBackPlan {
   };
 }
 
-/** Each cluster counts the changes of a group itself, and an entity keeps the successors that it has absorbed. */
-function contentOf(member: Entity | Group | undefined): string | undefined {
-  return member && JSON.stringify({ ...member, modifyIndex: undefined, mergedEntityIds: undefined });
+/** An entity keeps the successors that it has absorbed. */
+function contentOf(entity: Entity | undefined): string | undefined {
+  return entity && JSON.stringify({ ...entity, mergedEntityIds: undefined });
+}
+
+/** Each cluster counts the changes of a group itself, and orders its members by how it stores them. */
+async function groupContent(group: Group | undefined, pace: Pace): Promise<string | undefined> {
+  if (group === undefined) return undefined;
+  const { modifyIndex: _, memberEntityIds, ...rest } = group;
+  return JSON.stringify([rest, await sortedIds(memberEntityIds, pace)]);
 }
 
 function parsed<T>(stored: Bytes | undefined): T | undefined {
