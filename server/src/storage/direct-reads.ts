@@ -25,9 +25,9 @@ export class DirectReads {
   /** What `direct` gives, or `pooled`. */
   async read<T>(direct: () => T, pooled: () => Promise<T>): Promise<T> {
     if (this.#now() < this.#pausedUntil) return pooled();
-    this.#turn ??= this.#newTurn();
-    if (this.#now() - this.#turn.begun > TURN_MS_MAX) {
-      await this.#turn.over;
+    const end = this.turnEnd();
+    if (end !== undefined) {
+      await end;
       return this.read(direct, pooled);
     }
     const begun = this.#now();
@@ -37,6 +37,12 @@ export class DirectReads {
       this.#pausedUntil =
         Math.max(this.#pausedUntil, begun - PAUSE_FACTOR * FORGIVEN_MS) + PAUSE_FACTOR * tookMs;
     return found;
+  }
+
+  /** What to wait for, if reads have had the thread for a whole turn. */
+  turnEnd(): Promise<void> | undefined {
+    this.#turn ??= this.#newTurn();
+    return this.#now() - this.#turn.begun > TURN_MS_MAX ? this.#turn.over : undefined;
   }
 
   #newTurn(): { readonly begun: number; readonly over: Promise<void> } {

@@ -5,9 +5,11 @@
  * not know of that memory: a scan of 150 MB held 380 MB, and one pause freed them all. So steps are small, and the last is empty.
  */
 import { EMPTY } from '@holdfast/core/base/bytes';
-import type { Entry, Range } from '@holdfast/core/storage/engine/engine';
+import { type Entry, type Key, keyAfter, type Range } from '@holdfast/core/storage/engine/engine';
+import { compareKeys } from '@holdfast/core/storage/engine/key-order';
 import { plain } from '../crypto/symmetric.ts';
-import type { Database } from './level-files.ts';
+import type { KnownSpans, Span } from './known-spans.ts';
+import { codeOf, type Database, LAST_KEY } from './level-files.ts';
 
 const STEP_BYTES: number = 1024 * 1024;
 /** Most ranges without a bound of bytes end within the first step. */
@@ -16,10 +18,87 @@ const STEP_ROWS_MIN = 128;
 const STEPS_OF_A_LONG_RANGE = 4;
 /** Less is not worth another trip to the thread pool. */
 const LEFT_BYTES_MAX: number = 8 * 1024;
+/** A range with fewer keys takes one trip to the thread pool. */
+const PROBE_KEYS = 8;
 
 type Row = readonly [string, Uint8Array | undefined];
 
-export async function rangeOf(database: Database, range: Range): Promise<readonly Entry[]> {
+type NativeIterator = { _nextv(rows: number): Promise<readonly Row[]> };
+
+export async function rangeOf(
+  database: Database,
+  known: KnownSpans,
+  range: Range,
+): Promise<readonly Entry[]> {
+  const { from, to, limit } = range;
+  // LevelDB would order a bound with a lone surrogate differently.
+  if (range.mayRecall && range.keysOnly && !range.reverse && from.isWellFormed() && to?.isWellFormed())
+    return (await keysOf(database, known, from, to, limit)) ?? stored(database, range);
+  const entries = await stored(database, range);
+  // What was learned from a damaged file lasts only until a check has passed over it.
+  if (!range.mayRecall && !range.reverse) known.forget(from, entries.at(-1)?.key ?? to);
+  return entries;
+}
+
+/** Undefined when there is damage in or near the range. */
+async function keysOf(
+  database: Database,
+  known: KnownSpans,
+  first: Key,
+  to: Key,
+  limit: number,
+): Promise<readonly Entry[] | undefined> {
+  const entries: Entry[] = [];
+  let hasProbed = false;
+  for (let from = first; entries.length < limit && compareKeys(from, to) < 0; ) {
+    const left = limit - entries.length;
+    let span = known.recall(from, to, left);
+    if (span === undefined) {
+      span = await known.learn(() =>
+        hasProbed ? spanOf(database, from, to, left) : probe(database, from, to),
+      );
+      if (span === undefined) return undefined;
+      hasProbed = true;
+    }
+    for (const key of span.keys) if (entries.length < limit) entries.push({ key, value: EMPTY });
+    from = span.to;
+  }
+  return entries;
+}
+
+/** The first keys of a range. If it has no more, the span goes on to the next live key, which LevelDB walks to in any case. */
+async function probe(database: Database, from: Key, to: Key): Promise<Span | undefined> {
+  // The binding reports a block that it had to skip only when a step meets the end, which here is the limit.
+  const options = { gte: from, limit: PROBE_KEYS, values: false, highWaterMarkBytes: 2 ** 31 };
+  const iterator = database.iterator(options);
+  // abstract-level never asks for a row beyond the limit. The types leave this method out; level-range.test.ts checks its effect.
+  const native = iterator as unknown as NativeIterator;
+  native._nextv = native._nextv.bind(iterator, PROBE_KEYS + 1);
+  // The failure may be beyond the range. If not, the caller's next read meets it.
+  const rows = await iterator.nextv(PROBE_KEYS).catch(() => undefined);
+  await iterator.close();
+  const keys = rows?.map(([key]) => key);
+  if (keys === undefined || keys.some(isSuspect)) return undefined;
+  const beyond = keys.findIndex((key) => compareKeys(key, to) >= 0);
+  if (beyond >= 0) return { from, to: keys[beyond] as Key, keys: keys.slice(0, beyond) };
+  const last = keys[PROBE_KEYS - 1];
+  if (last !== undefined) return { from, to: keyAfter(last), keys };
+  return { from, to: compareKeys(to, LAST_KEY) > 0 ? to : LAST_KEY, keys };
+}
+
+/** A damaged key may not be UTF-8, or be out of order. As the end of a span it would hide intact keys. */
+function isSuspect(key: Key, at: number, keys: readonly Key[]): boolean {
+  return key.includes('\ufffd') || (at > 0 && compareKeys(keys[at - 1] as Key, key) >= 0);
+}
+
+async function spanOf(database: Database, from: Key, to: Key, limit: number): Promise<Span> {
+  const keys = (await stored(database, { from, to, limit, keysOnly: true }, true)).map(({ key }) => key);
+  const last = keys[limit - 1];
+  return { from, to: last === undefined ? to : keyAfter(last), keys };
+}
+
+/** With `mustBeWhole`, a skipped block fails also a range that ends at its limit. */
+async function stored(database: Database, range: Range, mustBeWhole = false): Promise<readonly Entry[]> {
   const { limit, bytesMax = Number.POSITIVE_INFINITY } = range;
   // The binding hears this signal. abstract-level would refuse a further step after a real one.
   const signal = new EventTarget();
@@ -34,30 +113,44 @@ export async function rangeOf(database: Database, range: Range): Promise<readonl
   const entries: Entry[] = [];
   let bytes = 0;
   let step: readonly Row[] = [];
+  let hasEnded = false;
   try {
     const laterRows = Math.max(STEP_ROWS_MIN, Math.ceil(limit / STEPS_OF_A_LONG_RANGE));
     let rows = range.bytesMax === undefined ? FIRST_STEP_ROWS : laterRows;
     for (; entries.length < limit && bytes < bytesMax; rows = laterRows) {
-      step = await iterator.nextv(Math.min(limit - entries.length, rows));
-      if (step.length === 0) break;
-      for (const [key, stored] of step) {
+      const next = await iterator.nextv(Math.min(limit - entries.length, rows));
+      hasEnded = next.length === 0;
+      if (hasEnded) break;
+      step = next;
+      for (const [key, row] of step) {
         if (bytes >= bytesMax) break;
         // A damaged key that is not UTF-8 could never be read or deleted by this name.
         if (key.includes('\ufffd') && (await database.get(key)) === undefined) continue;
-        const value = range.keysOnly === true || stored === undefined ? EMPTY : plain(stored);
+        const value = range.keysOnly === true || row === undefined ? EMPTY : plain(row);
         entries.push({ key, value });
         bytes += value.length;
       }
     }
+    if (mustBeWhole && !hasEnded) {
+      step = [];
+      signal.dispatchEvent(new Event('abort'));
+      await iterator.nextv(1).catch(unlessAborted);
+    }
   } finally {
     if (bytesOf(step) <= LEFT_BYTES_MAX) await iterator.close();
     else {
+      // An iterator at its end takes no step until it is moved. This block has just been read.
+      if (hasEnded) iterator.seek((step.at(-1) as Row)[0]);
       // An aborted step drops the rows of the one before, reads none, and rejects. `close` follows it, and nobody waits.
       signal.dispatchEvent(new Event('abort'));
       void Promise.allSettled([iterator.nextv(1), iterator.close()]);
     }
   }
   return entries;
+}
+
+function unlessAborted(error: unknown): void {
+  if (codeOf(error) !== 'LEVEL_ABORTED') throw error;
 }
 
 function bytesOf(rows: readonly Row[]): number {

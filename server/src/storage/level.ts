@@ -37,6 +37,7 @@ import { hasDescriptorsForTables } from '../process/descriptors.ts';
 import { DirectReads } from './direct-reads.ts';
 import { GatheredReads } from './gathered-reads.ts';
 import { HeldFiles } from './held-files.ts';
+import { KnownSpans } from './known-spans.ts';
 import { checkLevelTables, recordClose } from './level-check.ts';
 import { linkDatabase } from './level-checkpoint.ts';
 import { eraseDeleted } from './level-erase.ts';
@@ -139,6 +140,7 @@ class LevelEngine implements StorageEngine {
   readonly #room: Room;
   readonly #reads: GatheredReads;
   readonly #direct = new DirectReads(() => performance.now());
+  readonly #known = new KnownSpans();
   readonly #held: HeldFiles | undefined;
   #database: Database;
   #fence = 0;
@@ -198,7 +200,10 @@ class LevelEngine implements StorageEngine {
   async range(range: Range): Promise<readonly Entry[]> {
     assert(!this.#closed, 'range of a closed engine');
     assertRange(range, this.limits);
-    return this.#read((database) => rangeOf(database, range));
+    const entries = await this.#read((database) => rangeOf(database, this.#known, range));
+    // A loop over remembered keys never waits for the thread pool.
+    await this.#direct.turnEnd();
+    return entries;
   }
 
   async acquire(): Promise<FencingToken> {
@@ -292,8 +297,10 @@ class LevelEngine implements StorageEngine {
     try {
       await write(this.#database, writes, sync);
     } catch (error) {
+      this.#known.clear();
       throw this.#explain(error, writes);
     }
+    this.#known.written(writes);
     if (this.#stopped !== undefined) this.#log?.write('info', 'the disk is writable again');
     this.#stopped = undefined;
     this.#pause = RETRY_MS_MIN;
@@ -370,6 +377,7 @@ class LevelEngine implements StorageEngine {
           this.#idle = resolve;
         });
       }
+      this.#known.clear();
       await this.#database.close();
       await whileClosed?.();
       this.#database = await openDatabase(this.#folder, this.#room);

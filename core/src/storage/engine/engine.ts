@@ -12,7 +12,12 @@ import { compareKeys } from './key-order.ts';
 import type { GenerationFolders } from './volume.ts';
 
 export type Key = string;
-export type Entry = { readonly key: Key; readonly value: Bytes };
+export type Entry = {
+  readonly key: Key;
+  readonly value: Bytes;
+  /** In a range with `mayRecall`, the embedded store adds the entry without its row prefix. That spares a copy of each key. */
+  readonly bare?: Entry;
+};
 
 /** `value: undefined` deletes. */
 export type Write = {
@@ -34,6 +39,11 @@ export type Range = {
   readonly keysOnly?: boolean;
   /** A ledger's transaction checks each key against the Merkle index. Engines ignore it. */
   readonly checksKeys?: boolean;
+  /**
+   * The engine may answer from keys that it remembers, and may then show a concurrent commit in part. A transaction allows this,
+   * because it validates its reads. A check for damage must read the files.
+   */
+  readonly mayRecall?: boolean;
   /**
    * Stops after the entry with which the values reach this many bytes; so there is one when any is there. Values
    * that are left out count nothing.
@@ -135,6 +145,7 @@ export function isEmbedded(engine: StorageEngine): engine is EmbeddedEngine {
  */
 export function prefixEnd(prefix: string): Key {
   assert(prefix !== '', 'prefixEnd of the empty prefix');
+  if (prefix.endsWith('/')) return `${prefix.slice(0, -1)}0`;
   const letters = [...prefix];
   for (let last = letters.pop(); last !== undefined; last = letters.pop()) {
     const point = last.codePointAt(0) as number;

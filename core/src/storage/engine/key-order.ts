@@ -15,6 +15,18 @@ export function compareKeys(a: string, b: string): number {
   return a.length - b.length;
 }
 
+/** Index of the first key that is not below `key`. */
+export function lowerBound(sorted: readonly string[], key: string): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (compareKeys(sorted[middle] as string, key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /**
  * Surrogates (U+D800..U+DFFF) stand for code points above U+FFFF, whose UTF-8 form comes after that of
  * U+E000..U+FFFF, while as UTF-16 units they come before.

@@ -1,5 +1,5 @@
 /** An ordered map in memory: sorted runs of keys, split when they grow, so that an insert moves few of them. */
-import { compareKeys } from './key-order.ts';
+import { compareKeys, lowerBound } from './key-order.ts';
 
 /** Longest run before it is split in two. */
 const RUN_KEYS_MAX = 512;
@@ -89,16 +89,4 @@ export class SortedMap<V> {
     }
     return low;
   }
-}
-
-/** Index of the first key that is not below `key`. */
-function lowerBound(run: readonly string[], key: string): number {
-  let low = 0;
-  let high = run.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (compareKeys(run[middle] as string, key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -16,6 +16,7 @@ import { inTurns, paceOf } from '../../base/pace.ts';
 import { Fault, NotActive } from '../../base/refusal.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../engine/engine.ts';
 import { FencedError, NoRoom } from '../engine/engine.ts';
+import { IndexedKeys } from './commit/indexed-keys.ts';
 import { OwnMemory } from './commit/own-memory.ts';
 import { RecentWrites } from './commit/recent-writes.ts';
 import type { Content } from './content.ts';
@@ -61,6 +62,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   readonly tail: LogTail;
   readonly recent: RecentWrites = new RecentWrites();
   readonly integrity: Integrity = new Integrity(this);
+  readonly indexed: IndexedKeys = new IndexedKeys();
   readonly own: OwnMemory = new OwnMemory();
   /**
    * Where nodes share the store: while another one writes, the store may be ahead of what is known here, and this brings
@@ -242,6 +244,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.#durable = this.#noted;
     const keys = [...draft.entries.keys()];
     this.integrity.written(keys);
+    this.indexed.written(keys);
     for (const record of draft.records) this.tail.push(record);
     for (const listener of this.#indexListeners) this.#call(() => listener(draft.indexChanges));
     this.#tell(keys, draft.records);
@@ -252,6 +255,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
    * before counts as changed.
    */
   begin(fence: FencingToken, { content, index }: Generation<Index> = this): void {
+    this.indexed.clear();
     this.#index = index;
     this.#fence = fence;
     this.#content = content;
@@ -290,6 +294,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.recent.forgetUpTo(this.#durable - 1);
     this.tail.clear();
     this.own.clear();
+    this.indexed.clear();
     if (!hasSameFiles) this.integrity.compared([], false);
     for (const listener of this.#replaceListeners) this.#call(() => listener(content.head));
     this.#tell([], []);

@@ -163,14 +163,18 @@ export class Transaction implements LedgerTransaction {
       from: rows.dataRow(range.from),
       to: range.to === undefined ? prefixEnd(rows.data) : rows.dataRow(range.to),
       limit: wanted,
+      mayRecall: true,
     });
-    const stored = page.map(({ key, value }) => ({ key: key.slice(rows.data.length), value }));
+    const stored = page.map(({ key, value, bare }) => bare ?? { key: key.slice(rows.data.length), value });
     if (range.checksKeys) await this.#checkKeys(stored, sequence);
     const cut = range.bytesMax !== undefined && bytesOf(page) >= range.bytesMax;
     const last = page.length === wanted || cut ? stored.at(-1)?.key : undefined;
     const covered = last === undefined ? { from: range.from, to: range.to } : upTo(range, last);
     this.#ranges.push({ ...covered, sequence });
-    const entries = this.#merge(stored, own, covered, range.reverse === true).slice(0, range.limit);
+    const entries =
+      this.writes.size === 0
+        ? stored
+        : this.#merge(stored, own, covered, range.reverse === true).slice(0, range.limit);
     return { entries, rest: last === undefined ? undefined : rangeBehind(range, last) };
   }
 
@@ -182,9 +186,12 @@ export class Transaction implements LedgerTransaction {
       const { content, recent, reads, sha256 } = machine;
       const keyClass = keyClassOf(key);
       if (keyClass === undefined || keyClass === 'own' || (reads && content.repairing)) return true;
-      return lookup(content[keyClass], sha256(slabUtf8(key))) !== undefined || recent.changed(key, sequence);
+      if (lookup(content[keyClass], sha256(slabUtf8(key))) === undefined)
+        return recent.changed(key, sequence);
+      if (entries.length >= STEP_KEYS) machine.indexed.add(key);
+      return true;
     };
-    for (const [at, { key }] of entries.entries()) {
+    for (const [at, { key }] of entries.filter((entry) => !machine.indexed.has(entry.key)).entries()) {
       if (at % STEP_KEYS === STEP_KEYS - 1) await pace();
       if (isKnown(key)) continue;
       await machine.catchUp?.();

@@ -1,11 +1,11 @@
 /** A table with the rows that are in the WAL and not yet in it. They are written behind the commits, many at once. */
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { type Entry, isWithin, type Key, type Range, rangeBehind, type Write } from '../../engine/engine.ts';
+import { type Entry, type Key, type Range, rangeBehind, type Write } from '../../engine/engine.ts';
 import { compareKeys } from '../../engine/key-order.ts';
 import type { Table } from '../../engine/volume.ts';
+import { BufferedRows } from './buffered-rows.ts';
 
-/** Every range looks at each buffered row. */
 const BATCH_ROWS = 256;
 const BATCH_BYTES: number = 512 * 1024;
 const WRITE_ROWS_MAX = 4096;
@@ -17,10 +17,10 @@ export class BufferedTable {
   readonly table: Table;
   readonly #syncWal: () => Promise<void>;
   readonly #turns = new Mutex();
-  #newer: Rows = new Map();
+  #newer = new BufferedRows();
   #newerBytes = 0;
   /** On their way into the table. They stay here after a failure. */
-  #older: Rows = new Map();
+  #older = new BufferedRows();
   #olderBytes = 0;
 
   constructor(table: Table, syncWal: () => Promise<void>) {
@@ -49,7 +49,7 @@ export class BufferedTable {
   async range(range: Range): Promise<readonly Entry[]> {
     const buffered: Rows = new Map();
     for (const rows of [this.#older, this.#newer]) {
-      for (const [key, value] of rows) if (isWithin(key, range)) buffered.set(key, value);
+      for (const key of rows.keysWithin(range)) buffered.set(key, rows.get(key));
     }
     if (buffered.size === 0) return this.table.range(range);
     const { limit, bytesMax = Number.POSITIVE_INFINITY } = range;
@@ -58,7 +58,9 @@ export class BufferedTable {
     for await (const page of this.#merged(range, buffered)) {
       for (const entry of page) {
         bytes += entry.value.length;
-        entries.push(buffered.has(entry.key) ? { key: entry.key, value: entry.value.slice() } : entry);
+        entries.push(
+          !range.keysOnly && buffered.has(entry.key) ? { key: entry.key, value: entry.value.slice() } : entry,
+        );
         if (entries.length === limit || bytes >= bytesMax) return entries;
       }
     }
@@ -69,7 +71,7 @@ export class BufferedTable {
   drain(): Promise<void> {
     return this.#turns.run(async () => {
       await this.#writeOlder();
-      [this.#older, this.#newer] = [this.#newer, new Map()];
+      [this.#older, this.#newer] = [this.#newer, new BufferedRows()];
       [this.#olderBytes, this.#newerBytes] = [this.#newerBytes, 0];
       await this.#writeOlder();
     });
@@ -88,7 +90,7 @@ export class BufferedTable {
       [batch, bytes] = [[], 0];
     }
     if (batch.length > 0) await this.table.write(batch);
-    this.#older = new Map();
+    this.#older = new BufferedRows();
     this.#olderBytes = 0;
   }
 

@@ -231,7 +231,7 @@ export class GenerationStore implements GenerationFolder {
         oldest_index: left.oldest,
       });
     this.#log = left;
-    // Every range would look at each replayed row, until the next commit.
+    // Ranges would have to sort the replayed rows.
     if (this.#data.isDue) await this.#drain().catch(unlessNoRoom);
   }
 
@@ -529,6 +529,7 @@ export class GenerationStore implements GenerationFolder {
           from: range.from.slice(data.length),
           to: range.to.slice(data.length),
         });
+        if (range.mayRecall) return page.map((bare) => ({ key: data + bare.key, value: bare.value, bare }));
         return page.map(({ key, value }) => ({ key: data + key, value }));
       },
     };
