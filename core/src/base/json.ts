@@ -479,5 +479,5 @@ function isHighSurrogate(code: number): boolean {
 
 /** The order of fields counts. */
 export function sameJson(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
+  return a === b || JSON.stringify(a) === JSON.stringify(b);
 }

@@ -2,7 +2,10 @@
  * Asymmetric keys as core sees them: `env.crypto.keys`. Keys travel as DER, PKCS#8 for private and SubjectPublicKeyInfo
  * for public ones, so that they can be stored as they are. What takes long runs beside the main thread; when too much of
  * it waits already, the call ends at once: with Refusal 429 when it is of the same asker or key, otherwise with 503. So call
- * it outside of transactions where that is possible.
+ * it outside of transactions where that is possible. What takes about 0.1 ms is done at once, so a loop needs a `Pace`.
+ *
+ * A key is parsed once for each array or document that holds it, and stays parsed for as long as that object lives. So pass
+ * the same object each time, and never change it. One from `ReadTx.parsed` ends when its entry changes, and at a seal.
  */
 import type { Bytes } from './bytes.ts';
 import type { Asker, DigestAlgorithm } from './crypto.ts';
@@ -31,6 +34,10 @@ export type Key = {
 };
 
 export type KeyPair = { readonly publicKey: Bytes; readonly privateKey: Bytes };
+
+/** DER, or a stored document that has it in base64. */
+export type PrivateKeySource = Bytes | { readonly privateKey?: string };
+export type PublicKeySource = Bytes | { readonly publicKey?: string };
 
 export type Sign = (scheme: SignatureScheme, message: Bytes) => Promise<Bytes>;
 
@@ -109,19 +116,20 @@ export interface Keys {
   toJwk(der: Bytes): Jwk;
 
   /** Refusal 400 when message or salt are too long for the key, or the message is no hash but should be one. */
-  sign(privateKey: Bytes, scheme: SignatureScheme, message: Bytes): Promise<Bytes>;
-  /** `sign` for a key that signs once in each of many requests: keep the function, and the key is read only once. */
-  signing(privateKey: Bytes): Sign;
+  sign(privateKey: PrivateKeySource, scheme: SignatureScheme, message: Bytes): Promise<Bytes>;
   /** False also for a key of another kind and for a malformed signature. */
-  verify(publicKey: Bytes, scheme: SignatureScheme, message: Bytes, signature: Bytes): Promise<boolean>;
-  /** The same once in a request: the usual keys wait for no thread. */
-  readonly verifyOnce: Keys['verify'];
+  verify(
+    publicKey: PublicKeySource,
+    scheme: SignatureScheme,
+    message: Bytes,
+    signature: Bytes,
+  ): Promise<boolean>;
 
   /** RSA. Refusal 400 when the message is too long for the key. */
-  encrypt(publicKey: Bytes, padding: RsaPadding, message: Bytes): Promise<Bytes>;
+  encrypt(publicKey: PublicKeySource, padding: RsaPadding, message: Bytes): Promise<Bytes>;
   /**
    * Undefined when it was not encrypted to this key, or otherwise. With `pkcs1v15` bad padding gives made-up bytes
    * instead, the same each time: success proves nothing.
    */
-  decrypt(privateKey: Bytes, padding: RsaPadding, ciphertext: Bytes): Promise<Bytes | undefined>;
+  decrypt(privateKey: PrivateKeySource, padding: RsaPadding, ciphertext: Bytes): Promise<Bytes | undefined>;
 }

@@ -44,7 +44,7 @@ export function cipherOperations(crypto: NodeCrypto): CipherOperations {
 
   function seal(task: CipherTask & { kind: 'seal' }): Uint8Array {
     const cipher = crypto.createCipheriv(task.cipher as 'aes-256-gcm', task.key, task.nonce, TAG);
-    cipher.setAAD(task.aad, { plaintextLength: task.message.length });
+    if (task.aad.length > 0) cipher.setAAD(task.aad, { plaintextLength: task.message.length });
     const body = cipher.update(task.message);
     cipher.final();
     const sealed = new Uint8Array(body.length + TAG.authTagLength);
@@ -57,7 +57,7 @@ export function cipherOperations(crypto: NodeCrypto): CipherOperations {
     const end = task.message.length - TAG.authTagLength;
     if (end < 0) return undefined;
     const decipher = crypto.createDecipheriv(task.cipher as 'aes-256-gcm', task.key, task.nonce, TAG);
-    decipher.setAAD(task.aad, { plaintextLength: end });
+    if (task.aad.length > 0) decipher.setAAD(task.aad, { plaintextLength: end });
     decipher.setAuthTag(task.message.subarray(end));
     const plaintext = decipher.update(task.message.subarray(0, end));
     try {

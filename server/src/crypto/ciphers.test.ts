@@ -17,7 +17,7 @@ test('XChaCha20-Poly1305 gives the tag of the example in its specification, in p
     ),
   } as const;
   const { run } = threadCiphers();
-  for (const length of [1, 100]) {
+  for (const length of [1, 200]) {
     const [message] = await run(Array.from({ length }, () => task));
     assert.ok(message);
     assert.equal(toHex(message.slice(-16)), 'c0875924c1c7987947deafd8780acf49');

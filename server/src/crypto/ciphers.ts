@@ -7,8 +7,8 @@ import { plain } from './symmetric.ts';
 // After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
 const crypto = process.getBuiltinModule('node:crypto');
 
-/** What is done in place: some 5 µs a task, and 1 ms for the bytes with the slowest of the ciphers. */
-const TASKS_IN_PLACE_MAX = 32;
+/** What is done in place: some 5 µs a task, which is less than sending it to a thread, and 1 ms for the bytes with the slowest of the ciphers. */
+const TASKS_IN_PLACE_MAX = 128;
 const BYTES_IN_PLACE_MAX: number = 256 * 1024;
 
 /** Initial value of RFC 5649. */
@@ -30,7 +30,10 @@ export function directCiphers(): Ciphers {
 }
 
 function isSmall(tasks: readonly CipherTask[]): boolean {
-  const bytes = tasks.reduce((sum, { message }) => sum + message.length, 0);
+  const bytes = tasks.reduce(
+    (sum, task) => sum + task.message.length + ('aad' in task ? task.aad.length : 0),
+    0,
+  );
   return tasks.length <= TASKS_IN_PLACE_MAX && bytes <= BYTES_IN_PLACE_MAX;
 }
 

@@ -3,30 +3,37 @@
  * the simulation does so in place. Everything stands in one function that needs nothing from this file, because worker
  * threads get its text.
  */
+import type { KeyObject } from 'node:crypto';
 import type { KeyPair, KeyType, RsaPadding, SignatureScheme } from '@holdfast/core/base/keys';
 import type { DigestSignatures, KeyOptions } from './digest-signatures.ts';
 
 type NodeCrypto = typeof import('node:crypto');
 
+/** DER, or the parsed key. Threads share a parsed one, with the numbers that OpenSSL works out at its first use. */
+export type GivenKey = Uint8Array | KeyObject;
+
 export type KeyOperations = {
   generate(type: KeyType): KeyPair;
   /** Undefined when the message or salt is too long for the key. */
-  sign(
-    privateKey: Uint8Array | import('node:crypto').KeyObject,
-    scheme: SignatureScheme,
-    message: Uint8Array,
-  ): Uint8Array | undefined;
-  verify(publicKey: Uint8Array, scheme: SignatureScheme, message: Uint8Array, signature: Uint8Array): boolean;
+  sign(privateKey: GivenKey, scheme: SignatureScheme, message: Uint8Array): Uint8Array | undefined;
+  verify(publicKey: GivenKey, scheme: SignatureScheme, message: Uint8Array, signature: Uint8Array): boolean;
   /** Undefined when the message is too long for the key. */
-  encrypt(publicKey: Uint8Array, padding: RsaPadding, message: Uint8Array): Uint8Array | undefined;
-  decrypt(privateKey: Uint8Array, padding: RsaPadding, ciphertext: Uint8Array): Uint8Array | undefined;
+  encrypt(publicKey: GivenKey, padding: RsaPadding, message: Uint8Array): Uint8Array | undefined;
+  decrypt(privateKey: GivenKey, padding: RsaPadding, ciphertext: Uint8Array): Uint8Array | undefined;
+};
+
+export type Signatures = {
+  /** The arguments for `sign` or `verify` of node:crypto. Undefined when these cannot do it alone. */
+  argumentsOf(
+    key: KeyObject,
+    scheme: SignatureScheme,
+  ): readonly [algorithm: string | null, options: { key: KeyObject }] | undefined;
 };
 
 export function keyOperations(
   crypto: NodeCrypto,
   loadDigestSignatures: () => DigestSignatures,
-): KeyOperations {
-  type KeyObject = import('node:crypto').KeyObject;
+): KeyOperations & Signatures {
   const { RSA_PKCS1_PADDING, RSA_PKCS1_PSS_PADDING, RSA_PKCS1_OAEP_PADDING } = crypto.constants;
   const { RSA_PSS_SALTLEN_AUTO, RSA_PSS_SALTLEN_DIGEST, RSA_PSS_SALTLEN_MAX_SIGN } = crypto.constants;
 
@@ -49,10 +56,14 @@ export function keyOperations(
   const ofDigests = (): DigestSignatures => (digestSignatures ??= loadDigestSignatures());
 
   const nameOf = (hash: string): string => hash.replace('sha2-', 'sha');
-  const privateOf = (der: Uint8Array): KeyObject =>
-    crypto.createPrivateKey({ key: Buffer.from(der), type: 'pkcs8', format: 'der' });
-  const publicOf = (der: Uint8Array): KeyObject =>
-    crypto.createPublicKey({ key: Buffer.from(der), type: 'spki', format: 'der' });
+  const privateOf = (key: GivenKey): KeyObject =>
+    key instanceof Uint8Array
+      ? crypto.createPrivateKey({ key: Buffer.from(key), type: 'pkcs8', format: 'der' })
+      : key;
+  const publicOf = (key: GivenKey): KeyObject =>
+    key instanceof Uint8Array
+      ? crypto.createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' })
+      : key;
   const widthOf = (key: KeyObject): number => CURVE_BYTES[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 0;
 
   /** Whether node:crypto hashes the message itself. */
@@ -172,6 +183,11 @@ export function keyOperations(
   }
 
   return {
+    argumentsOf: (key, scheme) =>
+      suits(key, scheme) && isWhole(scheme)
+        ? [algorithmOf(scheme), { key, ...optionsOf(scheme, key.type === 'private') }]
+        : undefined,
+
     generate(type) {
       const { privateKey, publicKey } = type.startsWith('rsa-')
         ? crypto.generateKeyPairSync('rsa', { modulusLength: Number(type.slice(4)) })
@@ -185,7 +201,7 @@ export function keyOperations(
     },
 
     sign(given, scheme, message) {
-      const key = given instanceof Uint8Array ? privateOf(given) : given;
+      const key = privateOf(given);
       if (!suits(key, scheme)) throw new Error(`a key of another kind cannot sign by ${scheme.kind}`);
       return fitting(() =>
         isWhole(scheme)
@@ -194,11 +210,11 @@ export function keyOperations(
       );
     },
 
-    verify(der, scheme, message, signature) {
+    verify(given, scheme, message, signature) {
       // A library that does not load is no wrong signature.
       if (!isWhole(scheme)) ofDigests();
       try {
-        const key = publicOf(der);
+        const key = publicOf(given);
         if (!suits(key, scheme)) return false;
         return isWhole(scheme)
           ? crypto.verify(algorithmOf(scheme), message, { key, ...optionsOf(scheme, false) }, signature)
@@ -209,11 +225,11 @@ export function keyOperations(
       }
     },
 
-    encrypt: (der, padding, message) =>
-      fitting(() => crypto.publicEncrypt({ key: publicOf(der), ...paddingOptions(padding) }, message)),
+    encrypt: (given, padding, message) =>
+      fitting(() => crypto.publicEncrypt({ key: publicOf(given), ...paddingOptions(padding) }, message)),
 
-    decrypt(der, padding, ciphertext) {
-      const key = privateOf(der);
+    decrypt(given, padding, ciphertext) {
+      const key = privateOf(given);
       if (key.asymmetricKeyType !== 'rsa') throw new Error('only RSA keys decrypt');
       const opened = (by: RsaPadding) => {
         try {

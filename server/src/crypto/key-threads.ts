@@ -3,6 +3,9 @@
  * threads of our own, because libuv's few serve the disk. They start when they are needed, end when they are idle, and
  * do not keep the process alive.
  *
+ * Signatures wait in the same queue, but borrow those of libuv's threads that bcrypt may use and does not. That costs no
+ * memory, and less time than two messages.
+ *
  * A thread gets its program as text and needs no file: it runs the same from sources and from the built program, also
  * after an upgrade replaced the files below a running server. Only signatures over a digest load a package, koffi.
  */
@@ -19,7 +22,9 @@ import { heapLimitsOf } from '../threads/heap-limits.ts';
 import { type CipherOperations, cipherOperations } from './cipher-operations.ts';
 import { digestSignatures } from './digest-signatures.ts';
 import { type KeyOperations, keyOperations } from './key-operations.ts';
+import { onPool } from './local-keys.ts';
 import { nodeLibrary } from './node-library.ts';
+import { spareThreads } from './password.ts';
 
 /** At least two, so that a short job never waits for a key that is being made. */
 const THREADS_MAX: number = Math.min(4, Math.max(2, availableParallelism()));
@@ -76,6 +81,8 @@ type Job = {
 type Thread = { readonly worker: Worker; job: Job | undefined; idle: NodeJS.Timeout | undefined };
 
 const threads = new Set<Thread>();
+/** Jobs that run on libuv's threads. They count towards THREADS_MAX. */
+let pooled = 0;
 const short = new Turns<Job>();
 const generations = new Turns<Job>();
 const waitingBytes = new Shares(WAITING_BYTES_MAX, MOST);
@@ -143,7 +150,7 @@ export function copied(part: unknown): unknown {
 
 function bytesOf(part: unknown): number {
   if (part instanceof Uint8Array) return part.length;
-  return typeof part === 'object' && part !== null
+  return typeof part === 'object' && part !== null && !(part instanceof KeyObject)
     ? Object.values(part).reduce<number>((sum, value) => sum + bytesOf(value), 0)
     : 0;
 }
@@ -156,15 +163,16 @@ function isLong(name: keyof Operations, input: readonly unknown[]): boolean {
 /** Gives waiting jobs to threads. One key is always being made, and one thread always stays free for short jobs. */
 function assign(): void {
   for (;;) {
-    const generating = [...threads].filter(
-      ({ job }) => job !== undefined && isLong(job.name, job.input),
-    ).length;
+    const running = [...threads].flatMap(({ job }) => job ?? []);
+    if (running.length + pooled >= THREADS_MAX) return;
+    const generating = running.filter(({ name, input }) => isLong(name, input)).length;
     const isTurn = generating === 0 || (short.length === 0 && generating < THREADS_MAX - 1);
     const queue = isTurn && generations.length > 0 ? generations : short;
-    const thread = queue.length === 0 ? undefined : freeThread();
-    if (thread === undefined) return;
-    const job = queue.next() as Job;
+    const job = queue.next();
+    if (job === undefined) return;
     job.release();
+    const thread = startsOnPool(job) ? undefined : threadFor(job);
+    if (thread === undefined) continue;
     clearTimeout(thread.idle);
     thread.job = job;
     thread.worker.ref();
@@ -172,9 +180,27 @@ function assign(): void {
   }
 }
 
-function freeThread(): Thread | undefined {
-  const free = [...threads].find(({ job }) => job === undefined);
-  return free ?? (threads.size < THREADS_MAX ? start() : undefined);
+function startsOnPool({ name, input, resolve, reject }: Job): boolean {
+  const running = pooled < spareThreads() ? onPool(name, input) : undefined;
+  if (running === undefined) return false;
+  pooled += 1;
+  running
+    .finally(() => {
+      pooled -= 1;
+      assign();
+    })
+    .then(resolve, reject);
+  return true;
+}
+
+/** Fails the job when no thread can be started. */
+function threadFor({ reject }: Job): Thread | undefined {
+  try {
+    return [...threads].find(({ job }) => job === undefined) ?? start();
+  } catch (error) {
+    reject(new Fault('a crypto worker thread exited', error));
+    return undefined;
+  }
 }
 
 function start(): Thread {

@@ -1,17 +1,16 @@
-/** core's asymmetric keys over node:crypto: forms are read and written in place, work is done on threads. */
+/** core's asymmetric keys over node:crypto: forms are read and written in place, slow work is done on threads. */
 
 import type { KeyObject } from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
-import type { Bytes } from '@holdfast/core/base/bytes';
+import { type Bytes, EMPTY, fromBase64 } from '@holdfast/core/base/bytes';
 import type { Asker } from '@holdfast/core/base/crypto';
-import type { CertificateFacts, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
+import type { CertificateFacts, Jwk, Key, KeyKind, Keys, SignatureScheme } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { withCrtExponents } from './crt-exponents.ts';
-import { digestSignatures } from './digest-signatures.ts';
-import { type KeyOperations, keyOperations } from './key-operations.ts';
+import type { GivenKey, KeyOperations } from './key-operations.ts';
 import { keyOf, onThread } from './key-threads.ts';
-import { nodeLibrary } from './node-library.ts';
-import { quickPair, signsQuickly, verifiesQuickly } from './quick-keys.ts';
+import { localKeys } from './local-keys.ts';
+import { isBrief, isQuick, isUsualPublicKey, quickPair } from './quick-keys.ts';
 import { plain } from './symmetric.ts';
 
 // After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
@@ -39,17 +38,44 @@ export function spkiFingerprint(certificate: Bytes): Bytes {
   return plain(crypto.createHash('sha256').update(spki).digest());
 }
 
-let operations: KeyOperations | undefined;
-
 const inPlace: Run = async (name, input) => {
-  operations ??= keyOperations(crypto, () => digestSignatures(nodeLibrary(import.meta.url)));
-  const operation = operations[name] as (...input: unknown[]) => ReturnType<KeyOperations[typeof name]>;
+  const operation = localKeys[name] as (...input: unknown[]) => ReturnType<KeyOperations[typeof name]>;
   return operation(...input);
 };
 
 const TOO_LONG = 'the input is too long for this key, or is not the hash that it should be';
 
+/** Work with one key waits in one turn. */
+type Parsed = { readonly key: GivenKey; readonly asker: Asker };
+
+/** Parses each source once. The map is weak, so a key is reachable only through the object that already holds its DER. */
+function parser<Field extends string>(
+  field: Field,
+  parse: (der: Buffer) => KeyObject | undefined,
+): (source: Bytes | { readonly [name in Field]?: string }) => Parsed {
+  const known = new WeakMap<object, Parsed>();
+  return (source) => {
+    const found = known.get(source);
+    if (found !== undefined) return found;
+    const der = source instanceof Uint8Array ? source : (fromBase64(source[field] ?? '') ?? EMPTY);
+    // Each operation has its own answer to a malformed key.
+    const key = tried(() => parse(Buffer.from(der.buffer, der.byteOffset, der.length))) ?? der;
+    const parsed = { key, asker: { turn: keyOf([der]) } };
+    known.set(source, parsed);
+    return parsed;
+  };
+}
+
+const privateOf = parser('privateKey', (key) =>
+  crypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' }),
+);
+const publicOf = parser('publicKey', (key) =>
+  isUsualPublicKey(key) ? crypto.createPublicKey({ key, format: 'der', type: 'spki' }) : undefined,
+);
+
 function keysBy(run: Run): Keys {
+  const runFor = (key: GivenKey, scheme: SignatureScheme, message: Bytes): Run =>
+    isQuick(key) && isBrief(key, scheme, message) ? inPlace : run;
   return {
     read,
     readJwk,
@@ -57,20 +83,22 @@ function keysBy(run: Run): Keys {
     toPem,
     toJwk,
     generate: async (type, asker) => (await run('generate', [type], asker)).privateKey,
-    sign: async (...input) => fitted(await run('sign', input)),
     generatePair: async (type, asker) => quickPair(type) ?? run('generate', [type], asker),
-    signing: (privateKey) => {
-      // Threads share an opened key, with the numbers that OpenSSL works out at its first use.
-      const key = objectOf(privateKey);
-      const asker = { turn: keyOf([privateKey]) };
-      return async (scheme, message) =>
-        fitted(await (signsQuickly(key, message) ? inPlace : run)('sign', [key, scheme, message], asker));
+    async sign(source, scheme, message) {
+      const { key, asker } = privateOf(source);
+      return fitted(await runFor(key, scheme, message)('sign', [key, scheme, message], asker));
     },
-    verifyOnce: (...input) => (verifiesQuickly(input[0], input[2]) ? inPlace : run)('verify', input),
-    verify: (...input) => run('verify', input),
-    encrypt: async (...input) => fitted(await run('encrypt', input)),
-    decrypt: async (...input) => {
-      const found = await run('decrypt', input);
+    verify(source, scheme, message, signature) {
+      const { key, asker } = publicOf(source);
+      return runFor(key, scheme, message)('verify', [key, scheme, message, signature], asker);
+    },
+    async encrypt(source, padding, message) {
+      const { key, asker } = publicOf(source);
+      return fitted(await (isQuick(key) ? inPlace : run)('encrypt', [key, padding, message], asker));
+    },
+    async decrypt(source, padding, ciphertext) {
+      const { key, asker } = privateOf(source);
+      const found = await run('decrypt', [key, padding, ciphertext], asker);
       return found === undefined ? undefined : plain(found);
     },
   };
@@ -128,16 +156,19 @@ function tidied(text: string): string | undefined {
   return found && /^[A-Za-z0-9+/]+=*$/.test(found.base64) ? pem(found.label, found.base64) : undefined;
 }
 
-function opened(open: () => KeyObject): Key | undefined {
-  let key: KeyObject;
+function tried(open: () => KeyObject | undefined): KeyObject | undefined {
   try {
-    key = open();
+    return open();
   } catch {
     // node:crypto says only by throwing that something is no key.
     return undefined;
   }
-  const named = kindOf(key);
-  if (named === undefined) return undefined;
+}
+
+function opened(open: () => KeyObject): Key | undefined {
+  const key = tried(open);
+  const named = key && kindOf(key);
+  if (key === undefined || named === undefined) return undefined;
   const isPrivate = key.type === 'private';
   const publicKey = isPrivate ? crypto.createPublicKey(key) : key;
   return {

@@ -102,3 +102,8 @@ function place({ waiting, ...limits }: Queue, who: Owner, signal: Signal | undef
     waiting.add(who, resolve, signal, () => reject(new Refusal(503, 'the request was cancelled')));
   });
 }
+
+/** Those of its threads that bcrypt does not use now. It never waits for them, so lend them only for milliseconds. */
+export function spareThreads(): number {
+  return RUNNING_MAX - running;
+}

@@ -1,7 +1,11 @@
-/** P-256 and Ed25519 take about 0.1 ms for a key or a signature: the way to a thread and back costs more. */
+/**
+ * What is quick with which key. P-256, Ed25519 and the public half of RSA take about 0.1 ms for an operation: the way to a thread
+ * and back costs more.
+ */
 import { createECDH, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { type Bytes, concat } from '@holdfast/core/base/bytes';
-import type { KeyPair, KeyType } from '@holdfast/core/base/keys';
+import type { KeyPair, KeyType, SignatureScheme } from '@holdfast/core/base/keys';
+import type { GivenKey } from './key-operations.ts';
 import { plain } from './symmetric.ts';
 
 /** The DER around a point (RFC 5480) and a secret (RFC 5958, RFC 5915). OpenSSL's encoders take longer than the key. */
@@ -34,16 +38,29 @@ export function quickPair(type: KeyType): KeyPair | undefined {
   };
 }
 
-export function signsQuickly(key: KeyObject, message: Bytes): boolean {
-  return (
-    message.length <= MESSAGE_BYTES_MAX &&
-    (key.asymmetricKeyType === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1')
-  );
+/** The lengths of the public keys of Ed25519, P-256 to P-521, and RSA-2048 to RSA-4096 with the usual exponent. */
+const USUAL_PUBLIC_BYTES = [44, 91, 120, 158, 294, 422, 550];
+
+/** Clients choose some public keys. Unusual ones may be slow even to parse, so they are left to a thread. */
+export function isUsualPublicKey(der: Bytes): boolean {
+  return USUAL_PUBLIC_BYTES.includes(der.length);
 }
 
-/** The lengths of the public keys of Ed25519, P-256, and RSA-2048 with the usual exponent. */
-const QUICK_PUBLIC_BYTES = [44, 91, 294];
+export function isQuick(key: GivenKey): boolean {
+  if (key instanceof Uint8Array) return false;
+  const { asymmetricKeyType: kind } = key;
+  if (kind === 'rsa') return key.type === 'public' && isUsualRsa(key);
+  return kind === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1';
+}
 
-export function verifiesQuickly(publicKey: Bytes, message: Bytes): boolean {
-  return message.length <= MESSAGE_BYTES_MAX && QUICK_PUBLIC_BYTES.includes(publicKey.length);
+/** Whether node:crypto signs or verifies this by itself, in a few milliseconds at most. */
+export function isBrief(key: GivenKey, scheme: SignatureScheme, message: Bytes): key is KeyObject {
+  if (key instanceof Uint8Array || message.length > MESSAGE_BYTES_MAX) return false;
+  if (scheme.kind === 'ed25519') return true;
+  if (scheme.prehashed || scheme.hash === 'none') return false;
+  return key.asymmetricKeyDetails?.namedCurve !== undefined || isUsualRsa(key);
+}
+
+function isUsualRsa({ asymmetricKeyDetails: details }: KeyObject): boolean {
+  return details?.publicExponent === 65_537n && (details.modulusLength ?? 0) <= 4096;
 }

@@ -2,10 +2,11 @@
  * The valid paths from a certificate to trust anchors. OpenSSL validates each (RFC 5280, section 6). It tries only one issuer
  * for each certificate, so the candidates of a cross-signed hierarchy are listed here.
  */
-import { equalConstantTime } from '../bytes.ts';
+import { equalConstantTime, toBase64 } from '../bytes.ts';
 import { EXTENDED_KEY_USAGES } from '../certificate-profile.ts';
 import type { Env } from '../env.ts';
 import type { PathRules, PathVerdict } from '../libraries.ts';
+import type { Cache } from '../recently-used.ts';
 import type { Certificate } from './certificate.ts';
 import { excludedName } from './exclusions.ts';
 
@@ -21,6 +22,14 @@ export type Found = {
   readonly wrong?: string;
 };
 
+/** When OpenSSL found the path of a client valid, in ms since 1970, by the hashes of its certificates. Weighed in bytes. */
+export type ValidPaths = Cache<number>;
+
+type Validate = (path: Chain) => Promise<PathVerdict | undefined>;
+
+/** Memory of an entry of ValidPaths beside its key. */
+const ENTRY_BYTES = 600;
+
 /** Clients choose the certificates, and so the work. Real hierarchies are five deep, with a handful of paths. */
 const CHAIN_LENGTH_MAX = 16;
 const LINKS_MAX = 200;
@@ -34,19 +43,29 @@ export function isSame(a: Certificate, b: Certificate): boolean {
   return a === b || (a.serial === b.serial && equalConstantTime(a.der, b.der));
 }
 
-export async function chainsFrom(
+export function chainsFrom(
   { libraries }: Pick<Env, 'libraries'>,
   leaf: Certificate,
   pool: Pool,
   rules: PathRules,
 ): Promise<Found> {
+  return validChains(leaf, pool, rules, (path) => libraries.validatePath(encoded(path), rules));
+}
+
+function encoded(path: Chain): readonly Uint8Array[] {
+  return path.map(({ der }) => der);
+}
+
+async function validChains(
+  leaf: Certificate,
+  pool: Pool,
+  rules: PathRules,
+  validate: Validate,
+): Promise<Found> {
   const chains: Chain[] = [];
   let wrong: string | undefined;
   for (const path of candidatePaths(leaf, pool)) {
-    const verdict = await libraries.validatePath(
-      path.map(({ der }) => der),
-      rules,
-    );
+    const verdict = await validate(path);
     if (verdict?.check === 'issuer') continue;
     const mistake = verdict ? explained(verdict, path, rules) : exclusionMistake(path, rules);
     if (mistake === undefined) chains.push(path);
@@ -135,13 +154,29 @@ export function allowsClients({ extendedKeyUsages: usages }: Certificate): boole
   );
 }
 
-/** The paths of a client's certificate. As in Go, each CA in a path must allow client authentication too. */
+/**
+ * The paths of a client's certificate. As in Go, each CA in a path must allow client authentication too.
+ *
+ * OpenSSL's verdict depends only on the bytes of a path and on the time. So a valid path stays valid until one of its
+ * certificates expires. Which anchors are trusted, and what is revoked, is no part of that verdict.
+ */
 export async function clientChains(
-  env: Pick<Env, 'libraries' | 'clock'>,
+  { libraries, clock, crypto }: Pick<Env, 'libraries' | 'clock' | 'crypto'>,
   leaf: Certificate,
   pool: Pool,
+  valid?: ValidPaths,
 ): Promise<Found> {
-  const found = await chainsFrom(env, leaf, pool, { time: env.clock.now(), skipped: [], isOfClient: true });
+  const time = clock.now();
+  const rules = { time, skipped: [], isOfClient: true };
+  const found = await validChains(leaf, pool, rules, async (path) => {
+    const key = path.map(({ der }) => toBase64(crypto.sha256(der))).join();
+    const since = valid?.get(key);
+    if (since !== undefined && since <= time && path.every(({ notAfter }) => time < notAfter))
+      return undefined;
+    const verdict = await libraries.validatePath(encoded(path), rules);
+    if (verdict === undefined) valid?.set(key, time, ENTRY_BYTES + key.length);
+    return verdict;
+  });
   const chains = found.chains.filter((chain) => chain.every(allowsClients));
   if (chains.length > 0) return { chains };
   return found.chains.length > 0

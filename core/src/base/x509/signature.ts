@@ -67,9 +67,7 @@ export async function isSignedAnyhowBy(
 ): Promise<boolean> {
   const old = wellFormed(() => SHA1_SCHEMES[objectId(sequenceOf(signed.algorithm)[0])]);
   const scheme = old ?? schemeOf(signed.algorithm);
-  return (
-    scheme !== undefined && env.crypto.keys.verifyOnce(publicKey, scheme, signed.message, signed.signature)
-  );
+  return scheme !== undefined && env.crypto.keys.verify(publicKey, scheme, signed.message, signed.signature);
 }
 
 export type Algorithm = {

@@ -2,6 +2,7 @@
 import { isAwsRegion } from '../../../base/aws.ts';
 import { type Bytes, EMPTY, fromBase64 } from '../../../base/bytes.ts';
 import { JSON_BODY_LIMITS, parseJsonBody } from '../../../base/json.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { textAt } from '../../../base/parsed.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { World } from '../../../model/logical/reach.ts';
@@ -38,11 +39,13 @@ export async function verifiedDocument(world: World, given: SignedDocument): Pro
   const { crypto } = world.env;
   const { content, message, signature, kind, hash } = signedDataOf(world, given);
   const registered = await world.read((view) => registeredKeys(view, given.type));
+  const pace = paceOf(world.env);
   for (const base64 of [...registered, ...(kind === 'dsa' ? DSA_KEYS : RSA_KEYS)]) {
     const key = fromBase64(base64) ?? EMPTY;
     const frameBytes = key.length - signature.length;
     if (kind !== 'dsa' && (frameBytes < 0 || frameBytes > RSA_FRAME_BYTES_MAX)) continue;
     if (await crypto.keys.verify(key, { kind, hash }, message, signature)) return documentOf(content);
+    await pace();
   }
   throw badRequest(
     `${UNVERIFIED[given.type]}: no trusted certificate has signed it; register that of a new region at config/certificate`,

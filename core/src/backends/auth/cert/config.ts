@@ -3,7 +3,7 @@ import { certConfig } from '@holdfast/api/endpoints/cert';
 import { badRequest } from '../../../base/refusal.ts';
 import { route } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 export type Config = {
@@ -20,7 +20,7 @@ const VERDICTS_MAX = 100_000;
 const ROLES_MAX = 10_000;
 
 export async function getConfig(view: ReadTx): Promise<Config> {
-  return (await getJson<Config>(view, CONFIG)) ?? NOTHING_SAID;
+  return (await getFrozenJson<Config>(view, CONFIG)) ?? NOTHING_SAID;
 }
 
 export const configRoute = route(certConfig, {

@@ -56,7 +56,7 @@ export async function matchingRole(
   const authorities = read.filter(isOfAuthority);
   const trusted = authorities.flatMap(({ certificates }) => certificates);
   const validated = async (pool: Pool) => {
-    const { chains, wrong } = await clientChains(env, certificate, pool);
+    const { chains, wrong } = await clientChains(env, certificate, pool, memory.paths);
     if (wrong !== undefined) throw badRequest(`failed to verify client's certificate: x509: ${wrong}`);
     return chains;
   };

@@ -1,14 +1,16 @@
 /** What a cert mount caches between logins. */
 import type { Slot } from '../../../base/memory.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
+import type { ValidPaths } from '../../../base/x509/chain.ts';
 import type { Verdict } from '../../../base/x509/ocsp.ts';
-import type { MountInstance } from '../../../model/logical/instance.ts';
+import { type MountInstance, pooledCache } from '../../../model/logical/instance.ts';
 import type { Config } from './config.ts';
 import { certificatesIn } from './role.ts';
 
 export type Memory = {
   /** By their PEM. */
   readonly certificates: Map<string, readonly Certificate[]>;
+  readonly paths: ValidPaths;
   /** Answers of OCSP responders by what was asked. */
   readonly verdicts: Map<string, Verdict & { readonly askedAt: number }>;
   /** Certificates that a responder called revoked, until one calls them good. */
@@ -17,9 +19,14 @@ export type Memory = {
   readonly failures: Map<string, number>;
 };
 
-const MEMORY: Slot<Memory> = {
+const MEMORY: Slot<Omit<Memory, 'paths'>> = {
   create: () => ({ certificates: new Map(), verdicts: new Map(), revoked: new Map(), failures: new Map() }),
 };
+
+/** For all mounts together: some 3,000 clients. */
+const PATHS_BYTES_MAX: number = 2 * 1024 * 1024;
+
+const pathsOf = pooledCache<number>(PATHS_BYTES_MAX);
 
 /** Addresses and lists that are remembered; more than a mount has. */
 export const OTHERS_MAX = 1024;
@@ -27,7 +34,7 @@ const VERDICTS_DEFAULT = 100;
 const ROLES_DEFAULT = 200;
 
 export function memoryOf(instance: MountInstance): Memory {
-  return instance.memory(MEMORY);
+  return { paths: pathsOf(instance), ...instance.memory(MEMORY) };
 }
 
 /** Puts `value` last and takes away the oldest above `max`. */

@@ -2,7 +2,7 @@
 import { hasDamagedBlock, isCertificate, type PemBlock, pemBlocks, pemText } from '@holdfast/api/pem';
 import { EMPTY, fromBase64 } from '../../../base/bytes.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
 import { formatOf, type TokenParameters } from '../token-parameters.ts';
@@ -47,7 +47,7 @@ export const ROLES = 'cert/';
 
 /** The role `name` (in lower case), or undefined. */
 export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
-  return getJson<Role>(view, ROLES + name);
+  return getFrozenJson<Role>(view, ROLES + name);
 }
 
 export function putRole(view: Tx, name: string, role: Role): void {

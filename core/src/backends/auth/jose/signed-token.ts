@@ -10,6 +10,7 @@ import { exactNumberText, JSON_BODY_LIMITS } from '../../../base/json.ts';
 import { jsonObject, WAYS } from '../../../base/jws.ts';
 import type { KeyKind } from '../../../base/keys.ts';
 import { JSON_STRING_BYTES_MAX } from '../../../base/limits.ts';
+import { paceOf } from '../../../base/pace.ts';
 
 /** Longest token that is read, bytes: the longest string of a request. Some issuers list thousands of groups. */
 export const SIGNED_TOKEN_BYTES_MAX: number = JSON_STRING_BYTES_MAX;
@@ -72,16 +73,18 @@ export type PublicKey = {
 
 /** Whether one of `keys` signed the token. */
 export async function isSignedBy(
-  env: Pick<Env, 'crypto'>,
+  env: Pick<Env, 'crypto' | 'clock' | 'timers'>,
   token: SignedToken,
   keys: readonly PublicKey[],
 ): Promise<boolean> {
   const way = WAYS.get(token.algorithm);
   if (way === undefined) return false;
+  const pace = paceOf(env);
   for (const { keyId, kind, der } of keys) {
     if (kind !== way.kind || (token.keyId !== undefined && keyId !== undefined && keyId !== token.keyId))
       continue;
     if (await env.crypto.keys.verify(der, way.scheme, token.message, token.signature)) return true;
+    await pace();
   }
   return false;
 }

@@ -2,7 +2,7 @@
 
 import type { MountInstance } from '../../../model/logical/instance.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { baseUrl } from '../jose/base-url.ts';
 import { certificatesIn } from '../jose/pem.ts';
@@ -41,7 +41,7 @@ export const CONFIG = 'config';
 export const DISCOVERY_PATH = '/.well-known/openid-configuration';
 
 export function getConfig(view: ReadTx): Promise<Config | undefined> {
-  return getJson<Config>(view, CONFIG);
+  return getFrozenJson<Config>(view, CONFIG);
 }
 
 export function putConfig(view: Tx, config: Config): void {

@@ -1,5 +1,5 @@
 /** A role as it is stored: `role/<name>` in the mount's own storage. */
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Leeways } from '../jose/registered-claims.ts';
 import type { Claims } from '../jose/signed-token.ts';
@@ -36,7 +36,7 @@ export const ROLES = 'role/';
 
 /** The role `name` (in lower case), or undefined. */
 export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
-  return getJson<Role>(view, ROLES + name);
+  return getFrozenJson<Role>(view, ROLES + name);
 }
 
 export function putRole(view: Tx, name: string, role: Role): void {

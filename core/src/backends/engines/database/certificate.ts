@@ -114,7 +114,7 @@ function signerOf({ crypto: { keys } }: Env, config: CertificateConfig): Signer 
     throw badRequest('ca_private_key is not the key of ca_cert');
   return {
     certificate,
-    sign: keys.signing(key.privateKey),
+    sign: keys.sign.bind(keys, key.privateKey),
     algorithm: algorithmFor(facts, config.signature_bits),
   };
 }

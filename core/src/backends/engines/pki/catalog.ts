@@ -156,26 +156,18 @@ export async function issuerCertificate(view: ReadTx, { id }: Issuer): Promise<C
   return (await view.parsed(`issuer/${id}`, readCertificate)) ?? gone();
 }
 
-/** `sign` is the opened key. It lives as long as the barrier caches the entry, so a seal releases it. */
-type StoredKey = { readonly pair: KeyPair; sign: Sign | undefined };
-
-function parseKey(bytes: Bytes): StoredKey {
+function parseKey(bytes: Bytes): KeyPair {
   const [publicKey = EMPTY, privateKey = EMPTY] = partsOf(bytes).map(({ whole }) => whole);
-  return { pair: { publicKey, privateKey }, sign: undefined };
+  return { publicKey, privateKey };
 }
 
-async function storedKey(view: ReadTx, { id }: NamedKey): Promise<StoredKey> {
+export async function pairOf(view: ReadTx, { id }: NamedKey): Promise<KeyPair> {
   return (await view.parsed(`key/${id}`, parseKey)) ?? gone();
 }
 
-export async function pairOf(view: ReadTx, key: NamedKey): Promise<KeyPair> {
-  return (await storedKey(view, key)).pair;
-}
-
 export async function signOf({ view, env }: ReadPlace, key: NamedKey): Promise<Sign> {
-  const stored = await storedKey(view, key);
-  stored.sign ??= env.crypto.keys.signing(stored.pair.privateKey);
-  return stored.sign;
+  const { privateKey } = await pairOf(view, key);
+  return (scheme, message) => env.crypto.keys.sign(privateKey, scheme, message);
 }
 
 /** The issuer, then its parents, the nearest first. Cross-signed issuers make circles: each comes once. */

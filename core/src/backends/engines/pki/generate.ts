@@ -62,7 +62,7 @@ async function adopt(call: RootCall | IntermediateCall, pair: KeyPair) {
   const { env, fields } = call;
   const { entry: key } = await addKey(call, pair, fields.key_name);
   const signature = {
-    sign: env.crypto.keys.signing(pair.privateKey),
+    sign: env.crypto.keys.sign.bind(env.crypto.keys, pair.privateKey),
     algorithm: algorithmFor(key, fields.signature_bits, fields.use_pss),
   };
   return {

@@ -1,6 +1,7 @@
 /** Records revocations. Each costs three small entries, however long the CRL is: its next reader has it rebuilt. */
 
 import { EMPTY, equalConstantTime } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import { isSignedBy } from '../../../base/x509/signature.ts';
@@ -29,7 +30,9 @@ import { report } from './unified.ts';
 /** The issuer of this mount that signed a certificate. */
 export async function signerOf({ view, env }: Place, certificate: Certificate): Promise<Issuer | undefined> {
   const named = shortHash(env, certificate.issuer);
+  const pace = paceOf(env);
   for (const issuer of (await getCatalog(view)).issuers) {
+    await pace();
     if (
       issuer.subjectHash === named &&
       (await isSignedBy(env, certificate, (await issuerCertificate(view, issuer)).publicKey))

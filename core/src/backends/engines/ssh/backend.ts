@@ -13,7 +13,7 @@ import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
 import { issueRoute, signRoute } from './sign.ts';
 import { sshKeys } from './storage-keys.ts';
 
-const SERVING: Serving = { inSnapshots: /^(?:roles|issuers?|config)(?:\/[^/]+)?$/ };
+const SERVING: Serving = { inSnapshots: /^(?:roles|issuers?|config)(?:\/[^/]+)?$/, onWorkers: /^sign\// };
 
 export const sshBackend: Backend = {
   name: 'ssh',

@@ -35,5 +35,5 @@ export function wantedKey(type: string, bits = 0): NewKey {
 
 export async function makePair({ type }: NewKey, world: World): Promise<KeyPair> {
   const { keys } = world.env.crypto;
-  return pairOf(keys, await keys.generate(type, world));
+  return pairOf(keys, (await keys.generatePair(type, world)).privateKey);
 }

@@ -1,6 +1,6 @@
-/** <mount>/sign/<role> and <mount>/issue/<role>. The role decides in a transaction; the work with keys follows it. */
+/** <mount>/sign/<role> and <mount>/issue/<role>. The role decides in a transaction; slow work with keys follows it. */
 import { sshIssue, sshSign } from '@holdfast/api/endpoints/ssh';
-import { EMPTY, fromBase64, toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { templateOfCaller } from '../../../model/logical/caller.ts';
@@ -25,13 +25,11 @@ type Approval<Key> = {
 
 export const signRoute = route(sshSign, {
   update: reaching<typeof sshSign, Approval<PublicKey>, Response>({
-    async ask(call) {
-      const { role: name, public_key: given } = call.fields;
-      const role = await getRole(call.view, name);
-      if (role === undefined) throw badRequest(`Unknown role: ${name}`);
-      if (!given) throw badRequest('missing public_key');
-      return approve(call, role, givenKey('failed to parse public_key as SSH key', given, readPublicKey));
+    async atOnce(call) {
+      const approval = await approveGivenKey(call);
+      return signsBriefly(approval.signer.publicKey) ? signed(call.env, approval) : undefined;
     },
+    ask: approveGivenKey,
     reach: (approval, { env }) => signed(env, approval),
     handle: async (_, answer) => answer,
   }),
@@ -60,6 +58,19 @@ export const issueRoute = route(sshIssue, {
   }),
 });
 
+/** In about a millisecond at most. */
+function signsBriefly({ family, bits }: KeyShape): boolean {
+  return bits <= (family === 'rsa' ? 2048 : 384);
+}
+
+async function approveGivenKey(call: Context<typeof sshSign>): Promise<Approval<PublicKey>> {
+  const { role: name, public_key: given } = call.fields;
+  const role = await getRole(call.view, name);
+  if (role === undefined) throw badRequest(`Unknown role: ${name}`);
+  if (!given) throw badRequest('missing public_key');
+  return approve(call, role, givenKey('failed to parse public_key as SSH key', given, readPublicKey));
+}
+
 async function approve<Key extends KeyShape>(
   call: Context<typeof sshSign> | Context<typeof sshIssue>,
   role: Role,
@@ -87,7 +98,7 @@ async function approve<Key extends KeyShape>(
       'only the public key of this CA was imported; write the key pair to issuers/import, or import with -source-raw',
     );
   const signer = {
-    privateKey: fromBase64(issuer.privateKey) ?? EMPTY,
+    privateKey: issuer,
     publicKey: readPublicKey(issuer.publicKey),
     algorithm: role.algorithm_signer,
   };

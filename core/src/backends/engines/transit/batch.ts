@@ -9,6 +9,7 @@ import { mapInTurns, paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Request, Response } from '../../../model/logical/request.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
+import type { KeyType } from './key-type.ts';
 
 /** Items and letters of one step: some 5 ms of work on the main thread. */
 const STEP_ITEMS_MAX = 128;
@@ -130,10 +131,10 @@ export function attempt<T>(work: () => T): T | ItemFailure {
  * `work` for each item at the same time, with the failures of items in their places. Other requests get turns between
  * the starts: deriving a key pair takes half a millisecond of the main thread.
  */
-export async function attemptAll<T>(
+export async function attemptAll<I, T>(
   env: Env,
-  items: readonly Item[],
-  work: (item: Item) => Promise<T>,
+  items: readonly I[],
+  work: (item: I) => Promise<T>,
 ): Promise<readonly (T | ItemFailure)[]> {
   const pace = paceOf(env);
   const started: Promise<{ readonly value: T } | { readonly failure: unknown }>[] = [];
@@ -183,6 +184,19 @@ export function isLarge(items: readonly Item[]): boolean {
   );
 }
 
+/** The operations of a private key that take about a millisecond together. With other types one takes longer. */
+const BRIEF_ITEMS_MAX: { readonly [type in KeyType]?: number } = {
+  ed25519: 32,
+  'ecdsa-p256': 32,
+  'ecdsa-p384': 1,
+  'rsa-2048': 1,
+};
+
+/** Whether signing or decrypting these items takes too long for a transaction. */
+export function usesPrivateKeyLong(type: KeyType, items: readonly Item[]): boolean {
+  return items.length > (BRIEF_ITEMS_MAX[type] ?? 0) || isLarge(items);
+}
+
 /** Whether a request is large by the count of its items alone, which shows before anybody reads them. */
 export function hasManyItems({ body }: Request): boolean {
   const input = body['batch_input'];
@@ -190,7 +204,9 @@ export function hasManyItems({ body }: Request): boolean {
 }
 
 function lettersOf({ texts }: Item): number {
-  return Object.values(texts).reduce((sum, text) => sum + (text?.length ?? 0), 0);
+  let letters = 0;
+  for (const name in texts) letters += texts[name]?.length ?? 0;
+  return letters;
 }
 
 /** How a batch is answered when items failed. */
@@ -214,10 +230,13 @@ export async function answerItems(
     if (result instanceof ItemFailure) throw result;
     return { data: { ...result } };
   }
-  const batch_results = await mapInTurns(results, paceOf(env), (result, i) => ({
-    ...(result instanceof ItemFailure ? { ...without, error: result.text } : result),
-    reference: items[i]?.reference ?? '',
-  }));
+  const batch_results = await mapInTurns(results, paceOf(env), (result, i) => {
+    // A field behind a spread takes V8 several times as long.
+    const shown: Record<string, unknown> = {};
+    Object.assign(shown, result instanceof ItemFailure ? { ...without, error: result.text } : result);
+    shown['reference'] = items[i]?.reference ?? '';
+    return shown;
+  });
   const failures = results.filter((result) => result instanceof ItemFailure);
   if (failures.length === 0 || strictness === 'lenient') return { data: { batch_results } };
   const status = failures.some((failure) => failure.status === 400) ? 400 : 500;

@@ -11,7 +11,7 @@ import { JSON_FREE_FORM_STRING_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
-import { attempt, type Item } from './batch.ts';
+import { attempt, attemptAll, type Item } from './batch.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
 import type { Key, KeyVersion, Versions } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
@@ -50,15 +50,30 @@ function versionOf({ key, versions }: Ring, number: number): KeyVersion {
 const MISSING_CONTEXT =
   "missing 'context' for key derivation; the key was created using a derived key, which means additional, per-request information must be included in order to perform operations with the key";
 
+/** The decoded secrets of the versions that one step of a batch has used. */
+type Secrets = Map<KeyVersion, Bytes>;
+
 /** `length` bytes of key for `context`; a key that is not derived is the same for all. */
-export function keyFor(env: Env, key: Key, version: KeyVersion, context: Bytes, length: number): Bytes {
-  const secret = fromBase64(version.secret ?? '') ?? EMPTY;
+export function keyFor(
+  env: Env,
+  key: Key,
+  version: KeyVersion,
+  context: Bytes,
+  length: number,
+  secrets?: Secrets,
+): Bytes {
+  const secret = secrets?.get(version) ?? fromBase64(version.secret ?? '') ?? EMPTY;
+  secrets?.set(version, secret);
   if (!key.derived) return secret;
   if (context.length === 0) throw userError(MISSING_CONTEXT);
   if (key.kdf === 'hkdf') return env.crypto.hkdf(secret, EMPTY, context, length);
   // One round of the counter mode: 256 bits, counted from 0.
   const bits = Uint8Array.of(0, 0, 1, 0);
   return env.crypto.macKey(secret).mac(concat(new Uint8Array(4), context, bits));
+}
+
+function firstBytes(bytes: Bytes, length: number): Bytes {
+  return bytes.length === length ? bytes : bytes.slice(0, length);
 }
 
 function convergentVersion(key: Key, version: KeyVersion): number {
@@ -76,16 +91,23 @@ export function versionFor(use: 'encryption' | 'signing', key: Key, asked: numbe
   return asked;
 }
 
+/** An item that may be encrypted with the version `number`. */
+type Plain = {
+  readonly item: Item;
+  readonly message: Bytes;
+  readonly padding: RsaPadding;
+  readonly aad: Bytes;
+  readonly number: number;
+};
+
 type Sealing = { readonly number: number; readonly task: CipherTask; readonly head: Bytes };
 
 function sealing(
   env: Env,
   ring: Ring,
   cipher: Cipher,
-  item: Item,
-  message: Bytes,
-  number: number,
-  aad: Bytes,
+  { item, message, number, aad }: Plain,
+  secrets: Secrets,
 ): Sealing {
   const { key } = ring;
   const { keyBytes = 0 } = KEY_TYPES[key.type];
@@ -94,13 +116,20 @@ function sealing(
   const given = bytesOf(item, 'nonce');
   const scheme = convergentVersion(key, version);
   if (given.length > 0 && scheme !== 1) throw userError('provided nonce not allowed for this key');
-  const derived = keyFor(env, key, version, context, keyBytes + (scheme > 2 ? CONVERGENT_KEY_BYTES : 0));
+  const derived = keyFor(
+    env,
+    key,
+    version,
+    context,
+    keyBytes + (scheme > 2 ? CONVERGENT_KEY_BYTES : 0),
+    secrets,
+  );
   const macKey = scheme > 2 ? derived.slice(keyBytes) : context;
   const nonce = nonceFor(env, NONCE_BYTES[cipher], scheme, message, given, macKey);
   const task = {
     kind: 'seal' as const,
     cipher,
-    key: derived.slice(0, keyBytes),
+    key: firstBytes(derived, keyBytes),
     nonce,
     aad,
     message,
@@ -148,46 +177,54 @@ export async function encryptMessages(
 ): Promise<readonly (Encrypted | ItemFailure)[]> {
   const { key } = ring;
   const { encrypts, cipher } = KEY_TYPES[key.type];
-  const prepared = items.map((item, i) =>
-    attempt(() => {
+  const checked = items.map((item, i) =>
+    attempt((): Plain => {
       const message = messages[i] as Bytes | ItemFailure;
       if (message instanceof ItemFailure) throw message;
       const padding = paddingOf(item, key.type, from + i, 'encrypt_padding_scheme');
       const aad = associatedData(item, key, from + i);
       if (!encrypts) throw userError(`message encryption not supported for key type ${key.type}`);
-      const number = versionFor('encryption', key, item.keyVersion);
-      return cipher === undefined
-        ? { number, message, padding, publicKey: versionOf(ring, number).publicKey ?? '' }
-        : sealing(env, ring, cipher, item, message, number, aad);
+      return { item, message, padding, aad, number: versionFor('encryption', key, item.keyVersion) };
     }),
   );
-  const sealed = await env.crypto.ciphers.run(
-    prepared.flatMap((one) => ('task' in one && !(one instanceof ItemFailure) ? [one.task] : [])),
+  if (cipher === undefined)
+    return attemptAll(env, checked, async (one) =>
+      one instanceof ItemFailure ? one : encryptWithRsa(env, ring, one),
+    );
+  const secrets: Secrets = new Map();
+  const prepared = checked.map((one) =>
+    one instanceof ItemFailure ? one : attempt(() => sealing(env, ring, cipher, one, secrets)),
   );
+  const sealed = await env.crypto.ciphers.run(tasksOf(prepared));
   let next = 0;
-  return Promise.all(
-    prepared.map(async (one): Promise<Encrypted | ItemFailure> => {
-      if (one instanceof ItemFailure) return one;
-      const ciphertext =
-        'task' in one
-          ? concat(one.head, sealed[next++] as Bytes)
-          : await encryptWithRsa(env, one.publicKey, one.padding, one.message);
-      if (ciphertext instanceof ItemFailure) return ciphertext;
-      const text = `${PREFIX}${one.number}:${toBase64(ciphertext)}`;
-      if (text.length <= JSON_FREE_FORM_STRING_MAX) return { ciphertext: text, key_version: one.number };
-      return userError('plaintext is too long: decrypt would refuse its ciphertext; the limit is 3 MiB');
-    }),
+  // The length of a nonce is a multiple of three, so its base64 has no padding.
+  return prepared.map((one) =>
+    one instanceof ItemFailure
+      ? one
+      : encrypted(one.number, toBase64(one.head) + toBase64(sealed[next++] as Bytes)),
   );
+}
+
+function tasksOf(prepared: readonly (Sealing | Opening | ItemFailure)[]): readonly CipherTask[] {
+  return prepared
+    .map((one) => (one instanceof ItemFailure ? undefined : one.task))
+    .filter((task) => task !== undefined);
+}
+
+function encrypted(number: number, base64: string): Encrypted | ItemFailure {
+  const ciphertext = `${PREFIX}${number}:${base64}`;
+  if (ciphertext.length <= JSON_FREE_FORM_STRING_MAX) return { ciphertext, key_version: number };
+  return userError('plaintext is too long: decrypt would refuse its ciphertext; the limit is 3 MiB');
 }
 
 async function encryptWithRsa(
   env: Env,
-  publicKey: string,
-  padding: RsaPadding,
-  message: Bytes,
-): Promise<Bytes | ItemFailure> {
+  ring: Ring,
+  { number, padding, message }: Plain,
+): Promise<Encrypted | ItemFailure> {
+  const version = versionOf(ring, number);
   try {
-    return await env.crypto.keys.encrypt(fromBase64(publicKey) as Bytes, padding, message);
+    return encrypted(number, toBase64(await env.crypto.keys.encrypt(version, padding, message)));
   } catch (failure) {
     if (!(failure instanceof Refusal) || failure.status !== 400) throw failure;
     return internalError(
@@ -232,7 +269,7 @@ type Opening = {
   readonly task: CipherTask | undefined;
 };
 
-function opening(env: Env, ring: Ring, item: Item, index: number): Opening {
+function opening(env: Env, ring: Ring, item: Item, index: number, secrets: Secrets): Opening {
   const { key } = ring;
   const { cipher, keyBytes = 0, encrypts } = KEY_TYPES[key.type];
   const text = item.texts['ciphertext'] ?? '';
@@ -253,7 +290,7 @@ function opening(env: Env, ring: Ring, item: Item, index: number): Opening {
   const decoded = attempt(() => base64Bytes(rest));
   if (decoded instanceof ItemFailure) throw userError('invalid ciphertext: could not decode base64');
   if (cipher === undefined) return { version, message: decoded, padding, task: undefined };
-  const derived = keyFor(env, key, version, context, keyBytes).slice(0, keyBytes);
+  const derived = firstBytes(keyFor(env, key, version, context, keyBytes, secrets), keyBytes);
   const head = scheme === 1 ? 0 : NONCE_BYTES[cipher];
   const nonce = scheme === 1 ? given : decoded.slice(0, head);
   if (nonce.length !== NONCE_BYTES[cipher]) throw userError('invalid ciphertext length');
@@ -269,19 +306,21 @@ export async function decryptItems(
   from: number,
 ): Promise<readonly (Bytes | ItemFailure)[]> {
   const pace = paceOf(env);
-  const prepared = items.map((item, i) => attempt(() => opening(env, ring, item, from + i)));
+  const secrets: Secrets = new Map();
+  const prepared = items.map((item, i) => attempt(() => opening(env, ring, item, from + i, secrets)));
   await pace();
-  const opened = await env.crypto.ciphers.run(
-    prepared.flatMap((one) => (one instanceof ItemFailure || one.task === undefined ? [] : [one.task])),
-  );
+  const { type } = ring.key;
+  if (KEY_TYPES[type].cipher === undefined)
+    return attemptAll(env, prepared, async (one) =>
+      one instanceof ItemFailure ? one : decryptWithRsa(env, one),
+    );
+  const opened = await env.crypto.ciphers.run(tasksOf(prepared));
+  const name = type.endsWith('chacha20-poly1305') ? 'chacha20poly1305' : 'cipher';
   let next = 0;
-  return Promise.all(
-    prepared.map(async (one): Promise<Bytes | ItemFailure> => {
-      if (one instanceof ItemFailure) return one;
-      if (one.task === undefined) return decryptWithRsa(env, one);
-      const name = ring.key.type.endsWith('chacha20-poly1305') ? 'chacha20poly1305' : 'cipher';
-      return opened[next++] ?? userError(`${name}: message authentication failed`);
-    }),
+  return prepared.map((one) =>
+    one instanceof ItemFailure
+      ? one
+      : (opened[next++] ?? userError(`${name}: message authentication failed`)),
   );
 }
 
@@ -289,10 +328,9 @@ async function decryptWithRsa(
   env: Env,
   { version, padding, message }: Opening,
 ): Promise<Bytes | ItemFailure> {
-  const privateKey = fromBase64(version.privateKey ?? '') ?? EMPTY;
-  if (privateKey.length === 0) {
+  if (!version.privateKey) {
     return internalError('cannot decrypt ciphertext, key version does not have a private counterpart');
   }
-  const plaintext = await env.crypto.keys.decrypt(privateKey, padding, message);
+  const plaintext = await env.crypto.keys.decrypt(version, padding, message);
   return plaintext ?? internalError('failed to RSA decrypt the ciphertext: crypto/rsa: decryption error');
 }

@@ -4,7 +4,7 @@ import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { answerItems, batchItems, type Item, inSteps, isLarge, single } from './batch.ts';
+import { answerItems, batchItems, type Item, inSteps, isLarge, single, usesPrivateKeyLong } from './batch.ts';
 import { decryptItems, type Ring, versionsNamed } from './cipher.ts';
 import { requireSameContext } from './encrypt.ts';
 import { ItemFailure, userError } from './failure.ts';
@@ -50,7 +50,8 @@ async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): P
 
 /** The private half of an RSA key takes its time. */
 export function decryptsSlowly(ring: Ring, items: readonly Item[]): boolean {
-  return KEY_TYPES[ring.key.type].cipher === undefined || hasRecovered(ring) || isLarge(items);
+  const { type } = ring.key;
+  return hasRecovered(ring) || (KEY_TYPES[type].cipher ? isLarge(items) : usesPrivateKeyLong(type, items));
 }
 
 /** The key with the versions that the ciphertexts name. */

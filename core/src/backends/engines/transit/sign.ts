@@ -1,14 +1,14 @@
 /** <mount>/sign/{name}, with the hash in the path or not. */
 import { transitSign, transitSignAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { answerItems, attemptAll, inSteps, single, textItems } from './batch.ts';
+import { answerItems, attemptAll, inSteps, single, textItems, usesPrivateKeyLong } from './batch.ts';
 import { getVersions, requireKey } from './key.ts';
 import { checkOptions, signatureOptions, signItem } from './signature.ts';
-import { type LongWork, workingLong } from './working.ts';
+import { type Work, working } from './working.ts';
 
 type Call = Context<typeof transitSign> | Context<typeof transitSignAlgorithm>;
 
-async function sign({ env, view, fields }: Call): Promise<LongWork> {
+async function sign({ env, view, fields }: Call): Promise<Work> {
   const options = signatureOptions(fields);
   const key = await requireKey(view, fields.name, 'signing key not found');
   checkOptions(key, options, 'signing');
@@ -19,6 +19,7 @@ async function sign({ env, view, fields }: Call): Promise<LongWork> {
     : single({ input, context });
   const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
   return {
+    isLong: usesPrivateKeyLong(key.type, items),
     async answer(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         attemptAll(env, step, async (item) => {
@@ -33,5 +34,5 @@ async function sign({ env, view, fields }: Call): Promise<LongWork> {
   };
 }
 
-export const signRoute = route(transitSign, { update: workingLong(sign) });
-export const signAlgorithmRoute = route(transitSignAlgorithm, { update: workingLong(sign) });
+export const signRoute = route(transitSign, { update: working(sign) });
+export const signAlgorithmRoute = route(transitSignAlgorithm, { update: working(sign) });

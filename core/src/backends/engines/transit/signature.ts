@@ -2,7 +2,7 @@
 import { type Bytes, EMPTY, fromBase64, toBase64, toBase64Url } from '../../../base/bytes.ts';
 import { INTEGER, readElement, SEQUENCE } from '../../../base/der.ts';
 import type { Env } from '../../../base/env.ts';
-import type { HashAlgorithm, SignatureScheme } from '../../../base/keys.ts';
+import type { HashAlgorithm, KeyPair, PrivateKeySource, SignatureScheme } from '../../../base/keys.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt, type Item } from './batch.ts';
@@ -128,19 +128,9 @@ export function inputOf(item: Item, missing = 'missing input'): Bytes {
   return input;
 }
 
-/** The key pair of a version; that of `context` when the key is derived. */
-function pairOf(
-  env: Env,
-  key: Key,
-  version: KeyVersion,
-  context: Bytes,
-): { publicKey: Bytes; privateKey: Bytes } {
-  if (!key.derived) {
-    return {
-      publicKey: fromBase64(version.publicKey ?? '') ?? EMPTY,
-      privateKey: fromBase64(version.privateKey ?? '') ?? EMPTY,
-    };
-  }
+/** The key pair of `context`. Undefined unless the key is derived. */
+function derivedPair(env: Env, key: Key, version: KeyVersion, context: Bytes): KeyPair | undefined {
+  if (!key.derived) return undefined;
   const seed = attempt(() => keyFor(env, key, version, context, 32));
   if (seed instanceof ItemFailure) throw internalError(`error deriving key: ${seed.text}`);
   const privateKey = ed25519PrivateKey(seed);
@@ -149,7 +139,9 @@ function pairOf(
 
 /** The public key of `context`, as Vault shows it for derived keys. */
 export function derivedPoint(env: Env, key: Key, version: KeyVersion, context: Bytes): Bytes {
-  return ed25519Point(pairOf(env, key, version, context).publicKey);
+  return ed25519Point(
+    derivedPair(env, key, version, context)?.publicKey ?? fromBase64(version.publicKey ?? '') ?? EMPTY,
+  );
 }
 
 export type Signed = {
@@ -172,22 +164,27 @@ export async function signItem(
   const number = versionFor('signing', key, asked);
   const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
   if (version === undefined) throw internalError('no such key version');
-  const { publicKey, privateKey } = pairOf(env, key, version, context);
-  if (privateKey.length === 0) {
+  const derived = derivedPair(env, key, version, context);
+  if (derived === undefined && !version.privateKey) {
     throw internalError('requested version for signing does not contain a private part');
   }
   const scheme = attempt(() => schemeFor(key, options, message));
   if (scheme instanceof ItemFailure) throw internalError(scheme.text);
-  const signature = await signed(env, privateKey, scheme, message);
+  const signature = await signed(env, derived?.privateKey ?? version, scheme, message);
   const encoded = options.form === 'jws' ? toBase64Url(signature) : toBase64(signature);
   return {
     signature: `${PREFIX}${number}:${encoded}`,
     key_version: number,
-    publicKey: key.derived ? toBase64(ed25519Point(publicKey)) : undefined,
+    publicKey: derived && toBase64(ed25519Point(derived.publicKey)),
   };
 }
 
-async function signed(env: Env, privateKey: Bytes, scheme: SignatureScheme, message: Bytes): Promise<Bytes> {
+async function signed(
+  env: Env,
+  privateKey: PrivateKeySource,
+  scheme: SignatureScheme,
+  message: Bytes,
+): Promise<Bytes> {
   try {
     return await env.crypto.keys.sign(privateKey, scheme, message);
   } catch (failure) {
@@ -223,7 +220,8 @@ export async function verifyItem(
   // A hash of another length is no mistake here: nobody has signed it.
   if (scheme instanceof ItemFailure && scheme.text.includes('must be hashed')) return false;
   if (scheme instanceof ItemFailure) throw scheme;
-  return env.crypto.keys.verify(pairOf(env, key, version, context).publicKey, scheme, message, signature);
+  const publicKey = derivedPair(env, key, version, context)?.publicKey ?? version;
+  return env.crypto.keys.verify(publicKey, scheme, message, signature);
 }
 
 function signatureBytes(text: string, form: 'asn1' | 'jws'): Bytes {

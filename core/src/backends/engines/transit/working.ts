@@ -6,7 +6,7 @@
 import type { Endpoint } from '@holdfast/api';
 import type { Env, Signal } from '../../../base/env.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { reaching } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { hasManyItems } from './batch.ts';
 
@@ -16,23 +16,11 @@ export type Work = {
   readonly answer: (env: Env, signal?: Signal) => Promise<Response>;
 };
 
-export type LongWork = Pick<Work, 'answer'>;
-
-const THE_LONG_WAY = {
-  reach: (work: LongWork, { env, signal }: World) => work.answer(env, signal),
-  handle: async (_: unknown, answer: Response) => answer,
-};
-
-export function workingLong<E extends Endpoint>(
-  read: (context: Context<E>) => Promise<LongWork>,
-): Handler<E> {
-  return reaching<E, LongWork, Response>({ ...THE_LONG_WAY, ask: read });
-}
-
 export function working<E extends Endpoint>(read: (context: Context<E>) => Promise<Work>): Handler<E> {
   return reaching<E, Work, Response>({
-    ...THE_LONG_WAY,
     ask: read,
+    reach: (work, { env, signal }) => work.answer(env, signal),
+    handle: async (_, answer) => answer,
     async atOnce(context) {
       if (hasManyItems(context.request)) return undefined;
       const work = await read(context);

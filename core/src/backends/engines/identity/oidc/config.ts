@@ -5,7 +5,7 @@ import { badRequest } from '../../../../base/refusal.ts';
 import { localKey } from '../../../../model/identity/keys.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
-import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import { isSetReadOnly } from '../../../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import { type OidcUrls, oidcUrls } from './urls.ts';
@@ -33,11 +33,11 @@ export const EXPLICIT_ISSUER =
   'as the issuer.';
 
 async function sharedConfig(tx: ReadTx): Promise<Config> {
-  return (await getJson<Config>(tx, CONFIG_KEY)) ?? { issuer: '' };
+  return (await getFrozenJson<Config>(tx, CONFIG_KEY)) ?? { issuer: '' };
 }
 
 async function firstOf(tx: ReadTx): Promise<Config['first']> {
-  const local = await getJson<Config>(tx, LOCAL_CONFIG_KEY);
+  const local = await getFrozenJson<Config>(tx, LOCAL_CONFIG_KEY);
   if (local !== undefined) return local.first;
   return (await isSetReadOnly(tx)) ? undefined : (await sharedConfig(tx)).first;
 }

@@ -9,13 +9,13 @@
  * answer for a while know every key before it signs; a replaced one stays published until its tokens have ended.
  */
 
-import { type Bytes, fromBase64, toBase64 } from '../../../../base/bytes.ts';
+import { toBase64 } from '../../../../base/bytes.ts';
 import type { Asker } from '../../../../base/crypto.ts';
 import { uuid } from '../../../../base/ids.ts';
 import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import type { World } from '../../../../model/logical/reach.ts';
-import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 
 export type Algorithm = 'RS256' | 'RS384' | 'RS512' | 'ES256' | 'ES384' | 'ES512' | 'EdDSA';
@@ -74,7 +74,7 @@ const DEFAULT_KEY: NamedKey = {
 
 /** The key called `name`, or undefined. `default` is there from the beginning. */
 export async function getNamedKey(tx: ReadTx, name: string): Promise<NamedKey | undefined> {
-  const stored = await getJson<NamedKey>(tx, `${KEYS}${name}`);
+  const stored = await getFrozenJson<NamedKey>(tx, `${KEYS}${name}`);
   return stored ?? (name === DEFAULT_KEY_NAME ? DEFAULT_KEY : undefined);
 }
 
@@ -185,12 +185,6 @@ export function onePair(made: Made, algorithm: Algorithm): KeyPair {
 
 function changedMeanwhile(): Refusal {
   return new Refusal(409, 'another request changed the key at the same time; try again');
-}
-
-export function privateKeyOf(pair: KeyPair): Bytes {
-  const der = fromBase64(pair.privateKey);
-  if (der === undefined) throw new Fault('a stored key of identity tokens is damaged');
-  return der;
 }
 
 /** `key` with its next pair signing, and `next` after that. */

@@ -1,5 +1,5 @@
 /** Roles of identity tokens, at `shared/identity/oidc/role/<name>`. */
-import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import { moveKeyUser } from './named-key.ts';
 
@@ -14,7 +14,7 @@ export type OidcRole = {
 export const ROLES = 'shared/identity/oidc/role/';
 
 export function getRole(tx: ReadTx, name: string): Promise<OidcRole | undefined> {
-  return getJson<OidcRole>(tx, `${ROLES}${name}`);
+  return getFrozenJson<OidcRole>(tx, `${ROLES}${name}`);
 }
 
 export function listRoles(tx: ReadTx): Promise<readonly string[]> {

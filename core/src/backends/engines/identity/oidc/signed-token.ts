@@ -4,7 +4,7 @@ import { toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { type Namespace, namespaceId } from '../../../../base/namespace.ts';
 import type { Json } from '../../../../model/logical/request.ts';
-import { ALGORITHMS, type KeyPair, privateKeyOf } from './named-key.ts';
+import { ALGORITHMS, type KeyPair } from './named-key.ts';
 
 type Facts = {
   readonly namespace: Namespace | undefined;
@@ -33,7 +33,7 @@ export function standardClaims({ namespace, issuer, clientId, entityId, now, ttl
 export async function signedToken({ crypto }: Env, pair: KeyPair, claims: Json): Promise<string> {
   const { alg, kid } = pair.publicKey;
   const signed = `${part({ alg, kid })}.${part(claims)}`;
-  const signature = await crypto.keys.sign(privateKeyOf(pair), ALGORITHMS[alg].scheme, utf8(signed));
+  const signature = await crypto.keys.sign(pair, ALGORITHMS[alg].scheme, utf8(signed));
   return `${signed}.${toBase64Url(signature)}`;
 }
 

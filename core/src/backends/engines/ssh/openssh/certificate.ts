@@ -2,9 +2,8 @@
 import { BinaryWriter } from '../../../../base/binary.ts';
 import { type Bytes, concat, toBase64, toHex } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
-import type { HashAlgorithm, Keys } from '../../../../base/keys.ts';
+import type { HashAlgorithm, Keys, PrivateKeySource } from '../../../../base/keys.ts';
 import { badRequest } from '../../../../base/refusal.ts';
-import type { KeyPair } from './private-key.ts';
 import { blobOf, type PublicKey } from './public-key.ts';
 import { mpint, strings } from './wire.ts';
 
@@ -23,7 +22,11 @@ export type Terms = {
 };
 
 /** `algorithm` is one of RSA_HASHES, or "default". */
-export type Signer = KeyPair & { readonly algorithm: string };
+export type Signer = {
+  readonly privateKey: PrivateKeySource;
+  readonly publicKey: PublicKey;
+  readonly algorithm: string;
+};
 
 export const RSA_HASHES: Readonly<Record<string, HashAlgorithm>> = {
   'ssh-rsa': 'sha1',
@@ -35,6 +38,7 @@ const TYPES = { user: 1, host: 2 } as const;
 /** Random bytes come first, so that no caller can prepare two certificates with one hash. */
 const NONCE_BYTES = 32;
 const SERIAL_BYTES = 8;
+const USUAL_BYTES = 1536;
 
 /** The line of a -cert.pub file, and the serial number in hex. */
 export async function certify(
@@ -45,7 +49,7 @@ export async function certify(
 ): Promise<{ readonly line: string; readonly serial: string }> {
   const algorithm = `${key.algorithm.replace('@openssh.com', '')}-cert-v01@openssh.com`;
   const serial = env.entropy.bytes(SERIAL_BYTES);
-  const signed = new BinaryWriter()
+  const signed = new BinaryWriter(USUAL_BYTES)
     .raw(strings([algorithm, env.entropy.bytes(NONCE_BYTES), ...key.parts]))
     .raw(serial)
     .uint32(TYPES[terms.type])

@@ -9,8 +9,9 @@ const NAME_BYTES_MAX = 64;
 
 /** Each part behind its length. */
 export function strings(parts: readonly (Bytes | string)[]): Bytes {
-  const writer = new BinaryWriter();
-  for (const part of parts) writer.bytes32(typeof part === 'string' ? utf8(part) : part);
+  const encoded = parts.map((part) => (typeof part === 'string' ? utf8(part) : part));
+  const writer = new BinaryWriter(encoded.reduce((sum, { length }) => sum + 4 + length, 0));
+  for (const part of encoded) writer.bytes32(part);
   return writer.finish();
 }
 

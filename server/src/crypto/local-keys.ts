@@ -1,0 +1,30 @@
+/** Key operations that need no key thread: on the calling thread, or on the thread pool of libuv. */
+import type { SignatureScheme } from '@holdfast/core/base/keys';
+import { digestSignatures } from './digest-signatures.ts';
+import { type GivenKey, type KeyOperations, keyOperations, type Signatures } from './key-operations.ts';
+import { nodeLibrary } from './node-library.ts';
+import { isBrief } from './quick-keys.ts';
+
+// After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
+const crypto = process.getBuiltinModule('node:crypto');
+
+export const localKeys: KeyOperations & Signatures = keyOperations(crypto, () =>
+  digestSignatures(nodeLibrary(import.meta.url)),
+);
+
+/** Starts a `sign` or `verify` of a few milliseconds on the thread pool. Undefined for any other operation. */
+export function onPool(name: string, input: readonly unknown[]): Promise<unknown> | undefined {
+  if (name !== 'sign' && name !== 'verify') return undefined;
+  // The parameters of both operations begin alike.
+  const [key, scheme, message, signature] = input as [GivenKey, SignatureScheme, Uint8Array, Uint8Array];
+  const found = isBrief(key, scheme, message) ? localKeys.argumentsOf(key, scheme) : undefined;
+  if (found === undefined) return undefined;
+  const [algorithm, options] = found;
+  const running = new Promise((resolve, reject) => {
+    const done = (error: Error | null, value: unknown) => (error ? reject(error) : resolve(value));
+    if (name === 'sign') crypto.sign(algorithm, message, options, done);
+    else crypto.verify(algorithm, message, options, signature, done);
+  });
+  // The pool's errors lack OpenSSL's code. Unfit input fails before any arithmetic, so repeating it here costs little.
+  return running.catch(() => name === 'sign' && localKeys.sign(key, scheme, message));
+}
