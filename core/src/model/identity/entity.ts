@@ -4,7 +4,7 @@ import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
-import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { layoutOf } from '../mounts/layout.ts';
 import { addTombstone } from '../mounts/tombstones.ts';
@@ -43,7 +43,7 @@ export async function getEntity(tx: ReadTx, id: string): Promise<Entity | undefi
 
 /** The same as every cluster has it. Saving it leaves the local aliases as they are. */
 export function sharedEntity(tx: ReadTx, id: string): Promise<Entity | undefined> {
-  return getJson<Entity>(tx, entityKey(id));
+  return getFrozenJson<Entity>(tx, entityKey(id));
 }
 
 /** The entity behind a token that was made for the entity `id`, which may have been merged into another since. */
@@ -76,12 +76,13 @@ export function entityByFactors(
 
 /** The alias `name` of `entity` on a mount, case ignored. */
 export function aliasOn(entity: Entity, mountAccessor: string, name: string): Alias | undefined {
-  return aliasAt(entity, factorKey(mountAccessor, name));
+  const exact = entity.aliases.find((alias) => alias.mountAccessor === mountAccessor && alias.name === name);
+  return exact ?? aliasAt(entity, factorKey(mountAccessor, name));
 }
 
 /** The entity that has the alias with the index key `key`. */
 async function ownerOf(tx: ReadTx, key: string): Promise<Entity | undefined> {
-  const id = await getJson<string>(tx, key);
+  const id = await getFrozenJson<string>(tx, key);
   if (id !== undefined) return getEntity(tx, id);
   const localId = await getJson<string>(tx, localKey(key));
   const entity = localId === undefined ? undefined : await entityOfToken(tx, localId);
@@ -105,6 +106,13 @@ export function newEntity(env: Env, name = '', id: string = uuid(env.entropy)): 
     creationTime: now,
     lastUpdateTime: now,
   };
+}
+
+/** The same with a generated name that is free. The short ones collide about once among 100,000 entities. */
+export async function unnamedEntity(tx: ReadTx, env: Env, id?: string): Promise<Entity> {
+  const entity = newEntity(env, '', id);
+  const isTaken = (await tx.get(entityNameKey(entity.name))) !== undefined;
+  return isTaken ? { ...entity, name: `entity_${entity.id}` } : entity;
 }
 
 /** A new alias, to be put into an entity. */

@@ -296,10 +296,10 @@ export async function replaceMember(
   }
 }
 
-/** What `keepGroups` has to change, as group IDs. `known` are the names that a group has. */
+/** What `keepGroups` has to change, as group IDs, for an entity with rows in the groups `present`. `known` are the names that a group has. */
 export async function externalGroupChanges(
   tx: ReadTx,
-  entityId: string,
+  present: readonly string[],
   mountAccessor: string,
   names: readonly string[],
 ): Promise<Readonly<Record<'known' | 'joined' | 'left', readonly string[]>>> {
@@ -312,7 +312,7 @@ export async function externalGroupChanges(
     known.add(name);
     joined.add(id);
   }
-  for (const id of await tx.list(entityGroupKey(entityId))) {
+  for (const id of present) {
     if (joined.delete(id)) continue;
     const group = await groupHead(tx, id);
     if (group?.type !== 'external') continue;

@@ -26,7 +26,7 @@ import {
   parentIds,
   saveGroup,
 } from './group.ts';
-import { keepGroups } from './login.ts';
+import { entityOfLogin, keepGroups } from './login.ts';
 import { entityForAlias } from './testing/login.ts';
 
 const refused = (status: number, message: RegExp) => (error: unknown) =>
@@ -359,4 +359,37 @@ test('a deleted group of thousands takes its policies from them at once, and its
   await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, ann.entityId)) ?? assert.fail()));
   assert.deepEqual(store.dump(), before);
   assert.notEqual(await group('all'), id);
+});
+
+test('a first login gets a free name, and lists no groups of its new entity', async (t) => {
+  const { store, env, external, group } = world();
+  await group('top', { policies: ['top'], memberGroupIds: [await external('ops')] });
+  let count = 0;
+  t.mock.method(env.entropy, 'bytes', (length: number) => new Uint8Array(length).fill(++count, 8));
+  for (const name of ['ann', 'bob'])
+    await store.transact(async (tx) => {
+      const { mock } = t.mock.method(tx, 'list');
+      const { entityId, policies } = await entityForAlias(tx, env, 'auth_jwt_1', name, {}, ['ops', 'other']);
+      assert.ok(!mock.calls.some((call) => call.arguments[0].includes(entityId)));
+      assert.deepEqual(policies, ['ops', 'top']);
+      assert.deepEqual((await identityOfToken(tx, entityId)).policies, policies);
+    });
+});
+
+test('a login that runs again leaves the metadata of a concurrent one, unless it changes groups', async () => {
+  const { store, env, external } = world();
+  await external('ops');
+  const login = (job: string, attempts = { firstAlias: undefined }, groupAliases: string[] = []) =>
+    store.transact(async (tx) => {
+      const who = { mountAccessor: 'auth_jwt_1', name: 'ci', metadata: { job }, groupAliases };
+      const { entityId } = await entityOfLogin({ tx, env, attempts }, who);
+      return (await getEntity(tx, entityId))?.aliases[0]?.metadata?.['job'];
+    });
+  const attempts = { firstAlias: undefined };
+  await login('1');
+  await login('1', attempts);
+  assert.equal(await login('2', attempts), '2');
+  assert.equal(await login('3'), '3');
+  assert.equal(await login('2', attempts), '3');
+  assert.equal(await login('2', attempts, ['ops']), '2');
 });

@@ -7,6 +7,8 @@ import type { Env } from '../../base/env.ts';
 import { permissionDenied } from '../../base/refusal.ts';
 import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
+import { policyNames } from '../policy/names.ts';
+import type { Alias } from './alias.ts';
 import { type IdentityChange, type IdentityChanged, IdentityWrite, type Login } from './change.ts';
 import {
   aliasOn,
@@ -14,12 +16,19 @@ import {
   entityByFactors,
   entityOfToken,
   newAlias,
-  newEntity,
   policiesOf,
   sameMap,
   saveEntity,
+  unnamedEntity,
 } from './entity.ts';
-import { externalGroupChanges, joinExternalGroup, leaveExternalGroup } from './group.ts';
+import {
+  externalGroupChanges,
+  groupHead,
+  groupsAbove,
+  joinExternalGroup,
+  leaveExternalGroup,
+} from './group.ts';
+import { entityGroupKey } from './keys.ts';
 import { storeLoginMetadata } from './local-aliases.ts';
 import { usableMethod } from './mfa/methods.ts';
 import { addSecrets } from './mfa/secrets.ts';
@@ -30,6 +39,8 @@ export type LoginCall = {
   readonly tx: Tx;
   readonly env: Env;
   readonly identityChanged?: IdentityChanged | undefined;
+  /** Outlasts the attempts of one request: the alias as the first of them found it. */
+  readonly attempts?: { firstAlias: Alias | undefined };
 };
 
 export type LoginIdentity = {
@@ -51,16 +62,23 @@ export async function entityOfLogin(call: LoginCall, login: Login, isLocal = fal
   const { mountAccessor, name, groupAliases } = login;
   const found = await entityByFactors(tx, mountAccessor, name);
   if (found?.disabled) throw permissionDenied();
-  if (found !== undefined) await refreshMetadata(call, found, login);
   const entity = found ?? (await createFor(call, login, isLocal));
-  const known = groupAliases && (await keepGroups(call, entity.id, mountAccessor, groupAliases, isLocal));
+  // On a performance secondary, a new entity comes from the primary, where it may have joined groups.
+  if (found === undefined && !(await isSetReadOnly(tx))) return firstLogin(tx, entity.id, login);
+  const groups = groupAliases && (await keepGroups(call, entity.id, mountAccessor, groupAliases, isLocal));
+  if (found !== undefined) await refreshMetadata(call, found, login, groups?.hasChanged === true);
   const isNew = found === undefined || (!isLocal && call.identityChanged?.createdEntityId === entity.id);
-  return { entityId: entity.id, isNew, policies: await policiesOf(tx, entity), groupAliases: known ?? [] };
+  return {
+    entityId: entity.id,
+    isNew,
+    policies: await policiesOf(tx, entity),
+    groupAliases: groups?.known ?? [],
+  };
 }
 
 /**
  * Makes the entity a member of the external groups that `groupAliases` name on a mount, and of no other external group of that
- * mount, nor of one without an alias. Returns the names that a group has.
+ * mount, nor of one without an alias. `known` are the names that a group has.
  */
 export async function keepGroups(
   { tx, identityChanged }: LoginCall,
@@ -68,12 +86,13 @@ export async function keepGroups(
   mountAccessor: string,
   groupAliases: readonly string[],
   isLocal = false,
-): Promise<readonly string[]> {
-  const { known, joined, left } = await externalGroupChanges(tx, entityId, mountAccessor, groupAliases);
+): Promise<{ readonly known: readonly string[]; readonly hasChanged: boolean }> {
+  const present = await tx.list(entityGroupKey(entityId));
+  const { known, joined, left } = await externalGroupChanges(tx, present, mountAccessor, groupAliases);
   // The primary creates the entity of a local alias without its groups.
   const isWritten = identityChanged !== undefined && !(isLocal && identityChanged.createdEntityId);
   // After the primary's write, a difference comes from a later login, which wins.
-  if (joined.length + left.length === 0 || isWritten) return known;
+  if (joined.length + left.length === 0 || isWritten) return { known, hasChanged: isWritten };
   // Of a local mount, only the names that a group has leave this cluster.
   if (await isSetReadOnly(tx))
     throw new IdentityWrite({
@@ -84,7 +103,7 @@ export async function keepGroups(
     });
   for (const id of left) leaveExternalGroup(tx, entityId, id);
   for (const id of joined) joinExternalGroup(tx, entityId, id);
-  return known;
+  return { known, hasChanged: true };
 }
 
 /** On the performance primary. */
@@ -127,15 +146,45 @@ async function createFor(
   const before = await takeReserved(tx, login, identityChanged);
   if (before?.disabled) throw permissionDenied();
   const alias = newAlias(env, { mountAccessor, name, metadata, customMetadata, local: isLocal });
-  const entity = { ...(before ?? newEntity(env)), aliases: [...(before?.aliases ?? []), alias] };
+  const entity = {
+    ...(before ?? (await unnamedEntity(tx, env))),
+    aliases: [...(before?.aliases ?? []), alias],
+  };
   await saveEntity(tx, entity, before);
   return entity;
 }
 
-async function refreshMetadata({ tx, env }: LoginCall, entity: Entity, login: Login): Promise<void> {
+/** An entity that this transaction has created has no policies or groups yet, so none are listed. */
+async function firstLogin(
+  tx: Tx,
+  entityId: string,
+  { mountAccessor, groupAliases = [] }: Login,
+): Promise<LoginIdentity> {
+  const { known, joined } = await externalGroupChanges(tx, [], mountAccessor, groupAliases);
+  const policies: string[] = [];
+  for (const id of [...joined, ...(await groupsAbove(tx, joined))])
+    policies.push(...((await groupHead(tx, id))?.policies ?? []));
+  for (const id of joined) joinExternalGroup(tx, entityId, id);
+  return { entityId, isNew: true, policies: policyNames(policies), groupAliases: known };
+}
+
+/**
+ * The jobs of a pipeline often share an alias and differ in their metadata. A login that runs again, and finds that another has
+ * written the metadata meanwhile, counts as the earlier of the two and writes nothing. One that changes groups is the later.
+ */
+async function refreshMetadata(
+  { tx, env, attempts }: LoginCall,
+  entity: Entity,
+  login: Login,
+  hasChangedGroups: boolean,
+): Promise<void> {
   const { metadata } = login;
   const alias = aliasOn(entity, login.mountAccessor, login.name);
+  if (attempts !== undefined) attempts.firstAlias ??= alias;
   if (alias === undefined || sameMap(alias.metadata ?? {}, metadata)) return;
+  const first = attempts?.firstAlias;
+  if (!hasChangedGroups && first?.id === alias.id && !sameMap(first.metadata ?? {}, alias.metadata ?? {}))
+    return;
   if (!alias.local && (await isSetReadOnly(tx))) return storeLoginMetadata(tx, entity.id, alias, metadata);
   const renewed = { ...alias, metadata, lastUpdateTime: env.clock.now() };
   const aliases = entity.aliases.map((candidate) => (candidate === alias ? renewed : candidate));

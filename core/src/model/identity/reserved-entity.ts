@@ -11,14 +11,7 @@ import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import { hasTombstone } from '../mounts/tombstones.ts';
 import { type AliasName, EntityNeeded, type IdentityChange, type IdentityChanged } from './change.ts';
-import {
-  type Entity,
-  entityByFactors,
-  entityByName,
-  entityOfToken,
-  newEntity,
-  saveEntity,
-} from './entity.ts';
+import { type Entity, entityByFactors, entityOfToken, saveEntity, unnamedEntity } from './entity.ts';
 import { reservedKey } from './keys.ts';
 
 /** What to ask of the primary. Undefined when another request has created the alias meanwhile. */
@@ -43,10 +36,7 @@ export async function createReserved(
 ): Promise<IdentityChanged> {
   if ((await entityOfToken(tx, id)) === undefined) {
     if (await wasDeleted(tx, id)) throw permissionDenied();
-    const entity = newEntity(env, '', id);
-    // Another try would have the same ID, and so the same short name.
-    const isTaken = (await entityByName(tx, entity.name)) !== undefined;
-    await saveEntity(tx, isTaken ? { ...entity, name: `entity_${id}` } : entity, undefined);
+    await saveEntity(tx, await unnamedEntity(tx, env, id), undefined);
   }
   return { createdEntityId: id };
 }

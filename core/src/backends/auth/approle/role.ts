@@ -11,7 +11,7 @@ import type { Env } from '../../../base/env.ts';
 import { lowerUuid, uuid } from '../../../base/ids.ts';
 import { CREDENTIAL_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { roleName } from '../role-name.ts';
 import { formatOf, type TokenParameters } from '../token-parameters.ts';
@@ -54,12 +54,12 @@ export function getRole(view: ReadTx, given: string): Promise<Role | undefined> 
 
 /** The role that logins name by `roleId`, or undefined. */
 export async function roleOfId(view: ReadTx, env: Env, roleId: string): Promise<Role | undefined> {
-  const salt = await getJson<string>(view, SALT);
+  const salt = await getFrozenJson<string>(view, SALT);
   if (salt === undefined) return undefined;
-  const nameOf = (id: string) => getJson<string>(view, ROLE_IDS + keyedHash(env, salt, id));
+  const nameOf = (id: string) => getFrozenJson<string>(view, ROLE_IDS + keyedHash(env, salt, id));
   // An id that somebody chose stands as it was chosen.
   const name = (await nameOf(roleId)) ?? (await nameOf(lowerUuid(roleId)));
-  return name === undefined ? undefined : getJson<Role>(view, ROLES + name);
+  return name === undefined ? undefined : getFrozenJson<Role>(view, ROLES + name);
 }
 
 /** What makes a role this one and no other. */

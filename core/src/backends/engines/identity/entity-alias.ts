@@ -22,9 +22,9 @@ import {
   entityByFactors,
   getEntity,
   newAlias,
-  newEntity,
   sameMap,
   saveEntity,
+  unnamedEntity,
 } from '../../../model/identity/entity.ts';
 import { ALIASES, localKey } from '../../../model/identity/keys.ts';
 import type { LoginCall } from '../../../model/identity/login.ts';
@@ -167,7 +167,7 @@ async function create(
     ? await getEntity(tx, canonicalId)
     : await takeReserved(tx, { mountAccessor, name }, identityChanged);
   if (canonicalId && before === undefined) throw badRequest('invalid canonical ID');
-  const entity = before ?? newEntity(env);
+  const entity = before ?? (await unnamedEntity(tx, env));
   if (hasAliasOn(entity, mountAccessor)) {
     throw badRequest('Alias already exists for requested entity and mount accessor');
   }

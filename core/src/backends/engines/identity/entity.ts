@@ -18,6 +18,7 @@ import {
   getEntity,
   newEntity,
   saveEntity,
+  unnamedEntity,
 } from '../../../model/identity/entity.ts';
 import { ENTITIES } from '../../../model/identity/keys.ts';
 import { route } from '../../../model/logical/context.ts';
@@ -115,7 +116,7 @@ async function changeById(tx: Tx, env: Env, id: string, given: Given): Promise<R
 
 /** Makes an entity, which is told, or changes the one given, which is not. */
 async function save(tx: Tx, env: Env, before: Entity | undefined, given: Given): Promise<Response> {
-  const base = before ?? newEntity(env);
+  const base = before ?? (given.name ? newEntity(env) : await unnamedEntity(tx, env));
   const entity: Entity = {
     ...base,
     name: checkedName(given.name, base.name),

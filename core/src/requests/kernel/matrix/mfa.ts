@@ -14,7 +14,7 @@ export async function requireMfa(pass: Pass): Promise<void> {
   assert(tx !== undefined, 'a login is admitted in a transaction');
   const { grant } = response;
   const { mount } = pass.target;
-  const call = { tx, env: core.env, identityChanged };
+  const call = { tx, env: core.env, identityChanged, attempts: pass };
   const who = mount.local && core.config.disableLocalEntities ? undefined : loginOf(grant, mount);
   const identity = who && (await entityOfLogin(call, who, mount.local));
   const login = { mount, path: request.path, identity };

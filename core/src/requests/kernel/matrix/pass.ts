@@ -4,6 +4,7 @@ import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placemen
 import { AssertionError } from '../../../base/assert.ts';
 import type { Release } from '../../../base/shares.ts';
 import type { AuditRecord, LineHead } from '../../../model/audit/broker.ts';
+import type { Alias } from '../../../model/identity/alias.ts';
 import type { IdentityChanged } from '../../../model/identity/change.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
 import type { Caller, Context, Route } from '../../../model/logical/context.ts';
@@ -86,6 +87,8 @@ export type Pass = Site & {
   /** Undefined while the request is served here. */
   forwarding: Forwarding | undefined;
   identityChanged: IdentityChanged | undefined;
+  /** The alias of a login, as its first attempt found it. */
+  firstAlias: Alias | undefined;
   /** The running transaction; undefined outside of one. */
   tx: Tx | undefined;
   /** The storage of the target's mount in that transaction. */
@@ -149,6 +152,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     placement: site?.routing.placement,
     forwarding: undefined,
     identityChanged: undefined,
+    firstAlias: undefined,
     tx: undefined,
     view: undefined,
     caller: undefined,
