@@ -17,3 +17,16 @@ export function textBytes(text: string): number {
 export function textsBytes(texts: readonly string[]): number {
   return texts.reduce((sum, text) => sum + REFERENCE_BYTES + textBytes(text), OBJECT_BYTES);
 }
+
+/** Of JSON data, maps and sets that share nothing. */
+export function dataBytes(data: unknown): number {
+  if (typeof data === 'string') return textBytes(data);
+  if (typeof data !== 'object' || data === null) return 0;
+  let bytes = OBJECT_BYTES;
+  if (Array.isArray(data) || data instanceof Map || data instanceof Set) {
+    for (const item of data) bytes += REFERENCE_BYTES + dataBytes(item);
+  } else {
+    for (const [name, value] of Object.entries(data)) bytes += REFERENCE_BYTES + name.length + dataBytes(value);
+  }
+  return bytes;
+}

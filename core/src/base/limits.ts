@@ -144,10 +144,8 @@ export const LINKS_MAX = 256;
 export const LINKS_PER_CERTIFICATE_MAX = 4;
 /** Connections of strangers on the cluster port; one more ends the oldest. */
 export const HANDSHAKES_MAX = 512;
-/** Compiled sets of policies that are kept in memory. */
-export const ACL_CACHE_MAX = 512;
-/** Parsed policies that are kept in memory. */
-export const PARSED_POLICY_CACHE_MAX = 512;
+/** Memory for the policies that were written or compiled last, with their texts. */
+export const POLICY_TEXT_CACHE_BYTES_MAX: number = 6 * 1024 * 1024;
 /** Writes that the ledger remembers to find conflicts; a transaction older than all of them runs again. */
 export const RECENT_WRITES_MAX = 32_768;
 /** Newest log records kept in memory for followers that are close behind, bytes. */

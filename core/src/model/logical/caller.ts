@@ -5,6 +5,8 @@
  * JWTs of a user. Templates see the metadata of the token's own login instead. Tokens of every version hold it already.
  */
 
+import { dataBytes, textsBytes } from '../../base/footprint.ts';
+import { derive } from '../../storage/barrier/derive.ts';
 import { TOKEN_DEPTH_MAX } from '../../base/limits.ts';
 import type { Memory } from '../../base/memory.ts';
 import { isWithin, namespacePath, relativeTo, sameNamespace } from '../../base/namespace.ts';
@@ -12,7 +14,7 @@ import { type Pace, UNPACED } from '../../base/pace.ts';
 import { permissionDenied } from '../../base/refusal.ts';
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
-import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { DerivedKind, ReadTx } from '../../storage/barrier/store.ts';
 import type { StringMap } from '../identity/alias.ts';
 import { entityOfToken, type IdentityOfToken, identityOfToken } from '../identity/entity.ts';
 import { type Membership, onTheWayTo, type Person } from '../identity/foreign-groups.ts';
@@ -28,6 +30,27 @@ import { tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Caller } from './context.ts';
 
+/** All of a token that its identity depends on. */
+type Login = Pick<TokenEntry, 'namespace' | 'entityId' | 'parent' | 'mountPath' | 'metadata'>;
+
+/** How to find the identity of a token. `read` depends only on `facts`, which are JSON, and on what it reads. */
+export type IdentitySource<Facts> = {
+  readonly facts: Facts;
+  readonly read: (tx: ReadTx, facts: Facts) => Promise<IdentityOfToken>;
+};
+
+/** Tokens of the same entity, login and policies share it. `policies` is undefined when the identity adds none. */
+type Rights = {
+  readonly policies: readonly string[] | undefined;
+  readonly memberships: readonly Membership[];
+  readonly acl: Acl;
+};
+
+const RIGHTS: DerivedKind<Rights> = {
+  name: 'rights',
+  bytesOf: ({ policies = [], memberships, acl }) => textsBytes(policies) + dataBytes(memberships) + (acl.ownBytes ?? 0),
+};
+
 /**
  * The caller behind a live token: its policies, those of its entity, and both compiled. They are read in the token's
  * namespace, and the Acl answers for paths in that of `tx`. They grant nothing outside the token's namespace and its descendants.
@@ -41,7 +64,8 @@ export async function callerOf(
   pace: Pace = UNPACED,
 ): Promise<Caller> {
   if (entry.entityId === '' && entry.parent !== '') await checkCreator(tx, entry);
-  const identity = entry.entityId === '' ? undefined : await identityOfLogin(tx, entry);
+  const { namespace, entityId, parent, mountPath, metadata } = entry;
+  const identity = { facts: { namespace, entityId, parent, mountPath, metadata }, read: identityOfLogin };
   return await callerWith(tx, memory, { token: entry, tokenText }, identity, pace);
 }
 
@@ -54,27 +78,30 @@ async function checkCreator(tx: ReadTx, entry: TokenEntry): Promise<void> {
   if (entity === undefined || entity.disabled) throw permissionDenied();
 }
 
-/** `callerOf` when the identity is known. */
-export async function callerWith(
-  tx: ReadTx,
+/** `callerOf` with any source of the identity. A token without an entity does not use it. */
+export async function callerWith<Facts>(
+  outer: ReadTx,
   memory: Memory,
-  { token: entry, tokenText }: Pick<Caller, 'token' | 'tokenText'>,
-  identity: IdentityOfToken | undefined,
+  { token, tokenText }: Pick<Caller, 'token' | 'tokenText'>,
+  { facts, read }: IdentitySource<Facts>,
   pace: Pace,
 ): Promise<Caller> {
-  const inherited = entry.noIdentityPolicies ? [] : (identity?.policies ?? []);
-  const policies = inherited.length === 0 ? entry.policies : [...new Set([...entry.policies, ...inherited])];
-  const { namespace } = entry;
-  const person = !entry.noIdentityPolicies && identity && { ...identity, namespace };
-  const memberships = person ? await membershipsOnTheWay(tx, person, pace) : [];
-  const acl = await aclWith(
-    tx,
-    memory,
-    { namespace, policies, template: identity?.template },
-    memberships,
-    pace,
-  );
-  return { token: entry, tokenText, policies, acl, ...(memberships.length > 0 && { memberships }) };
+  const { namespace, policies: own, noIdentityPolicies } = token;
+  if (token.entityId === '') {
+    const acl = await aclWith(outer, memory, { namespace, policies: own, template: undefined }, [], pace);
+    return { token, tokenText, policies: own, acl };
+  }
+  const name = JSON.stringify([facts, namespace, own, noIdentityPolicies]);
+  const rights = await derive(outer, RIGHTS, name, async (tx) => {
+    const identity = await read(tx, facts);
+    const inherited = noIdentityPolicies ? [] : identity.policies;
+    const policies = inherited.length === 0 ? undefined : [...new Set([...own, ...inherited])];
+    const memberships = noIdentityPolicies ? [] : await membershipsOnTheWay(tx, { ...identity, namespace }, pace);
+    const all = { namespace, policies: policies ?? own, template: identity.template };
+    return { policies, memberships, acl: await aclWith(tx, memory, all, memberships, pace) };
+  });
+  const { policies = own, memberships, acl } = rights;
+  return { token, tokenText, policies, acl, ...(memberships.length > 0 && { memberships }) };
 }
 
 /** A token's policies and those of its `memberships` as one Acl, for paths in the namespace of `tx`. */
@@ -133,7 +160,7 @@ function templateIn(
 }
 
 /** The identity of a token that has an entity. Refusal 403 when that is disabled or gone. */
-export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<IdentityOfToken> {
+export async function identityOfLogin(tx: ReadTx, entry: Login): Promise<IdentityOfToken> {
   const identity = await identityOfToken(inNamespace(tx, entry.namespace), entry.entityId);
   const { template } = identity;
   const { entity } = template;
@@ -150,17 +177,17 @@ export async function identityOfLogin(tx: ReadTx, entry: TokenEntry): Promise<Id
 }
 
 /** The token that a child got its entity from. A child's own metadata is whatever its creator asked for. */
-export async function loginToken(tx: ReadTx, entry: TokenEntry): Promise<TokenEntry> {
-  let token = entry;
+export async function loginToken<T extends Login>(tx: ReadTx, entry: T): Promise<T | TokenEntry> {
+  let token: T | TokenEntry = entry;
   for (let depth = 0; token.parent !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
-    const parent = await getFrozenJson<TokenEntry>(tx, tokenKey(token.parent));
+    const parent: TokenEntry | undefined = await getFrozenJson<TokenEntry>(tx, tokenKey(token.parent));
     if (parent?.entityId !== entry.entityId) break;
     token = parent;
   }
   return token;
 }
 
-function loginMetadata(type: string, { metadata }: TemplateAlias, login: TokenEntry): StringMap {
+function loginMetadata(type: string, { metadata }: TemplateAlias, login: Login): StringMap {
   if (type === 'token' || Object.keys(metadata).length === 0) return metadata;
   // Its token has only `username`. One entity may log in under several names.
   const { username: name = '' } = login.metadata;

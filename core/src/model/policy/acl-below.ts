@@ -3,6 +3,8 @@ import type { AccessPath, Acl, ResultantAcl } from './acl.ts';
 
 type Rules = ResultantAcl['exact_paths'];
 
+const CLOSURES_BYTES = 1200;
+
 /** `prefix` is the descendant's path from the Acl's namespace, with a trailing slash. */
 export function aclBelow(acl: Acl, prefix: string): Acl {
   if (prefix === '' || acl.root) return acl;
@@ -11,6 +13,7 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
   const question = <T extends AccessPath>(asked: T): T => askedFromAbove(asked, prefix);
   return {
     root: false,
+    ownBytes: (acl.ownBytes ?? 0) + CLOSURES_BYTES,
     decide: (asked) => acl.decide(question(asked)),
     grantingPolicies: (asked) => acl.grantingPolicies(question(asked)),
     denies: (asked) => acl.denies(question(asked)),

@@ -55,6 +55,8 @@ export type GrantingPolicy = { readonly name: string; readonly namespace?: Names
 
 export interface Acl {
   readonly root: boolean;
+  /** Memory that it does not share with other callers. */
+  readonly ownBytes?: number;
   decide(question: AccessQuestion): AccessAnswer;
   /** The policies whose rule grants what `decide` allows: what audit lines show. */
   grantingPolicies(question: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[];

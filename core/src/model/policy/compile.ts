@@ -15,7 +15,7 @@ import {
   reachesBelow,
 } from '@holdfast/api/policy-pattern';
 import type { Namespace } from '../../base/namespace.ts';
-import { atOnce, type Steps } from '../../base/pace.ts';
+import { atOnce } from '../../base/pace.ts';
 import type {
   AccessAnswer,
   AccessPath,
@@ -26,11 +26,12 @@ import type {
   ResultantAcl,
 } from './acl.ts';
 import { DENY, mergePermissions, type Permissions, permits } from './permissions.ts';
-import type { PathRule } from './policy.ts';
-import { renderTemplate, type TemplateIdentity, templateText } from './template.ts';
-import { PatternTrie } from './trie.ts';
+import { compileRules, type Entry, findExact, findPattern, isExact, type Match, type NamedRule, patternOf, type RuleIndex, rulesOf } from './rule-index.ts';
+import type { TemplateIdentity } from './template.ts';
 
 const REFUSED: AccessAnswer = { allowed: false, sudo: false };
+/** The opposite of `isExact`, for a path that is not parsed. */
+const HAS_WILDCARD = /\*$|(?:^|\/)\+(?:\/|$)/;
 
 /** The policy `root`: everything. */
 export const ROOT_ACL: Acl = {
@@ -53,29 +54,17 @@ export function emptyAcl(): Acl {
   return aclOf([]);
 }
 
-/** A rule, and the name of its policy where audit lines are to show it. */
-export type NamedRule = PathRule & { readonly policy?: string };
-
 /** The Acl of `rules` for one identity. Rules whose template has no value for it do not exist. */
 export function compileAcl(rules: Iterable<NamedRule>, identity: TemplateIdentity | undefined): Acl {
   return aclOf([{ index: atOnce(compileRules(rules, identity)) }]);
 }
 
-/** Rules by their paths. */
-export type RuleIndex = {
-  readonly entries: readonly Entry[];
-  readonly exact: ReadonlyMap<string, Entry>;
-  readonly patterns: PatternTrie<Entry>;
-  /** Those with capitals, which may match a name in lower case. */
-  readonly capitalized: readonly Entry[];
-};
-
-/** `policy` names the rules of `index` that have no name of their own. `namespace` is set when they are a descendant's. */
-export type AclPart = { readonly index: RuleIndex; readonly policy?: string; readonly namespace?: Namespace };
+/** `namespace` is set when the rules are a descendant's. */
+export type AclPart = { readonly index: RuleIndex; readonly namespace?: Namespace };
 
 /** The Acl of all rules in `parts`. It asks each part at each question, so that many Acls can share one index. */
-export function aclOf(parts: readonly AclPart[]): Acl {
-  return new CompiledAcl(parts);
+export function aclOf(parts: readonly AclPart[], ownBytes = 0): Acl {
+  return new CompiledAcl(parts, ownBytes);
 }
 
 export type Explanation = {
@@ -86,92 +75,38 @@ export type Explanation = {
 
 /** What the rules of `index` grant on a path, and why. */
 export function explain(index: RuleIndex, asked: AccessPath): Explanation {
-  const acl = new CompiledAcl([{ index }]);
+  const acl = new CompiledAcl([{ index }], 0);
   const sum = acl.deciding(asked);
-  const written = sum?.sources[0]?.[1].rules[0];
+  const written = sum?.sources[0]?.[1];
   return {
     capabilities: acl.capabilities(asked),
-    rule: sum && written && { path: templateText(written.path), permissions: sum.value },
+    rule: sum && written && { path: (written.hasSlash ? '/' : '') + written.text, permissions: sum.value },
   };
 }
 
-/** Rules that are compiled in one step. */
-const STEP_RULES = 500;
-
-/** What makes a rendered path say more than its author wrote (GHSA-59w7-v8rr-pr4p). */
-const PATH_SYNTAX = /[*+/\p{Cc}]/u;
-
-/** The index of `rules` for one identity. */
-export function* compileRules(
-  rules: Iterable<NamedRule>,
-  identity: TemplateIdentity | undefined,
-): Steps<RuleIndex> {
-  const byText = new Map<string, Entry & { readonly rules: NamedRule[] }>();
-  let seen = 0;
-  for (const rule of rules) {
-    seen += 1;
-    if (seen % STEP_RULES === 0) yield;
-    const rendered = renderTemplate(rule.path, identity);
-    if (rendered === undefined) continue;
-    // A value with wildcards must not widen what is granted; a denial may only get wider.
-    if (
-      rendered.values.some((value) => PATH_SYNTAX.test(value)) &&
-      !rule.permissions.capabilities.has('deny')
-    )
-      continue;
-    const pattern = parsePattern(rendered.path);
-    const before = byText.get(pattern.text);
-    const value = before === undefined ? rule.permissions : mergePermissions(before.value, rule.permissions);
-    const summed = before?.rules ?? [];
-    summed.push(rule);
-    byText.set(pattern.text, { pattern, value, rules: summed });
-  }
-  const entries = [...byText.values()];
-  const exact = new Map<string, Entry>();
-  const patterns = new PatternTrie<Entry>();
-  const capitalized: Entry[] = [];
-  for (const [i, entry] of entries.entries()) {
-    const { pattern } = entry;
-    if (isExact(pattern)) exact.set(pattern.text, entry);
-    else patterns.add(pattern, entry);
-    if (pattern.text !== pattern.text.toLowerCase()) capitalized.push(entry);
-    if (i % STEP_RULES === 0) yield;
-  }
-  yield* patterns.finish();
-  return { entries, exact, patterns, capitalized };
-}
-
-type Entry = {
-  readonly pattern: Pattern;
-  readonly value: Permissions;
-  /** What `value` is the sum of. */
-  readonly rules: readonly NamedRule[];
-};
-
 /** The entries of one pattern in several parts. */
-type Sum = Pick<Entry, 'pattern' | 'value'> & { readonly sources: readonly (readonly [AclPart, Entry])[] };
+type Sum = { readonly pattern: Pattern; value: Permissions; readonly sources: (readonly [AclPart, Entry])[] };
 
-function added(sum: Sum | undefined, part: AclPart, entry: Entry): Sum {
-  const { pattern, value } = entry;
-  if (sum === undefined) return { pattern, value, sources: [[part, entry]] };
-  return { pattern, value: mergePermissions(sum.value, value), sources: [...sum.sources, [part, entry]] };
+function added(sum: Sum | undefined, part: AclPart, { pattern, entry }: Match): Sum {
+  if (sum === undefined) return { pattern, value: entry.value, sources: [[part, entry]] };
+  sum.value = mergePermissions(sum.value, entry.value);
+  sum.sources.push([part, entry]);
+  return sum;
 }
 
-function better(best: Sum | undefined, part: AclPart, entry: Entry): Sum | undefined {
-  const order = best === undefined ? 1 : moreSpecific(entry.pattern, best.pattern);
-  return order < 0 ? best : added(order === 0 ? best : undefined, part, entry);
-}
-
-function isExact({ glob, wildcards }: Pattern): boolean {
-  return !glob && wildcards === 0;
+function better(best: Sum | undefined, part: AclPart, match: Match): Sum | undefined {
+  const order = best === undefined ? 1 : moreSpecific(match.pattern, best.pattern);
+  return order < 0 ? best : added(order === 0 ? best : undefined, part, match);
 }
 
 class CompiledAcl implements Acl {
   readonly root = false;
+  readonly ownBytes: number;
   readonly #parts: readonly AclPart[];
 
-  constructor(parts: readonly AclPart[]) {
+  constructor(parts: readonly AclPart[], ownBytes: number) {
     this.#parts = parts;
+    this.ownBytes = ownBytes;
   }
 
   decide(question: AccessQuestion): AccessAnswer {
@@ -200,20 +135,24 @@ class CompiledAcl implements Acl {
   }
 
   rulePaths(): readonly string[] {
-    return this.#parts.flatMap(({ index }) => index.entries.map(({ pattern }) => pattern.text));
+    return this.#parts.flatMap(({ index }) => index.written.flat().map(({ text }) => text));
   }
 
   grantingPolicies(asked: AccessPath & Pick<AccessQuestion, 'operation'>): readonly GrantingPolicy[] {
     const { operation } = asked;
-    const granting = new Map<string, GrantingPolicy>();
-    for (const [part, { rules }] of this.#find(asked, operation === 'list')?.sources ?? []) {
-      const { namespace } = part;
-      for (const { permissions, policy: name = part.policy } of rules) {
-        if (name !== undefined && permissions.capabilities.has(operation))
-          granting.set(`${namespace?.id} ${name}`, namespace ? { name, namespace } : { name });
+    const sources = this.#find(asked, operation === 'list')?.sources ?? [];
+    const granting: GrantingPolicy[] = [];
+    for (const alike of sources.length === 1 ? [sources] : Map.groupBy(sources, ([part]) => part.namespace?.id).values()) {
+      const namespace = alike[0]?.[0].namespace;
+      const names = new Set<string>();
+      for (const [, entry] of alike) {
+        for (const { value, origin } of rulesOf(entry))
+          if (typeof origin === 'string' && value.capabilities.has(operation)) names.add(origin);
       }
+      for (const name of alike.length === 1 ? names : [...names].sort())
+        granting.push(namespace ? { name, namespace } : { name });
     }
-    return [...granting.values()];
+    return granting;
   }
 
   capabilities(path: string | AccessPath): readonly Capability[] {
@@ -229,8 +168,10 @@ class CompiledAcl implements Acl {
 
   reaches(prefix: string): boolean {
     const parts = prefix.replace(/\/$/, '').split('/');
-    const near = ({ pattern }: Entry) => reachesBelow(pattern, parts) || pattern.text === prefix.slice(0, -1);
-    return this.#sums(near).some(({ value }) => grants(value));
+    const bare = prefix.slice(0, -1);
+    const near = (entry: Entry) =>
+      mayBeginWith(entry.text, bare) && (entry.text === bare || reachesBelow(patternOf(entry), parts));
+    return this.#sums((index) => index.sorted.filter(near)).some(({ value }) => grants(value));
   }
 
   allowsEvent(path: string, type: string): boolean {
@@ -239,13 +180,14 @@ class CompiledAcl implements Acl {
   }
 
   subscribable(): readonly string[] {
-    return this.#sums(({ value }) => value.capabilities.has('subscribe')).map(({ pattern }) => pattern.text);
+    const subscribes = ({ value }: Entry) => value.capabilities.has('subscribe');
+    return this.#sums((index) => index.sorted.filter(subscribes)).map(({ pattern }) => pattern.text);
   }
 
   resultant(): ResultantAcl {
     const exact: Record<string, { capabilities: readonly Capability[] }> = Object.create(null);
     const glob: Record<string, { capabilities: readonly Capability[] }> = Object.create(null);
-    for (const { pattern, value } of this.#sums(() => true)) {
+    for (const { pattern, value } of this.#sums((index) => index.written.flat())) {
       const shown = { capabilities: value.capabilities.size === 0 ? (['deny'] as const) : sorted(value) };
       if (pattern.wildcards > 0) glob[pattern.text] = shown;
       else if (pattern.glob) glob[pattern.text.slice(0, -1)] = shown;
@@ -255,12 +197,11 @@ class CompiledAcl implements Acl {
   }
 
   /** The rules for each `wanted` pattern, added up over the parts. */
-  #sums(wanted: (entry: Entry) => boolean): readonly Sum[] {
+  #sums(wanted: (index: RuleIndex) => readonly Entry[]): readonly Sum[] {
     const byText = new Map<string, Sum>();
     for (const part of this.#parts) {
-      for (const entry of part.index.entries) {
-        if (wanted(entry)) byText.set(entry.pattern.text, added(byText.get(entry.pattern.text), part, entry));
-      }
+      for (const entry of wanted(part.index))
+        byText.set(entry.text, added(byText.get(entry.text), part, { pattern: patternOf(entry), entry }));
     }
     return [...byText.values()];
   }
@@ -283,14 +224,14 @@ class CompiledAcl implements Acl {
   #best(kind: 'exact' | 'pattern', path: string, spelling: AccessPath['spelling']): Sum | undefined {
     let best: Sum | undefined;
     for (const part of this.#parts) {
-      const entry = kind === 'exact' ? part.index.exact.get(path) : part.index.patterns.find(path)?.value;
-      if (entry !== undefined) best = better(best, part, entry);
+      const match = kind === 'exact' ? findExact(part.index, path) : findPattern(part.index, path);
+      if (match !== undefined) best = better(best, part, match);
       if (spelling === undefined) continue;
-      for (const written of part.index.capitalized) {
-        if (isExact(written.pattern) !== (kind === 'exact')) continue;
-        const text = written.pattern.text.split('/').map(spelling).join('/');
-        const pattern = text === written.pattern.text ? undefined : parsePattern(text);
-        if (pattern && matchesPath(pattern, path)) best = better(best, part, { ...written, pattern });
+      for (const entry of part.index.capitalized) {
+        if (HAS_WILDCARD.test(entry.text) === (kind === 'exact')) continue;
+        const text = entry.text.split('/').map(spelling).join('/');
+        const pattern = text === entry.text ? undefined : parsePattern(text);
+        if (pattern && matchesPath(pattern, path)) best = better(best, part, { pattern, entry });
       }
     }
     return best;
@@ -320,6 +261,13 @@ class CompiledAcl implements Acl {
     const denied = entry.value.capabilities.has('deny') && moreSpecific(entry.pattern, folder.pattern) > 0;
     return denied ? entry : folder;
   }
+}
+
+/** False when a rule's path differs from `start` before its first wildcard. */
+function mayBeginWith(text: string, start: string): boolean {
+  for (let at = 0; at < start.length && text[at] !== '+' && text[at] !== '*'; at++)
+    if (text[at] !== start[at]) return false;
+  return true;
 }
 
 function sorted(permissions: Permissions): readonly Capability[] {

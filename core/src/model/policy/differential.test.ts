@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { atOnce } from '../../base/pace.ts';
 import type { Capability } from './acl.ts';
-import { aclOf, compileAcl, compileRules } from './compile.ts';
+import { aclOf, compileAcl } from './compile.ts';
+import { compileRules, joinIndexes } from './rule-index.ts';
 import { parsePolicy } from './policy.ts';
 
 type Rule = { readonly path: string; readonly capabilities: readonly Capability[] };
@@ -114,11 +115,11 @@ test('50,000 random questions get the answer of the slow matcher, however the ru
     const count = 1 + (questions % 4);
     const parsed = parsePolicy(source.join('\n')).rules;
     const policies = Array.from({ length: count }, (_, n) => parsed.filter((_, i) => i % count === n));
-    const acl = aclOf(
-      policies.map((own, n) => ({ policy: `p${n}`, index: atOnce(compileRules(own, undefined)) })),
-    );
-    const named = policies.flatMap((own, n) => own.map((rule) => ({ ...rule, policy: `p${n}` })));
-    const whole = compileAcl(named, undefined);
+    const named = policies.map((own, n) => own.map((rule) => ({ ...rule, policy: `p${n}` })));
+    const indexes = named.map((own) => atOnce(compileRules(own, undefined)));
+    const joined = atOnce(joinIndexes(indexes.splice(random(count + 1))));
+    const acl = aclOf([joined, ...indexes].map((index) => ({ index })));
+    const whole = compileAcl(named.flat(), undefined);
     assert.deepEqual(acl.resultant(), whole.resultant());
     assert.equal(acl.reaches('a/'), whole.reaches('a/'));
     for (let i = 0; i < 25; i++, questions++) {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ACL_CACHE_MAX } from '../../base/limits.ts';
 import { Memory } from '../../base/memory.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
@@ -26,28 +25,6 @@ test('a changed policy holds from its commit on, a deleted one no more', async (
   assert.equal(await allowed(), true);
   await store.transact((tx) => deletePolicy(tx, 'P'));
   assert.equal(await allowed(), false);
-});
-
-test('an unchanged set of policies is compiled once', async () => {
-  const store = mapStore();
-  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["read"] }'));
-  const load = () => store.read((tx) => loadAcl(tx, memory, ['p'], undefined));
-  const first = await load();
-  assert.equal(await load(), first);
-  memory.clear();
-  assert.notEqual(await load(), first);
-});
-
-test('compiled sets are kept up to a number, the oldest use going first', async () => {
-  const store = mapStore();
-  const load = (name: string) => store.read((tx) => loadAcl(tx, memory, [name], undefined));
-  memory.clear();
-  const [old, used] = [await load('old'), await load('used')];
-  for (let i = 0; i < ACL_CACHE_MAX - 2; i++) await load(`p${i}`);
-  assert.equal(await load('used'), used);
-  await load('one more');
-  assert.equal(await load('used'), used);
-  assert.notEqual(await load('old'), old);
 });
 
 test('all names are listed, however many there are', async () => {
@@ -170,9 +147,11 @@ test('others get a turn while a policy of thousands of paths is read and compile
     assert.ok(turns >= 60, `read: ${turns}`);
     const load = () => store.read((tx) => loadAcl(tx, memory, ['p'], undefined, pace));
     const read = turns;
-    const [acl, same] = await Promise.all([load(), load()]);
-    assert.ok(since(read) >= 30 && since(read) < 100, `compiled once, and not read again: ${since(read)}`);
-    assert.equal(acl, same);
+    const acl = await load();
+    assert.ok(since(read) === 0, 'compiled by the write');
+    memory.clear();
+    await Promise.all([load(), load()]);
+    assert.equal(since(read), read, 'compiled once for both');
     assert.deepEqual(acl.capabilities('team-14999/x'), ['read']);
   }
 });

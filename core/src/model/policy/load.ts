@@ -1,24 +1,23 @@
 /**
  * From policy names to an Acl.
  *
- * Compiled policies are cached in the node's memory by the texts they came from, and the texts are read again in each
- * transaction, so a changed policy holds from its commit on and nothing here can be stale.
+ * Each compiled policy, and each set of them, is a derived value: all callers share it, and it ends with the commit that changes
+ * a policy. Only the rules with templates are compiled for each identity.
  */
 
-import { ACL_CACHE_MAX } from '../../base/limits.ts';
-import type { Memory, Slot } from '../../base/memory.ts';
+import { REFERENCE_BYTES } from '../../base/footprint.ts';
+import type { Memory } from '../../base/memory.ts';
 import { type Namespace, namespaceId, namespacePath, relativeTo } from '../../base/namespace.ts';
 import { inTurns, type Pace, UNPACED } from '../../base/pace.ts';
-import { SharedCache } from '../../base/shared-cache.ts';
-import { ownerOf } from '../../base/shares.ts';
+import { derive } from '../../storage/barrier/derive.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
-import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { DerivedKind, ReadTx } from '../../storage/barrier/store.ts';
 import type { Acl } from './acl.ts';
-import { type AclPart, aclOf, compileRules, type NamedRule, ROOT_ACL, type RuleIndex } from './compile.ts';
+import { type AclPart, aclOf, ROOT_ACL } from './compile.ts';
+import { type CompiledPolicy, compiledPolicy } from './compiled-policy.ts';
 import { policyNames } from './names.ts';
-import { parsedPolicy } from './parsed.ts';
 import { getPolicy } from './policies.ts';
-import { isTemplated, type ParsedPolicy } from './policy.ts';
+import { compileRules, joinIndexes, type NamedRule } from './rule-index.ts';
 import type { TemplateIdentity } from './template.ts';
 
 /** Policies that a token has through groups, in the namespace of its Acl or below, and what their templates see. */
@@ -28,25 +27,28 @@ export type DescendantPolicies = {
   readonly identity: TemplateIdentity;
 };
 
-/** `prefix` stands before the path of each rule. */
+/** `acl` is that of `parts`, which have the rules without templates. */
 type PolicySet = {
-  readonly names: readonly string[];
-  readonly identity: TemplateIdentity | undefined;
-  readonly prefix: string;
+  readonly parts: readonly AclPart[];
+  readonly acl: Acl;
+  /** By policy. */
+  readonly templated: readonly (readonly NamedRule[])[];
+  readonly bytes: number;
 };
 
-type Compiled = { readonly parts: readonly AclPart[]; readonly acl: Acl };
+const POLICY: DerivedKind<CompiledPolicy | undefined> = {
+  name: 'policy',
+  bytesOf: (policy) => policy?.bytes ?? 0,
+  replacesEntries: true,
+};
+const POLICY_SET: DerivedKind<PolicySet> = { name: 'policies', bytesOf: ({ bytes }) => bytes };
 
-/** `compiled` may still be under way: all who need it wait for the same one. */
-type CompiledSet = { readonly texts: readonly string[]; readonly compiled: Promise<Compiled> };
-
-const COMPILED_BY_NAMES: Slot<SharedCache<CompiledSet>> = { create: () => new SharedCache(ACL_CACHE_MAX) };
-
-/** The rules without templates of each parsed policy, for as long as that is cached. All sets with the policy share them. */
-const FIXED_RULES: Slot<WeakMap<ParsedPolicy, Promise<RuleIndex>>> = { create: () => new WeakMap() };
-
-/** A question costs a lookup for each shared policy. A larger set gets one index of its own. */
-const SHARED_POLICIES_MAX = 8;
+/** A question costs a lookup for each part, so more policies are joined into one. */
+const SEPARATE_POLICIES_MAX = 4;
+/** A longer policy stays a part of its own: each set would need a reference to each of its rules. */
+const JOINED_RULES_MAX = 256;
+const ACL_BYTES = 200;
+const PART_BYTES = 48;
 
 /**
  * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone,
@@ -60,87 +62,74 @@ export async function loadAcl(
   pace: Pace = UNPACED,
   below: readonly DescendantPolicies[] = [],
 ): Promise<Acl> {
-  const wanted = policyNames(names);
-  if (wanted.length === 1 && wanted[0] === 'root' && tx.namespace === undefined) return ROOT_ACL;
-  const own = await loadSet(tx, memory, { names: wanted, identity, prefix: '' }, pace);
-  if (below.length === 0) return own.acl;
-  const parts = [...own.parts];
-  for (const { namespace, ...set } of below) {
-    const prefix = relativeTo(tx.namespace, namespacePath(namespace));
-    const loaded = await loadSet(inNamespace(tx, namespace), memory, { ...set, prefix }, pace);
-    // A part without a namespace is the token's own, so the root is named too.
-    const named = { id: namespaceId(namespace), path: namespacePath(namespace) };
-    parts.push(...loaded.parts.map((part) => ({ ...part, namespace: named })));
-  }
-  return aclOf(parts);
-}
-
-async function loadSet(tx: ReadTx, memory: Memory, wanted: PolicySet, pace: Pace): Promise<Compiled> {
-  const { names, identity, prefix } = wanted;
-  const texts: string[] = [];
-  for (const name of names) {
-    const policy = await getPolicy(tx, name);
-    texts.push(policy?.text ?? '');
-  }
-  const templated =
-    identity !== undefined &&
-    (await parsedAll(memory, tx.namespace, texts, pace)).some((policy) => policy.templated);
-  const key = `${namespaceId(tx.namespace)}/${prefix}${JSON.stringify(templated ? [names, identity] : [names])}`;
-  const compiledByNames = memory.of(COMPILED_BY_NAMES);
-  const known = compiledByNames.get(key);
-  if (known?.texts.every((text, i) => text === texts[i])) return await known.compiled;
-  const compiled = compileParts(memory, tx.namespace, wanted, texts, pace).then((parts) => ({
-    parts,
-    acl: aclOf(parts),
-  }));
-  compiledByNames.set(ownerOf(tx.namespace, ''), key, { texts, compiled });
-  return await compiled;
-}
-
-async function parsedAll(
-  memory: Memory,
-  namespace: Namespace | undefined,
-  texts: readonly string[],
-  pace: Pace,
-): Promise<readonly ParsedPolicy[]> {
-  const policies: ParsedPolicy[] = [];
-  for (const text of texts) {
-    policies.push(await parsedPolicy(memory, namespace, text, pace));
-    if (policies.length > SHARED_POLICIES_MAX) await pace();
-  }
-  return policies;
-}
-
-async function compileParts(
-  memory: Memory,
-  namespace: Namespace | undefined,
-  { names, identity, prefix }: PolicySet,
-  texts: readonly string[],
-  pace: Pace,
-): Promise<readonly AclPart[]> {
-  const policies = await parsedAll(memory, namespace, texts, pace);
-  const indexOf = (rules: readonly NamedRule[]) => inTurns(compileRules(rules, identity), pace);
-  if (prefix !== '' || policies.length > SHARED_POLICIES_MAX) {
-    const start = { kind: 'text', text: prefix } as const;
-    const named = policies.flatMap(({ rules }, i) =>
-      rules.map((rule) => ({
-        ...rule,
-        path: prefix === '' ? rule.path : [start, ...rule.path],
-        policy: names[i] ?? '',
-      })),
-    );
-    return [{ index: await indexOf(named) }];
-  }
-  const fixedRules = memory.of(FIXED_RULES);
+  if (isRoot(tx, names)) return ROOT_ACL;
+  const own = await loadSet(tx, memory, names, '', pace);
+  if (own.acl.root || (below.length === 0 && (identity === undefined || own.templated.length === 0)))
+    return own.acl;
   const parts: AclPart[] = [];
-  for (const [i, parsed] of policies.entries()) {
-    const policy = names[i] ?? '';
-    const fixed = fixedRules.get(parsed) ?? indexOf(parsed.rules.filter((rule) => !isTemplated(rule)));
-    fixedRules.set(parsed, fixed);
-    parts.push({ policy, index: await fixed });
-    if (parsed.templated && identity !== undefined) {
-      parts.push({ policy, index: await indexOf(parsed.rules.filter(isTemplated)) });
-    }
+  let bytes = ACL_BYTES;
+  const add = async (set: PolicySet, seen: TemplateIdentity | undefined, namespace?: Namespace) => {
+    for (const part of set.parts) parts.push(namespace ? { ...part, namespace } : part);
+    if (seen === undefined || set.templated.length === 0) return;
+    const index = await inTurns(compileRules(set.templated.flat(), seen), pace);
+    parts.push(namespace ? { index, namespace } : { index });
+    bytes += index.bytes;
+  };
+  await add(own, identity);
+  for (const { namespace, ...one } of below) {
+    const prefix = relativeTo(tx.namespace, namespacePath(namespace));
+    const set = await loadSet(inNamespace(tx, namespace), memory, one.names, prefix, pace);
+    // A part without a namespace is the token's own, so the root is named too.
+    await add(set, one.identity, { id: namespaceId(namespace), path: namespacePath(namespace) });
   }
-  return parts;
+  return aclOf(parts, bytes + PART_BYTES * parts.length);
+}
+
+function isRoot(tx: ReadTx, names: readonly string[]): boolean {
+  return names.length === 1 && names[0] === 'root' && tx.namespace === undefined;
+}
+
+/** `prefix` stands before the path of each rule. */
+function loadSet(
+  outer: ReadTx,
+  memory: Memory,
+  names: readonly string[],
+  prefix: string,
+  pace: Pace,
+): Promise<PolicySet> {
+  return derive(outer, POLICY_SET, JSON.stringify([prefix, names]), async (tx) => {
+    const wanted = policyNames(names);
+    if (isRoot(tx, wanted)) return { parts: [], acl: ROOT_ACL, templated: [], bytes: ACL_BYTES };
+    const policies: CompiledPolicy[] = [];
+    for (const [at, name] of wanted.entries()) {
+      const policy = await loadPolicy(tx, memory, name, prefix, pace);
+      if (policy !== undefined) policies.push(policy);
+      if (at >= SEPARATE_POLICIES_MAX) await pace();
+    }
+    return await setOf(policies, pace);
+  });
+}
+
+function loadPolicy(
+  outer: ReadTx,
+  memory: Memory,
+  name: string,
+  prefix: string,
+  pace: Pace,
+): Promise<CompiledPolicy | undefined> {
+  return derive(outer, POLICY, JSON.stringify([prefix, name]), async (tx) => {
+    const stored = await getPolicy(tx, name);
+    return stored && (await compiledPolicy(memory, tx.namespace, { ...stored, prefix }, pace));
+  });
+}
+
+async function setOf(policies: readonly CompiledPolicy[], pace: Pace): Promise<PolicySet> {
+  const fixed = policies.map((policy) => policy.fixed);
+  const short = fixed.filter(({ sorted }) => sorted.length <= JOINED_RULES_MAX);
+  const long = fixed.filter(({ sorted }) => sorted.length > JOINED_RULES_MAX);
+  const joined = short.length > SEPARATE_POLICIES_MAX ? await inTurns(joinIndexes(short), pace) : undefined;
+  const parts = (joined ? [joined, ...long] : fixed).map((index) => ({ index }));
+  const templated = policies.filter((one) => one.templated.length > 0).map((one) => one.templated);
+  const bytes = ACL_BYTES + (joined?.bytes ?? 0) + PART_BYTES * parts.length + REFERENCE_BYTES * templated.length;
+  return { parts, acl: aclOf(parts), templated, bytes };
 }

@@ -34,6 +34,7 @@ export const DENY: Permissions = {
  */
 export function mergePermissions(a: Permissions, b: Permissions): Permissions {
   if (a.capabilities.has('deny') || b.capabilities.has('deny')) return DENY;
+  if (a === b && !limitsParameters(a)) return a;
   return {
     capabilities: new Set([...a.capabilities, ...b.capabilities]),
     allowedParameters: mergeParameters(a.allowedParameters, b.allowedParameters),
@@ -68,6 +69,11 @@ function mergeParameters(
 export function limitsParameters(constraints: ParameterConstraints): boolean {
   const { allowedParameters, deniedParameters, requiredParameters } = constraints;
   return allowedParameters !== undefined || deniedParameters !== undefined || requiredParameters.length > 0;
+}
+
+export function onlyHasCapabilities(permissions: Permissions): boolean {
+  const { eventTypes, minWrappingTtlMs, maxWrappingTtlMs } = permissions;
+  return !limitsParameters(permissions) && eventTypes.length + minWrappingTtlMs + maxWrappingTtlMs === 0;
 }
 
 /** Whether the request is within these permissions. */

@@ -7,7 +7,7 @@ import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { CONTROL_GROUP_POLICY, DEFAULT_POLICY, RESPONSE_WRAPPING_POLICY } from './default-policies.ts';
 import { IMMUTABLE_POLICIES, NON_ASSIGNABLE_POLICIES, policyName } from './names.ts';
-import { parsedPolicy } from './parsed.ts';
+import { compiledPolicy } from './compiled-policy.ts';
 
 export const POLICY_PREFIX = 'shared/core/policy/acl/';
 /** Keys read at a time; only a matter of memory. */
@@ -32,7 +32,7 @@ export async function getPolicy(tx: ReadTx, name: string): Promise<StoredPolicy 
 
 /**
  * Writes a policy after checking its text; gives what its author should know. Throws Refusal 400 for the built-in ones
- * and for mistakes in the text. The parsed policy is cached in `memory`.
+ * and for mistakes in the text. The compiled policy is cached in `memory`.
  */
 export async function putPolicy(
   tx: Tx,
@@ -44,7 +44,7 @@ export async function putPolicy(
   const lower = policyName(name);
   if (lower === '') throw badRequest('policy name must be provided in the URL');
   if (IMMUTABLE_POLICIES.has(lower)) throw badRequest(`cannot update "${lower}" policy`);
-  const { warnings } = await parsedPolicy(memory, tx.namespace, text, pace);
+  const { warnings } = await compiledPolicy(memory, tx.namespace, { name: lower, text, prefix: '' }, pace);
   putJson(tx, keyOf(lower), { policy: text });
   return warnings;
 }

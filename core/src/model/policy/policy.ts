@@ -15,7 +15,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { parseDuration } from '../../base/time.ts';
 import type { Capability } from './acl.ts';
 import type { ParameterValues } from './parameters.ts';
-import { DENY, type Permissions } from './permissions.ts';
+import { DENY, onlyHasCapabilities, type Permissions } from './permissions.ts';
 import { parseTemplate, type Template } from './template.ts';
 
 export type PathRule = {
@@ -74,11 +74,10 @@ export function parsePolicy(source: string): ParsedPolicy {
 /** Rules that are read in one step. */
 const STEP_RULES = 100;
 
-/** The same for policies that may be long. */
-export function* readPolicy(source: string): Steps<ParsedPolicy> {
+/** The same for policies that may be long. `granted` has the permissions that its rules share with those of other policies. */
+export function* readPolicy(source: string, granted: Map<string, Permissions> = new Map()): Steps<ParsedPolicy> {
   try {
     const rules: PathRule[] = [];
-    const granted = new Map<string, Permissions>();
     // Mistakes of syntax and unknown keys are told first, wherever they stand.
     const mistakes: unknown[] = [];
     const root = yield* hclTree(source, function* (item) {
@@ -171,8 +170,8 @@ function permissionsOf(body: HclObject): Permissions {
 /** Thousands of rules grant the same capabilities and nothing else. They share the permissions of the first. */
 function sharedPermissionsOf(body: HclObject, earlier: Map<string, Permissions>): Permissions {
   const permissions = permissionsOf(body);
-  if (body.items.some(({ keys }) => keys[0]?.text !== 'capabilities')) return permissions;
-  const name = [...permissions.capabilities].join();
+  if (!onlyHasCapabilities(permissions)) return permissions;
+  const name = [...permissions.capabilities].sort().join();
   if (!earlier.has(name)) earlier.set(name, permissions);
   return earlier.get(name) ?? permissions;
 }

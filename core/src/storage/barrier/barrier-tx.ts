@@ -65,7 +65,7 @@ export class BarrierTx implements Tx {
     return cached === undefined ? await this.#stored(key, reader, isKept) : cached.value?.slice();
   }
 
-  async parsed<T>(key: string, parse: Parse<T>, reader?: Namespace): Promise<T | undefined> {
+  async parsed<T>(key: string, parse: Parse<T>, reader?: Namespace, isKept = true): Promise<T | undefined> {
     this.#assertOpen(key);
     const isWritten = this.writes.has(key);
     const cached = isWritten ? undefined : this.#cached(key);
@@ -74,7 +74,7 @@ export class BarrierTx implements Tx {
     if (!isWritten && this.#missed?.key === key && this.#missed.parse === parse)
       return this.#missed.parsed as T | undefined;
     // Only a second read keeps what it parses: most entries of a large store are read once.
-    const value = isWritten ? this.writes.get(key) : await this.#stored(key, reader);
+    const value = isWritten ? this.writes.get(key) : await this.#stored(key, reader, isKept);
     const parsed = value === undefined ? undefined : parse(value);
     if (!isWritten) this.#missed = { key, parse, parsed };
     return parsed;
@@ -201,7 +201,7 @@ export class BarrierTx implements Tx {
     return {
       isOutsideSet,
       get: (key, reader) => this.get(noted(key, false), reader, isKept),
-      parsed: (key, parse, reader) => this.parsed(noted(key, false), parse, reader),
+      parsed: (key, parse, reader) => this.parsed(noted(key, false), parse, reader, isKept),
       list: (prefix, page, reader) => this.list(noted(prefix, true), page, reader, isKept),
       scan: (prefix, limit, after, reader) => this.scan(noted(prefix, true), limit, after, reader),
       derived: (part) => this.derived(part, derived),

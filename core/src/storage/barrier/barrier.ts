@@ -182,6 +182,10 @@ export interface BarrierControl extends Store {
 export const SEAL_CONFIG_KEY = 'shared/core/seal-config';
 export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
 export const KEYRING_KEY = 'shared/core/keyring';
+/** Written before and after a forced reindex, which adds and removes entries without naming their keys. */
+export const ADOPTION_KEY = 'local/core/adopted-damage';
+/** In its place on a cluster that writes no WAL, until it is promoted. */
+export const PENDING_ADOPTION_KEY = 'own/core/adopted-damage';
 /** The keyring of a performance replication set, under the root key (`set-keys.ts`). */
 export const SET_KEYRING_KEY = 'shared/core/set-keyring';
 /** The ID of the root key, and the retired ones under it (`root-keys.ts`). Absent before the first rotation. */

@@ -5,6 +5,7 @@ import { DERIVED_CACHE_BYTES_MAX } from '../../base/limits.ts';
 import { MemoryDisk } from '../engine/memory.ts';
 import { open, wrapped } from '../ledger/testing/world.ts';
 import { createBarrier } from './aes-gcm-barrier.ts';
+import { ADOPTION_KEY } from './barrier.ts';
 import { derive } from './derive.ts';
 import { Derived, DerivedCache } from './derived-cache.ts';
 import { inNamespace } from './namespace-view.ts';
@@ -78,6 +79,7 @@ test('a commit ends only the values that were read from its keys', async () => {
   assert.deepEqual(await after('shared/a/b'), ['old', 1, 1]);
   assert.deepEqual(await after('shared/f/x'), ['old,x', 2, 1]);
   assert.deepEqual(await after('shared/a'), ['new,x', 3, 2]);
+  assert.deepEqual(await after(ADOPTION_KEY), ['new,x', 4, 3]);
 });
 
 for (const [key, changed] of [

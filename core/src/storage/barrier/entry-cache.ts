@@ -14,6 +14,7 @@ import {
 import type { Namespace } from '../../base/namespace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import type { Owner } from '../../base/shares.ts';
+import { ADOPTION_KEY, PENDING_ADOPTION_KEY } from './barrier.ts';
 import { CacheAdmission } from './cache-admission.ts';
 import { CacheShares, SPARED_MAX } from './cache-shares.ts';
 import { DerivedCache } from './derived-cache.ts';
@@ -169,6 +170,7 @@ export class EntryCache {
   }
 
   forget(key: string): void {
+    if (key === ADOPTION_KEY || key === PENDING_ADOPTION_KEY) this.clear();
     this.#derived?.listings.forget(key);
     this.#derived?.values.forget(key);
     const writing = this.#writing.get(key);

@@ -1,5 +1,5 @@
 /**
- * Members by path patterns, written as in policies. Unlike a `PatternTrie` it changes, and finds all matches. It may find too
+ * Members by path patterns, written as in policies. Unlike a `RuleIndex` it changes, and finds all matches. It may find too
  * many, because a long pattern is cut short, and never too few.
  */
 

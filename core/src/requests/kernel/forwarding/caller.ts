@@ -50,7 +50,7 @@ export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCal
     ...NO_TOKEN,
     ...{ type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace },
   };
-  const identity = entityId === '' ? undefined : await identityFrom(inNamespace(tx, namespace), forwarded);
+  const identity = { facts: { namespace, entityId, aliases: forwarded.aliases }, read: identityFrom };
   return callerWith(tx, core.memory, { token, tokenText: '' }, identity, paceOf(core.env));
 }
 
@@ -76,24 +76,27 @@ async function aliasesToSend(
   tx: ReadTx,
   { token, policies, memberships = [] }: Caller,
 ): Promise<readonly TemplateAlias[]> {
-  const texts: string[] = [];
-  for (const set of [{ namespace: token.namespace, policies }, ...memberships]) {
-    for (const name of set.policies)
-      texts.push((await getPolicy(inNamespace(tx, set.namespace), name))?.text ?? '');
-  }
+  const isInPolicy = async (accessor: string) => {
+    for (const set of [{ namespace: token.namespace, policies }, ...memberships]) {
+      for (const name of set.policies)
+        if ((await getPolicy(inNamespace(tx, set.namespace), name))?.text.includes(accessor)) return true;
+    }
+    return false;
+  };
   const sent: TemplateAlias[] = [];
   for (const alias of (await identityOfLogin(tx, token)).template.entity.aliases) {
     const isLocal = (await mountByAccessor(tx, alias.mountAccessor))?.local === true;
-    if (!isLocal || texts.some((text) => text.includes(alias.mountAccessor))) sent.push(alias);
+    if (!isLocal || (await isInPolicy(alias.mountAccessor))) sent.push(alias);
   }
   return sent;
 }
 
 /** Shared aliases are the primary's, with the metadata of the token's login. Local ones are the secondary's. */
 async function identityFrom(
-  tx: ReadTx,
-  { entityId, aliases: sent }: ForwardedCaller,
+  anywhere: ReadTx,
+  { namespace, entityId, aliases: sent }: Pick<ForwardedCaller, 'namespace' | 'entityId' | 'aliases'>,
 ): Promise<IdentityOfToken> {
+  const tx = inNamespace(anywhere, namespace);
   const identity = await identityOfToken(tx, entityId);
   const { template } = identity;
   const aliases: TemplateAlias[] = [];

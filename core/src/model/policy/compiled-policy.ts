@@ -1,0 +1,84 @@
+/** Compiled policies by their text, so that a write, its first use and concurrent requests share one compilation. */
+
+import { dataBytes, detached, textBytes } from '../../base/footprint.ts';
+import { POLICY_TEXT_CACHE_BYTES_MAX } from '../../base/limits.ts';
+import type { Memory, Slot } from '../../base/memory.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import { inTurns, type Pace, type Steps } from '../../base/pace.ts';
+import { SharedCache } from '../../base/shared-cache.ts';
+import { ownerOf } from '../../base/shares.ts';
+import { onlyHasCapabilities, type Permissions } from './permissions.ts';
+import { isTemplated, readPolicy } from './policy.ts';
+import { compileRules, type NamedRule, type RuleIndex } from './rule-index.ts';
+
+/** `prefix` stands before the path of each rule. */
+export type PolicySource = { readonly name: string; readonly text: string; readonly prefix: string };
+
+export type CompiledPolicy = {
+  /** The rules without templates. */
+  readonly fixed: RuleIndex;
+  readonly templated: readonly NamedRule[];
+  readonly warnings: readonly string[];
+  readonly bytes: number;
+};
+
+const BY_TEXT: Slot<SharedCache<Promise<CompiledPolicy>>> = {
+  create: () => new SharedCache(POLICY_TEXT_CACHE_BYTES_MAX),
+};
+
+/** One for each combination of capabilities, so 513 at most. */
+const PLAIN_PERMISSIONS: Slot<Map<string, Permissions>> = { create: () => new Map() };
+
+/** Memory of a policy beside its rules, and of its place in the cache. */
+const POLICY_BYTES = 150;
+const PLACE_BYTES = 500;
+const STEP_RULES = 500;
+
+/** Rejects with Refusal 400 for an invalid text. */
+export function compiledPolicy(
+  memory: Memory,
+  namespace: Namespace | undefined,
+  source: PolicySource,
+  pace: Pace,
+): Promise<CompiledPolicy> {
+  const byText = memory.of(BY_TEXT);
+  const key = JSON.stringify([source.name, source.prefix]) + source.text;
+  const known = byText.get(key);
+  if (known !== undefined) return known;
+  const policy = inTurns(compilePolicy(source, memory.of(PLAIN_PERMISSIONS)), pace);
+  const keep = (bytes: number) =>
+    byText.set(ownerOf(namespace, ''), key, policy, PLACE_BYTES + textBytes(key) + bytes);
+  keep(0);
+  policy.then(
+    ({ bytes }) => keep(bytes),
+    () => byText.delete(key),
+  );
+  return policy;
+}
+
+function* compilePolicy(
+  { name, text, prefix }: PolicySource,
+  plain: Map<string, Permissions>,
+): Steps<CompiledPolicy> {
+  const { rules, warnings } = yield* readPolicy(text, plain);
+  const policy = detached(name);
+  const [literal, templated]: [NamedRule[], NamedRule[]] = [[], []];
+  let [templateBytes, constraintBytes] = [0, 0];
+  for (const [at, rule] of rules.entries()) {
+    const { permissions } = rule;
+    const path = prefix === '' ? rule.path : [{ kind: 'text', text: prefix } as const, ...rule.path];
+    if (isTemplated(rule)) {
+      templated.push({ path: detached(path), permissions, policy });
+      templateBytes += dataBytes(path);
+    } else {
+      literal.push({ path, permissions, policy });
+    }
+    if (!onlyHasCapabilities(permissions)) constraintBytes += dataBytes(permissions);
+    if (at % STEP_RULES === STEP_RULES - 1) yield;
+  }
+  // The strings of constraints are cut from the text, and keep it in memory.
+  if (constraintBytes > 0) constraintBytes += textBytes(text);
+  const fixed = yield* compileRules(literal, undefined);
+  const bytes = POLICY_BYTES + fixed.bytes + templateBytes + constraintBytes + dataBytes(warnings);
+  return { fixed, templated, warnings: detached(warnings), bytes };
+}

@@ -1,0 +1,246 @@
+/**
+ * Rules by their paths, in a sorted array. The paths with one beginning are a span of it, so it is searched like a trie without
+ * the memory of one. A lookup visits a span at most once: its cost is bounded by the size of the policies, whatever they and the
+ * path hold. Nothing is turned into a regular expression.
+ */
+
+import { moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
+import { dataBytes, detached, REFERENCE_BYTES, textBytes } from '../../base/footprint.ts';
+import type { Steps } from '../../base/pace.ts';
+import { mergePermissions, type Permissions } from './permissions.ts';
+import type { PathRule } from './policy.ts';
+import { renderTemplate, type TemplateIdentity } from './template.ts';
+
+/** A rule, and the name of its policy where audit lines are to show it. */
+export type NamedRule = PathRule & { readonly policy?: string };
+
+/** A rule, or the sum of several for one path. Indexes share it. */
+export type Entry = {
+  /** Without its leading slash, if it `hasSlash`. */
+  readonly text: string;
+  readonly hasSlash: boolean;
+  readonly value: Permissions;
+  /** The name of the rule's policy, or the rules of the sum. */
+  readonly origin: string | undefined | readonly Entry[];
+};
+
+export type RuleIndex = {
+  /** By text, each text once. */
+  readonly sorted: readonly Entry[];
+  /** The entries of each policy, in the order of its text. */
+  readonly written: readonly (readonly Entry[])[];
+  /** Those with capitals, which may match a name in lower case. */
+  readonly capitalized: readonly Entry[];
+  /** Its memory, without the permissions of single rules and the entries of other indexes. */
+  readonly bytes: number;
+};
+
+export type Match = { readonly pattern: Pattern; readonly entry: Entry };
+
+/** The entries from `low` to before `high`. Their first `offset` characters match the first `at` of the path. */
+type Span = { readonly low: number; readonly high: number; readonly offset: number; readonly at: number };
+
+/** Rules that are compiled, and that are merged, in one step. */
+const STEP_RULES = 500;
+const STEP_MERGED = 8192;
+const INDEX_BYTES = 220;
+const ENTRY_BYTES = 56;
+
+/** What makes a rendered path say more than its author wrote (GHSA-59w7-v8rr-pr4p). */
+const PATH_SYNTAX = /[*+/\p{Cc}]/u;
+const [STAR, PLUS, SLASH] = [0x2a, 0x2b, 0x2f];
+
+/** The index of `rules` for one identity. Rules whose template has no value for it do not exist. */
+export function* compileRules(
+  rules: Iterable<NamedRule>,
+  identity: TemplateIdentity | undefined,
+): Steps<RuleIndex> {
+  const byText = new Map<string, [Entry, ...Entry[]]>();
+  let bytes = INDEX_BYTES;
+  let seen = 0;
+  for (const { path, permissions, policy } of rules) {
+    if (++seen % STEP_RULES === 0) yield;
+    const rendered = renderTemplate(path, identity);
+    if (rendered === undefined) continue;
+    // A value with wildcards must not widen what is granted; a denial may only get wider.
+    if (rendered.values.some((value) => PATH_SYNTAX.test(value)) && !permissions.capabilities.has('deny'))
+      continue;
+    const hasSlash = rendered.path.startsWith('/');
+    const text = detached(rendered.path.slice(Number(hasSlash)));
+    const entry = { text, hasSlash, value: permissions, origin: policy };
+    if (byText.get(text)?.push(entry) === undefined) byText.set(text, [entry]);
+    bytes += ENTRY_BYTES + textBytes(text) + 2 * REFERENCE_BYTES;
+  }
+  const entries: Entry[] = [];
+  for (const alike of byText.values()) {
+    const sum = alike.length === 1 ? undefined : yield* sumOf(alike);
+    bytes += sum?.bytes ?? 0;
+    if (entries.push(sum?.entry ?? alike[0]) % STEP_RULES === 0) yield;
+  }
+  const runs: Entry[][] = [];
+  for (let from = 0; from < entries.length; from += STEP_RULES) {
+    if (from > 0) yield;
+    runs.push(entries.slice(from, from + STEP_RULES).sort((a, b) => (a.text < b.text ? -1 : 1)));
+  }
+  // An array that has grown has spare room, and its copy has none.
+  return {
+    sorted: (yield* mergeRuns(runs)).slice(),
+    written: [entries.slice()],
+    capitalized: entries.filter(({ text }) => text !== text.toLowerCase()).slice(),
+    bytes,
+  };
+}
+
+/** One index for the rules of all `indexes`, at the cost of a reference for each. */
+export function* joinIndexes(indexes: readonly RuleIndex[]): Steps<RuleIndex> {
+  const all = yield* mergeRuns(indexes.map(({ sorted }) => sorted));
+  const sorted: Entry[] = [];
+  let bytes = INDEX_BYTES;
+  let to = 0;
+  for (let first = all[0]; first !== undefined; first = all[to]) {
+    const next = ++to;
+    while (all[to]?.text === first.text) to += 1;
+    const sum = to === next ? undefined : yield* sumOf([first, ...all.slice(next, to)]);
+    bytes += sum?.bytes ?? 0;
+    if (sorted.push(sum?.entry ?? first) % STEP_RULES === 0) yield;
+  }
+  const written = indexes.flatMap((index) => index.written).slice();
+  const capitalized = indexes.flatMap((index) => index.capitalized).slice();
+  bytes += REFERENCE_BYTES * (sorted.length + written.length + capitalized.length);
+  return { sorted: sorted.slice(), written, capitalized, bytes };
+}
+
+/** The rule without wildcards for `path`. */
+export function findExact({ sorted }: RuleIndex, path: string): Match | undefined {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle]?.text ?? '') < path) low = middle + 1;
+    else high = middle;
+  }
+  const entry = sorted[low];
+  if (entry?.text !== path) return undefined;
+  const pattern = patternOf(entry);
+  return isExact(pattern) ? { pattern, entry } : undefined;
+}
+
+/** The most specific rule with wildcards that matches `path`. */
+export function findPattern({ sorted }: RuleIndex, path: string): Match | undefined {
+  const found: Entry[] = [];
+  const spans: Span[] = [{ low: 0, high: sorted.length, offset: 0, at: 0 }];
+  for (let span = spans.pop(); span !== undefined; span = spans.pop()) {
+    const slash = path.indexOf('/', span.at);
+    const end = slash < 0 ? path.length : slash;
+    const literal = alongSegment(sorted, span, path, end, found);
+    // For a segment that is a plus sign, both are the same span.
+    const isPlus = end === span.at + 1 && path.charCodeAt(span.at) === PLUS;
+    for (const matched of [literal, isPlus ? undefined : narrowed(sorted, span, PLUS, end)]) {
+      if (matched === undefined) continue;
+      const below = slash < 0 ? undefined : narrowed(sorted, matched, SLASH, end + 1);
+      if (below !== undefined) spans.push(below);
+      if (slash < 0) addEnded(sorted, matched, found);
+    }
+  }
+  return mostSpecific(found);
+}
+
+export function patternOf({ text }: Entry): Pattern {
+  return parsePattern(text.startsWith('/') ? `/${text}` : text);
+}
+
+export function isExact({ glob, wildcards }: Pattern): boolean {
+  return !glob && wildcards === 0;
+}
+
+/** The single rules of `entry`. */
+export function rulesOf(entry: Entry): readonly Entry[] {
+  return typeof entry.origin === 'object' ? entry.origin : [entry];
+}
+
+function mostSpecific(entries: readonly Entry[]): Match | undefined {
+  let best: Match | undefined;
+  for (const entry of entries) {
+    const pattern = patternOf(entry);
+    if (!isExact(pattern) && (best === undefined || moreSpecific(pattern, best.pattern) > 0))
+      best = { pattern, entry };
+  }
+  return best;
+}
+
+/** Follows the characters of `path` up to `end`, and adds the rules that end with `*` on the way to `found`. */
+function alongSegment(
+  sorted: readonly Entry[],
+  from: Span,
+  path: string,
+  end: number,
+  found: Entry[],
+): Span | undefined {
+  let span: Span | undefined = from;
+  while (span !== undefined) {
+    const glob = narrowed(sorted, span, STAR, path.length);
+    if (glob !== undefined) addEnded(sorted, glob, found);
+    if (span.at === end) break;
+    span = narrowed(sorted, span, path.charCodeAt(span.at), span.at + 1);
+  }
+  return span;
+}
+
+/** The text that has no more characters is the first of its span. */
+function addEnded(sorted: readonly Entry[], { low, offset }: Span, found: Entry[]): void {
+  const entry = sorted[low];
+  if (entry?.text.length === offset) found.push(entry);
+}
+
+/** The part of `span` whose next character is `code`. */
+function narrowed(sorted: readonly Entry[], span: Span, code: number, at: number): Span | undefined {
+  const low = firstFrom(sorted, span, code);
+  if (low === span.high || codeAt(sorted[low], span.offset) !== code) return undefined;
+  return { low, high: firstFrom(sorted, span, code + 1), offset: span.offset + 1, at };
+}
+
+/** Where the entries begin whose next character is `code` or above. */
+function firstFrom(sorted: readonly Entry[], { low, high, offset }: Span, code: number): number {
+  if (low === high || codeAt(sorted[low], offset) >= code) return low;
+  if (codeAt(sorted[high - 1], offset) < code) return high;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (codeAt(sorted[middle], offset) < code) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function codeAt(entry: Entry | undefined, offset: number): number {
+  return entry !== undefined && offset < entry.text.length ? entry.text.charCodeAt(offset) : -1;
+}
+
+function* sumOf(alike: readonly [Entry, ...Entry[]]): Steps<{ readonly entry: Entry; readonly bytes: number }> {
+  const [first, ...others] = alike;
+  let { value } = first;
+  for (const [at, other] of others.entries()) {
+    value = mergePermissions(value, other.value);
+    if (at % STEP_RULES === STEP_RULES - 1) yield;
+  }
+  const origin = alike.flatMap(rulesOf).slice();
+  return {
+    entry: { text: first.text, hasSlash: first.hasSlash, value, origin },
+    bytes: 2 * ENTRY_BYTES + REFERENCE_BYTES * origin.length + (value === first.value ? 0 : dataBytes(value)),
+  };
+}
+
+/** A stable merge of sorted `runs`. */
+function* mergeRuns(runs: readonly (readonly Entry[])[], work = { done: 0 }): Steps<readonly Entry[]> {
+  if (runs.length <= 1) return runs[0] ?? [];
+  const left = yield* mergeRuns(runs.slice(0, runs.length >> 1), work);
+  const right = yield* mergeRuns(runs.slice(runs.length >> 1), work);
+  const merged: Entry[] = [];
+  for (let [l, r] = [0, 0]; ; ) {
+    const [a, b] = [left[l], right[r]];
+    if (a === undefined || b === undefined) return merged.concat(left.slice(l), right.slice(r));
+    const isLeft = a.text <= b.text;
+    merged.push(isLeft ? a : b);
+    if (isLeft) l += 1;
+    else r += 1;
+    if (++work.done % STEP_MERGED === 0) yield;
+  }
+}
