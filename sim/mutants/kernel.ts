@@ -61,9 +61,9 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'policies-of-yesterday',
-    file: 'model/policy/load.ts',
-    find: 'if (known?.texts.every((text, i) => text === texts[i])) return',
-    replace: 'if (known !== undefined) return',
+    file: 'storage/barrier/entry-cache.ts',
+    find: 'this.#derived?.values.forget(key);',
+    replace: '',
     breaks: 'a policy change applies only after a restart',
     profile: 'tenants',
   },

@@ -26,7 +26,8 @@ export function dataBytes(data: unknown): number {
   if (Array.isArray(data) || data instanceof Map || data instanceof Set) {
     for (const item of data) bytes += REFERENCE_BYTES + dataBytes(item);
   } else {
-    for (const [name, value] of Object.entries(data)) bytes += REFERENCE_BYTES + name.length + dataBytes(value);
+    for (const [name, value] of Object.entries(data))
+      bytes += REFERENCE_BYTES + name.length + dataBytes(value);
   }
   return bytes;
 }

@@ -2,12 +2,14 @@
 
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
+import { dataBytes, detached, REFERENCE_BYTES, textsBytes } from '../../base/footprint.ts';
 import { uuid } from '../../base/ids.ts';
 import { GROUPS_OF_ENTITY_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
+import { derive } from '../../storage/barrier/derive.ts';
 import { getFrozenJson, getJson, parseFrozen, putJson } from '../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { DerivedKind, ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import { policyNames } from '../policy/names.ts';
 import { indexForeignMembers, type Members, storedAmong } from './foreign-members.ts';
@@ -86,6 +88,20 @@ const UNSHARDED_MEMBERS_MAX = 1000;
 /** IDs have no brackets, and no other field with such a name holds a list. */
 const MEMBER_LISTS = /,"member(?:Entity|Group)Ids":\[[^\]]*\]/g;
 
+type GroupsOfEntity = { readonly direct: readonly GroupHead[]; readonly inherited: readonly GroupHead[] };
+
+const HEAD: DerivedKind<GroupHead | undefined> = { name: 'group', bytesOf: dataBytes, replacesEntries: true };
+const PARENTS: DerivedKind<readonly string[]> = {
+  name: 'parents',
+  bytesOf: textsBytes,
+  replacesEntries: true,
+};
+/** An array that has grown has room for up to twice its items, and for 17 at least. */
+const GROUPS_OF_ENTITY: DerivedKind<GroupsOfEntity> = {
+  name: 'groups',
+  bytesOf: ({ direct, inherited }) => 2 * REFERENCE_BYTES * (17 + direct.length + inherited.length),
+};
+
 /** The group `id` with all its members, or undefined. */
 export async function getGroup(tx: ReadTx, id: string, pace: Pace = UNPACED): Promise<Group | undefined> {
   const stored = await getJson<Group | ShardedGroup>(tx, groupKey(id));
@@ -101,7 +117,7 @@ export function withMembers(
 
 /** The group `id`, or undefined. Its member lists are not parsed. */
 export function groupHead(tx: ReadTx, id: string): Promise<GroupHead | undefined> {
-  return tx.parsed(groupKey(id), parseHead);
+  return derive(tx, HEAD, id, (from) => from.parsed(groupKey(id), parseHead));
 }
 
 function parseHead(bytes: Bytes): GroupHead {
@@ -235,7 +251,7 @@ export async function deleteGroup(tx: Tx, group: Group, pace: Pace = UNPACED): P
 
 /** Ids of the groups that have `groupId` as a member. */
 export function parentIds(tx: ReadTx, groupId: string): Promise<readonly string[]> {
-  return tx.list(groupParentKey(groupId));
+  return derive(tx, PARENTS, groupId, async (from) => detached(await from.list(groupParentKey(groupId))));
 }
 
 /** Ids of the groups that have the entity itself as a member. Deleted ones may be among them. */
@@ -244,16 +260,15 @@ export async function directGroupIds(tx: ReadTx, entityId: string): Promise<read
 }
 
 /** The groups an entity is in, directly and through groups in groups. */
-export async function groupsOfEntity(
-  tx: ReadTx,
-  entityId: string,
-): Promise<{ readonly direct: readonly GroupHead[]; readonly inherited: readonly GroupHead[] }> {
-  const directIds = await directGroupIds(tx, entityId);
-  const inheritedIds = await groupsAbove(tx, directIds);
-  return {
-    direct: await groupsOf(tx, directIds),
-    inherited: await groupsOf(tx, without(inheritedIds, directIds)),
-  };
+export function groupsOfEntity(outer: ReadTx, entityId: string): Promise<GroupsOfEntity> {
+  return derive(outer, GROUPS_OF_ENTITY, entityId, async (tx) => {
+    const directIds = await directGroupIds(tx, entityId);
+    const inheritedIds = await groupsAbove(tx, directIds);
+    return {
+      direct: await groupsOf(tx, directIds),
+      inherited: await groupsOf(tx, without(inheritedIds, directIds)),
+    };
+  });
 }
 
 /** Takes a deleted entity out of its groups. */
@@ -368,11 +383,15 @@ async function checkMembers(
   }
 }
 
+/** Up to so many groups, the cached parents of each are read. The result then outlasts changes to the nesting of other groups. */
+const PARENTS_LISTED_MAX = 64;
+
 /** Ids of all groups above those of `ids`. */
 export async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<readonly string[]> {
   const seen = new Set<string>();
   const queue = [...ids];
-  const nested = await foldersAmong(tx, GROUP_PARENTS, ids.length);
+  const nested =
+    ids.length > PARENTS_LISTED_MAX ? await foldersAmong(tx, GROUP_PARENTS, ids.length) : undefined;
   for (let id = queue.pop(); id !== undefined; id = queue.pop()) {
     if (nested !== undefined && !nested.has(id)) continue;
     for (const parent of await parentIds(tx, id)) {

@@ -6,12 +6,12 @@
  */
 
 import { dataBytes, textsBytes } from '../../base/footprint.ts';
-import { derive } from '../../storage/barrier/derive.ts';
 import { TOKEN_DEPTH_MAX } from '../../base/limits.ts';
 import type { Memory } from '../../base/memory.ts';
 import { isWithin, namespacePath, relativeTo, sameNamespace } from '../../base/namespace.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';
 import { permissionDenied } from '../../base/refusal.ts';
+import { derive } from '../../storage/barrier/derive.ts';
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { DerivedKind, ReadTx } from '../../storage/barrier/store.ts';
@@ -48,7 +48,8 @@ type Rights = {
 
 const RIGHTS: DerivedKind<Rights> = {
   name: 'rights',
-  bytesOf: ({ policies = [], memberships, acl }) => textsBytes(policies) + dataBytes(memberships) + (acl.ownBytes ?? 0),
+  bytesOf: ({ policies = [], memberships, acl }) =>
+    textsBytes(policies) + dataBytes(memberships) + (acl.ownBytes ?? 0),
 };
 
 /**
@@ -96,7 +97,9 @@ export async function callerWith<Facts>(
     const identity = await read(tx, facts);
     const inherited = noIdentityPolicies ? [] : identity.policies;
     const policies = inherited.length === 0 ? undefined : [...new Set([...own, ...inherited])];
-    const memberships = noIdentityPolicies ? [] : await membershipsOnTheWay(tx, { ...identity, namespace }, pace);
+    const memberships = noIdentityPolicies
+      ? []
+      : await membershipsOnTheWay(tx, { ...identity, namespace }, pace);
     const all = { namespace, policies: policies ?? own, template: identity.template };
     return { policies, memberships, acl: await aclWith(tx, memory, all, memberships, pace) };
   });

@@ -26,7 +26,18 @@ import type {
   ResultantAcl,
 } from './acl.ts';
 import { DENY, mergePermissions, type Permissions, permits } from './permissions.ts';
-import { compileRules, type Entry, findExact, findPattern, isExact, type Match, type NamedRule, patternOf, type RuleIndex, rulesOf } from './rule-index.ts';
+import {
+  compileRules,
+  type Entry,
+  findExact,
+  findPattern,
+  isExact,
+  type Match,
+  type NamedRule,
+  patternOf,
+  type RuleIndex,
+  rulesOf,
+} from './rule-index.ts';
 import type { TemplateIdentity } from './template.ts';
 
 const REFUSED: AccessAnswer = { allowed: false, sudo: false };
@@ -142,7 +153,9 @@ class CompiledAcl implements Acl {
     const { operation } = asked;
     const sources = this.#find(asked, operation === 'list')?.sources ?? [];
     const granting: GrantingPolicy[] = [];
-    for (const alike of sources.length === 1 ? [sources] : Map.groupBy(sources, ([part]) => part.namespace?.id).values()) {
+    for (const alike of sources.length === 1
+      ? [sources]
+      : Map.groupBy(sources, ([part]) => part.namespace?.id).values()) {
       const namespace = alike[0]?.[0].namespace;
       const names = new Set<string>();
       for (const [, entry] of alike) {

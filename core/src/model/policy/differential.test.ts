@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { atOnce } from '../../base/pace.ts';
 import type { Capability } from './acl.ts';
 import { aclOf, compileAcl } from './compile.ts';
-import { compileRules, joinIndexes } from './rule-index.ts';
 import { parsePolicy } from './policy.ts';
+import { compileRules, joinIndexes } from './rule-index.ts';
 
 type Rule = { readonly path: string; readonly capabilities: readonly Capability[] };
 
@@ -117,7 +117,7 @@ test('50,000 random questions get the answer of the slow matcher, however the ru
     const policies = Array.from({ length: count }, (_, n) => parsed.filter((_, i) => i % count === n));
     const named = policies.map((own, n) => own.map((rule) => ({ ...rule, policy: `p${n}` })));
     const indexes = named.map((own) => atOnce(compileRules(own, undefined)));
-    const joined = atOnce(joinIndexes(indexes.splice(random(count + 1))));
+    const joined = atOnce(joinIndexes(indexes.splice(questions % 3)));
     const acl = aclOf([joined, ...indexes].map((index) => ({ index })));
     const whole = compileAcl(named.flat(), undefined);
     assert.deepEqual(acl.resultant(), whole.resultant());

@@ -130,6 +130,7 @@ async function setOf(policies: readonly CompiledPolicy[], pace: Pace): Promise<P
   const joined = short.length > SEPARATE_POLICIES_MAX ? await inTurns(joinIndexes(short), pace) : undefined;
   const parts = (joined ? [joined, ...long] : fixed).map((index) => ({ index }));
   const templated = policies.filter((one) => one.templated.length > 0).map((one) => one.templated);
-  const bytes = ACL_BYTES + (joined?.bytes ?? 0) + PART_BYTES * parts.length + REFERENCE_BYTES * templated.length;
+  const bytes =
+    ACL_BYTES + (joined?.bytes ?? 0) + PART_BYTES * parts.length + REFERENCE_BYTES * templated.length;
   return { parts, acl: aclOf(parts), templated, bytes };
 }

@@ -5,9 +5,9 @@ import { type Pace, UNPACED } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { compiledPolicy } from './compiled-policy.ts';
 import { CONTROL_GROUP_POLICY, DEFAULT_POLICY, RESPONSE_WRAPPING_POLICY } from './default-policies.ts';
 import { IMMUTABLE_POLICIES, NON_ASSIGNABLE_POLICIES, policyName } from './names.ts';
-import { compiledPolicy } from './compiled-policy.ts';
 
 export const POLICY_PREFIX = 'shared/core/policy/acl/';
 /** Keys read at a time; only a matter of memory. */

@@ -30,8 +30,6 @@ export function isTemplated(rule: PathRule): boolean {
 
 export type ParsedPolicy = {
   readonly rules: readonly PathRule[];
-  /** Whether a path has `{{…}}`. */
-  readonly templated: boolean;
   /** What its author should know. */
   readonly warnings: readonly string[];
 };
@@ -75,7 +73,10 @@ export function parsePolicy(source: string): ParsedPolicy {
 const STEP_RULES = 100;
 
 /** The same for policies that may be long. `granted` has the permissions that its rules share with those of other policies. */
-export function* readPolicy(source: string, granted: Map<string, Permissions> = new Map()): Steps<ParsedPolicy> {
+export function* readPolicy(
+  source: string,
+  granted: Map<string, Permissions> = new Map(),
+): Steps<ParsedPolicy> {
   try {
     const rules: PathRule[] = [];
     // Mistakes of syntax and unknown keys are told first, wherever they stand.
@@ -101,7 +102,7 @@ export function* readPolicy(source: string, granted: Map<string, Permissions> = 
         : [
             `The policy sets "${twice.text}" twice (line ${twice.position.line}): lists are merged, and otherwise the last value is used.`,
           ];
-    return { rules, templated: rules.some(isTemplated), warnings };
+    return { rules, warnings };
   } catch (error) {
     if (error instanceof HclError) throw badRequest(`failed to parse policy: ${hclErrorText(error)}`);
     if (error instanceof PolicyError) throw badRequest(`failed to parse policy: ${error.message}`);

@@ -214,7 +214,9 @@ function codeAt(entry: Entry | undefined, offset: number): number {
   return entry !== undefined && offset < entry.text.length ? entry.text.charCodeAt(offset) : -1;
 }
 
-function* sumOf(alike: readonly [Entry, ...Entry[]]): Steps<{ readonly entry: Entry; readonly bytes: number }> {
+function* sumOf(
+  alike: readonly [Entry, ...Entry[]],
+): Steps<{ readonly entry: Entry; readonly bytes: number }> {
   const [first, ...others] = alike;
   let { value } = first;
   for (const [at, other] of others.entries()) {

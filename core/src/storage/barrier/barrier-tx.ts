@@ -214,7 +214,9 @@ export class BarrierTx implements Tx {
     if (derived === undefined) return undefined;
     const reads = new ReadsOf(cache, derived);
     if (this.#mayHaveWritten(reads)) return undefined;
-    this.#parts.ledgerTx.observeAll(reads);
+    const { onlyKey } = derived;
+    if (onlyKey === undefined) this.#parts.ledgerTx.observeAll(reads);
+    else this.#parts.ledgerTx.observe(onlyKey);
     this.reads += 2;
     this.#cacheHits += 1;
     this.#derivedBytes += derived.totalBytes;
@@ -229,7 +231,10 @@ export class BarrierTx implements Tx {
     this.#derivedBytes += derived.bytes;
     if (this.#derivedBytes > USED_PART_MAX * cache.bytesMax) return false;
     const reads = new ReadsOf(cache, derived);
-    return !this.#mayHaveWritten(reads) && this.#parts.ledgerTx.allUnchanged(reads);
+    if (this.#mayHaveWritten(reads)) return false;
+    const { ledgerTx } = this.#parts;
+    const { onlyKey } = derived;
+    return onlyKey === undefined ? ledgerTx.allUnchanged(reads) : ledgerTx.unchanged(onlyKey);
   }
 
   #mayHaveWritten(reads: ReadsOf): boolean {

@@ -48,6 +48,14 @@ export class Derived {
     this.mayBeAhead ||= isFolder;
   }
 
+  /** Set when it was read from one entry and nothing else. */
+  get onlyKey(): string | undefined {
+    const [source] = this.sources;
+    return this.sources.length === 1 && this.parts.length === 0 && !source?.isFolder
+      ? source?.key
+      : undefined;
+  }
+
   finish(key: string, value: unknown, valueBytes: number): void {
     this.key = key;
     this.value = value;
