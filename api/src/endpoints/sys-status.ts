@@ -92,7 +92,8 @@ export const sysHostInfo = declare({
   backend: 'sys',
   path: 'host-info',
   synopsis: 'Shows information about the host of this node.',
-  description: `Processor, memory, disk and operating system as the node sees them at the moment.`,
+  description: `Processor, memory, disk and operating system as the node sees them at the moment, and the last success
+and error of each background job.`,
   fields: {},
   operations: {
     read: { summary: 'Show host information.', access: 'token', states: ['standby', 'active'] },

@@ -1,6 +1,9 @@
 import { sysHostInfo } from '@holdfast/api/endpoints/sys-status';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
+import { jobStatuses } from './job-status.ts';
 
-const read: SystemHandler<typeof sysHostInfo> = async ({ core }) => ({ data: await core.hostInfo() });
+const read: SystemHandler<typeof sysHostInfo> = async ({ core }) => ({
+  data: { ...(await core.hostInfo()), background_jobs: jobStatuses(core.env) },
+});
 
 export const hostInfoRoute = systemRoute(sysHostInfo, { read });

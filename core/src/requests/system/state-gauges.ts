@@ -1,5 +1,6 @@
 /** The state of this node as gauges, for a scrape or a push. */
 import type { Core } from '../kernel/core.ts';
+import { gaugeJobs } from './job-status.ts';
 import { standingOf } from './standing.ts';
 import { thisNode } from './storage/raft/this-node.ts';
 
@@ -21,6 +22,7 @@ export function gaugeState(core: Core): void {
   metrics.gauge('vault.core.performance_standby', performanceStandby ? 1 : 0, labels);
   metrics.gauge('vault.storage.reachable', Number(!core.ha.database.isUnreachable()));
   metrics.gauge('vault.storage.isolated', Number(core.config.isIsolatedCopy === true));
+  gaugeJobs(core.env);
   if (sealed) metrics.withdraw(OF_UNSEALED);
   else gaugeRoles(core);
   if (sealed || standby) metrics.withdraw(OF_ACTIVE);

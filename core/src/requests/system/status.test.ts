@@ -233,6 +233,7 @@ describe('facts of the node', () => {
     }
     const host = (await node.ask('read', 'sys/host-info', { token })).body as { data: Body };
     assert.deepEqual(host.data['host'], { hostname: 'node-a' });
+    assert.ok(Array.isArray(host.data['background_jobs']));
     const config = (await node.ask('read', 'sys/config/state/sanitized', { token })).body as { data: Body };
     assert.deepEqual(config.data, { api_addr: 'https://a.example:8200' });
   });
