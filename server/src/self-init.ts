@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '@holdfast/core/base/env';
+import { FailureLog } from '@holdfast/core/base/failure-log';
 import { uuid } from '@holdfast/core/base/ids';
 import { Fault } from '@holdfast/core/base/refusal';
-import { RepeatedProblem } from '@holdfast/core/cluster/raft/repeated-problem';
 import type { JoinTarget } from '@holdfast/core/model/ha/join-target';
 import { assessRound, type Reply } from '@holdfast/core/node/self-init/founder';
 import { selfInitialize } from '@holdfast/core/node/self-init/run';
@@ -82,13 +82,13 @@ export class SelfInit {
 
   /** Waits until this Raft node is the founder of its cluster. False once it has data, or is joining. */
   async isFounder(vault: Vault, signal: Signal): Promise<boolean> {
-    const waiting = new RepeatedProblem(this.#env, 'info', 'self-initialization is waiting');
+    const waiting = new FailureLog(this.#env.clock, this.#env.log.named('raft'));
     while (this.isCandidate(vault)) {
       const replies = await Promise.all(joinTargetsOf(this.#config).map((target) => ask(target, signal)));
       const { sees, obstacle } = assessRound(this.shown.id, replies);
       this.shown.sees = sees;
       if (obstacle === undefined) return !signal.aborted;
-      waiting.note(obstacle);
+      waiting.failed('info', 'self-initialization is waiting', obstacle);
       await this.#env.timers.sleep(ROUND_MS, signal);
     }
     return false;

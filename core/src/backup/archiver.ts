@@ -7,6 +7,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../base/assert.ts';
+import { Throttle, TIME_SHARES } from '../base/budget.ts';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
@@ -15,7 +16,6 @@ import { isAhead } from '../base/steady-clock.ts';
 import { adoptedAt } from '../replication/dr/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
 import type { Archive } from '../storage/archive/archive.ts';
-import { throttleOf } from '../storage/archive/throttle.ts';
 import { writeIncrement, writeState } from '../storage/archive/write.ts';
 import type { Head } from '../storage/ledger/ledger.ts';
 import { archiveOf } from './archive-of.ts';
@@ -165,12 +165,12 @@ export class Archiver {
   /** Takes a full backup. The caller has looked at the destination. */
   async full(progress: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
-    const throttle = throttleOf(env, barrier.ledger, this.#signal);
+    const throttle = new Throttle(env, TIME_SHARES.backup, this.#signal);
     let end: Promise<Omit<FileFacts, 'lineage'>> | undefined;
     const archive = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged(share, workMs) {
         progress(share);
-        return throttle(workMs);
+        return throttle.pause(workMs);
       },
       ended: (head) => {
         const time = env.clock.now();

@@ -4,8 +4,11 @@
  */
 
 import type { BackupRow, BackupTask, DestinationState } from '@holdfast/api/backup';
+import { backoffMs } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
+import { intervalAfter } from '../base/budget.ts';
 import type { Log } from '../base/env.ts';
+import { Jobs } from '../base/jobs.ts';
 import { Mutex } from '../base/mutex.ts';
 import { statusAfter } from '../base/outage.ts';
 import { Refusal } from '../base/refusal.ts';
@@ -37,8 +40,8 @@ const RETRY_MS_MAX = 900_000;
 const TASKS_MAX = 8;
 /** The destination is read this often, or at the interval of the backup when that is shorter. */
 const LOOK_EVERY_MS = 60_000;
-/** The pause between two such reads is at least this many times as long as one takes. */
-const LOOK_PAUSE_FACTOR = 10;
+/** These reads take at most this share of the time. */
+const LOOK_SHARE = 1 / 10;
 /** S3 bills each page of a listing, so the pause is also at least this long for each file. */
 const LOOK_PAUSE_MS_PER_FILE = 30;
 /** A destination that takes longer to list is unknown until it has answered. */
@@ -69,6 +72,7 @@ export class Schedule {
   readonly #log: Log;
   readonly #begun: number;
   readonly #scope = createScope();
+  readonly #jobs: Jobs;
   readonly #longWork = new Mutex();
   readonly #running = new Set<Running>();
   readonly #last: Partial<Record<BackupTask, Attempt>> = {};
@@ -98,6 +102,7 @@ export class Schedule {
     this.#ordered.full = Number(isFullOrdered);
     this.#nextLook = { from: this.#begun, pauseMs: this.#lookEveryMs() };
     this.#log = deps.env.log.named('backup');
+    this.#jobs = new Jobs(deps.env, 'backup', this.#scope);
   }
 
   start(): void {
@@ -170,7 +175,7 @@ export class Schedule {
   async refresh(): Promise<void> {
     const isPolled = [...this.#running].some(({ task }) => task !== 'increment');
     const ageMs = Math.abs(this.#deps.env.clock.now() - (this.archiver.looked ?? 0));
-    if (isPolled && ageMs < Math.min(POLLED_LOOK_MS_MAX, LOOK_PAUSE_FACTOR * this.#lookMs)) return;
+    if (isPolled && ageMs < intervalAfter(this.#lookMs, LOOK_SHARE, 0, POLLED_LOOK_MS_MAX)) return;
     await this.#look();
   }
 
@@ -295,8 +300,7 @@ export class Schedule {
     const pauseMs =
       archiver.unreadable === ''
         ? Math.max(
-            this.#lookEveryMs(),
-            LOOK_PAUSE_FACTOR * this.#lookMs,
+            intervalAfter(this.#lookMs, LOOK_SHARE, this.#lookEveryMs()),
             LOOK_PAUSE_MS_PER_FILE * archiver.catalog.files.length,
           )
         : RETRY_MS_MIN;
@@ -359,7 +363,7 @@ export class Schedule {
     if (last === undefined || last.failures === 0) return now >= at;
     return (
       now >=
-      this.#past(last.ended) + Math.min(interval, RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (last.failures - 1))
+      this.#past(last.ended) + backoffMs(last.failures - 1, RETRY_MS_MIN, Math.min(interval, RETRY_MS_MAX))
     );
   }
 
@@ -499,9 +503,11 @@ export class Schedule {
   #begin(task: BackupTask, work: (progress: Progress) => Promise<void>): void {
     const running: Running = { task, started: this.#deps.env.clock.now(), share: 0 };
     const run = () =>
-      work((share) => {
-        running.share = share;
-      });
+      this.#jobs.track(`backup ${task}`, () =>
+        work((share) => {
+          running.share = share;
+        }),
+      );
     this.#running.add(running);
     this.#inScope(async () => {
       while (isInitializing(this.#deps.barrier.ledger))

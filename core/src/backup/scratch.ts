@@ -5,7 +5,6 @@ import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { Fault } from '../base/refusal.ts';
 import { createRootToken } from '../model/tokens/create.ts';
-import type { Throttle } from '../storage/archive/throttle.ts';
 import type { StorageEngine, Write } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { openLedger } from '../storage/ledger/open.ts';
@@ -27,14 +26,14 @@ export type ScratchOptions = {
   readonly bytes: number;
   /** Ends the work at its next use of the storage. */
   readonly signal: Signal;
-  /** Hears of the rows that are written and scanned until the vault starts. */
-  readonly throttle: Throttle;
+  /** Awaited with the cost of the rows that are written and scanned, until the vault starts. */
+  readonly pause: (workMs: number) => Promise<void>;
   readonly blocked?: () => void;
 };
 
 export async function withScratch<T>(
   deps: BackupDeps,
-  { bytes, signal, throttle, blocked = () => undefined }: ScratchOptions,
+  { bytes, signal, pause, blocked = () => undefined }: ScratchOptions,
   work: (scratch: Scratch) => Promise<T>,
 ): Promise<T> {
   const isolation = isolationOf(deps.env, blocked);
@@ -44,7 +43,7 @@ export async function withScratch<T>(
   let isOver = false;
   const engine = watched(storage.engine, async (used) => {
     if (isOver || signal.aborted) throw new Error('the scratch server was stopped');
-    if (copy === undefined) await throttle(used / ROW_BYTES_PER_MS);
+    if (copy === undefined) await pause(used / ROW_BYTES_PER_MS);
   });
   try {
     const opened = await openLedger(engine, await engine.acquire(), isolation.env);

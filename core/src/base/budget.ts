@@ -9,7 +9,7 @@
 import type { Env, Signal } from './env.ts';
 import { type Pace, paceOf } from './pace.ts';
 
-export const BACKGROUND_SHARE_MAX = 0.2;
+export const BACKGROUND_SHARE_MAX = 0.25;
 /** A request counts for its duration, within these bounds. So 500 requests a second are always full load. */
 const REQUEST_MS_MIN = 2;
 const REQUEST_MS_MAX = 100;
@@ -27,6 +27,17 @@ const CLAIM_MS = 500;
 
 /** The largest fraction of the time that some work takes under full load, and on an idle node (by default all of it). */
 export type TimeShare = { readonly busy: number; readonly idle?: number };
+
+export const TIME_SHARES: Readonly<
+  Record<'backup' | 'recovery' | 'events' | 'scrub' | 'awaitedScrub', TimeShare>
+> = {
+  backup: { busy: 1 / 12 },
+  recovery: { busy: 1 / 4 },
+  events: { busy: 1 / 4 },
+  // Nobody waits for a routine scrub, so it does not make an idle node busy.
+  scrub: { busy: 1 / 20, idle: 1 / 20 },
+  awaitedScrub: { busy: 1 / 4 },
+};
 
 /** Each node has one, in `Env`. All times are monotonic. */
 export class BackgroundBudget {

@@ -12,7 +12,7 @@ export class FailureLog {
   #failingSince: number | undefined;
   #logged: { readonly level: LogLevel; readonly reason: string; readonly at: number } | undefined;
 
-  /** For the first `quietMs`, failures are logged at debug level: a start or an election causes some. */
+  /** A start or an election causes brief failures. Those of the first `quietMs` are debug lines, and later lines are at least that far apart. */
   constructor(clock: Clock, log: Log, quietMs = 0) {
     this.#clock = clock;
     this.#log = log;
@@ -30,12 +30,16 @@ export class FailureLog {
     const level = at - this.#failingSince < this.#quietMs ? 'debug' : wanted;
     const isBug = [AssertionError, TypeError, RangeError].some((kind) => error instanceof kind);
     const reason = isBug ? String(error) : messageOf(error);
-    if (reason === last?.reason && level === last.level && at - last.at < REPEAT_MS) return;
+    const gapMs = reason === last?.reason ? REPEAT_MS : level === 'debug' ? 0 : this.#quietMs;
+    if (level === last?.level && at - last.at < gapMs) return;
     this.#logged = { level, reason, at };
     this.#log.write(level, message, { reason });
   }
 
-  succeeded(): void {
+  /** Logs `message` if the operator was told of the failure. */
+  succeeded(message?: string): void {
+    if (message !== undefined && this.#logged && this.#logged.level !== 'debug')
+      this.#log.write('info', message);
     this.#failingSince = undefined;
     this.#logged = undefined;
   }

@@ -19,8 +19,8 @@ export type Job<Result = unknown> = {
 
 type FailureLine = readonly [level: LogLevel, message: string];
 
-/** The backoff after failures. */
-type Retried = { readonly retryMs: readonly [first: number, max: number] };
+/** The backoff after failures, or a pause for each kind of error. */
+type Retried = { readonly retryMs: readonly [first: number, max: number] | ((error: unknown) => number) };
 
 /** Times are ms since 1970. */
 export type JobStatus = {
@@ -103,6 +103,13 @@ export class Jobs {
     });
   }
 
+  /** Records the outcome of work that its caller schedules, awaits and logs. */
+  track<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+    const signal = this.#scope?.signal;
+    if (signal === undefined || signal.aborted) return work();
+    return this.#record(this.#states.get(name) ?? this.#register({ name }, signal), work);
+  }
+
   #spawn(job: Job, task: (state: State, signal: Signal) => Promise<void>): void {
     const scope = this.#scope;
     if (scope === undefined || scope.signal.aborted) return;
@@ -113,7 +120,7 @@ export class Jobs {
     );
   }
 
-  #register({ name, quietMs }: Job, signal: Signal): State {
+  #register({ name, quietMs }: Pick<Job, 'name' | 'quietMs'>, signal: Signal): State {
     const { clock, log, jobs } = this.#env;
     const state = {
       name,
@@ -134,27 +141,35 @@ export class Jobs {
 
   /** Resolves with undefined after a failure. */
   async #attempt<Result>(job: Job<Result>, state: State, signal: Signal): Promise<Result | undefined> {
+    try {
+      return await this.#record(state, () => job.run(signal));
+    } catch (error) {
+      if (signal.aborted && error instanceof ScopeEnded) throw error;
+      const line = typeof job.failure === 'function' ? job.failure(error) : job.failure;
+      const isStopping = signal.aborted || error instanceof ScopeEnded || isSealedRefusal(error);
+      if (line !== undefined) state.log.failed(isStopping ? 'debug' : line[0], line[1], error);
+      return undefined;
+    }
+  }
+
+  async #record<Result>(state: State, work: () => Promise<Result>): Promise<Result> {
     state.running += 1;
     try {
-      const result = await job.run(signal);
+      const result = await work();
       state.failures = 0;
       state.lastSuccess = this.#env.clock.now();
       state.log.succeeded();
       return result;
     } catch (error) {
-      if (signal.aborted && error instanceof ScopeEnded) throw error;
       state.failures += 1;
       state.lastError = { time: this.#env.clock.now(), error };
-      const line = typeof job.failure === 'function' ? job.failure(error) : job.failure;
-      const isStopping = signal.aborted || error instanceof ScopeEnded || isSealedRefusal(error);
-      if (line !== undefined) state.log.failed(isStopping ? 'debug' : line[0], line[1], error);
-      return undefined;
+      throw error;
     } finally {
       state.running -= 1;
     }
   }
 }
 
-function retryMsOf({ retryMs }: Retried, { failures }: JobStatus): number {
-  return backoffMs(failures - 1, ...retryMs);
+function retryMsOf({ retryMs }: Retried, { failures, lastError }: JobStatus): number {
+  return typeof retryMs === 'function' ? retryMs(lastError?.error) : backoffMs(failures - 1, ...retryMs);
 }

@@ -1,5 +1,5 @@
 /** Failures of other services that may pass. They say nothing about the request, so none becomes a 4xx or is cached. */
-import { isPassingStatus, jittered } from '@holdfast/api/retry';
+import { backoffMs, isPassingStatus, jittered } from '@holdfast/api/retry';
 import type { Env, Signal } from './env.ts';
 import { Fault } from './refusal.ts';
 
@@ -33,7 +33,7 @@ export function statusAfterCheck(failure: unknown): number {
 
 /** Doubles with each retry, which counts from 0. */
 export function pauseMs({ env }: Waiter, retry: number, firstMs = PAUSE_MS_FIRST): number {
-  return jittered(firstMs * 2 ** retry, (env.entropy.bytes(1)[0] ?? 0) / 256);
+  return jittered(backoffMs(retry, firstMs), (env.entropy.bytes(1)[0] ?? 0) / 256);
 }
 
 export async function retried<T>(

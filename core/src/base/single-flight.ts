@@ -8,12 +8,12 @@ export class SingleFlight<T> {
   }
 
   /** Starts `call` once the earlier ones have ended. For a result that has one owner, such as an open file. */
-  queue(key: string, call: () => Promise<T>): Promise<T> {
+  queue<U extends T>(key: string, call: () => Promise<U>): Promise<U> {
     return this.#track(key, this.#last.get(key)?.done.then(call, call) ?? call());
   }
 
-  #track(key: string, work: Promise<T>, wait?: (done: Promise<T>) => Promise<T>): Promise<T> {
-    const done: Promise<T> = work.finally(() => {
+  #track<U extends T>(key: string, work: Promise<U>, wait?: (done: Promise<U>) => Promise<U>): Promise<U> {
+    const done: Promise<U> = work.finally(() => {
       if (this.#last.get(key)?.done === done) this.#last.delete(key);
     });
     const result = wait?.(done) ?? done;

@@ -1,6 +1,9 @@
 /** A wait that another task can cut short. */
 import type { Signal, Timers } from './env.ts';
-import { createScope } from './scope.ts';
+import { createScope, orAborted } from './scope.ts';
+
+/** A pause that only a wake-up ends. */
+export const FOREVER: number = Number.POSITIVE_INFINITY;
 
 export class Wakeup {
   readonly #timers: Timers;
@@ -9,6 +12,11 @@ export class Wakeup {
 
   constructor(timers: Timers) {
     this.#timers = timers;
+  }
+
+  /** Whether the next `sleep` is skipped. */
+  get isPending(): boolean {
+    return this.#isPending;
   }
 
   wake(): void {
@@ -32,7 +40,11 @@ export class Wakeup {
     const wait = createScope(signal);
     const check = () => void (holds() && wait.end());
     this.#waiters.add(check);
-    await this.#timers.sleep(ms, wait.signal).catch(() => undefined);
+    const timeout =
+      ms === FOREVER
+        ? orAborted(new Promise(() => undefined), wait.signal)
+        : this.#timers.sleep(ms, wait.signal);
+    await timeout.catch(() => undefined);
     this.#waiters.delete(check);
     // Ending the scope removes its listener from `signal`.
     void wait.end();

@@ -1,5 +1,5 @@
 /** Retries of the HTTP requests that the server makes for itself. Core repeats those of mounts, and the SDK those to AWS. */
-import { isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
+import { backoffMs, isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Signal } from '@holdfast/core/base/env';
 import { Outage, Unreached } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
@@ -26,9 +26,9 @@ export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'head
     const leastMs = await outcome.then(
       ({ status, headers }) =>
         isPassingStatus(status)
-          ? Math.max(FIRST_PAUSE_MS * 2 ** retry, retryAfterMs(headers['retry-after'], Date.now()) ?? 0)
+          ? Math.max(backoffMs(retry, FIRST_PAUSE_MS), retryAfterMs(headers['retry-after'], Date.now()) ?? 0)
           : undefined,
-      (error: unknown) => (isPassingError(error) ? FIRST_REDIAL_MS * 2 ** retry : undefined),
+      (error: unknown) => (isPassingError(error) ? backoffMs(retry, FIRST_REDIAL_MS) : undefined),
     );
     const leftMs = retry === 0 ? LAST_BEGIN_MS : lastBegin - performance.now();
     if (leastMs === undefined || leastMs > leftMs || retry === RETRIES_MAX) return outcome;

@@ -5,6 +5,7 @@
  */
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { backoffMs } from '@holdfast/api/retry';
 import { Mutex } from '@holdfast/core/base/mutex';
 
 const LOOK_INTERVAL_MS = 500;
@@ -45,7 +46,7 @@ export class HeldFiles {
   }
 
   #look(): void {
-    this.#lookIn(Math.min(2 * this.#pauseMs, IDLE_INTERVAL_MS_MAX));
+    this.#lookIn(backoffMs(1, this.#pauseMs, IDLE_INTERVAL_MS_MAX));
     void this.#changes.run(async () => {
       const files = await this.#list(this.#folder);
       const changed = files.length !== this.#held.size || files.some((file) => !this.#held.has(file));

@@ -9,6 +9,7 @@
  * and the barrier's (authenticated encryption).
  */
 
+import { backoffMs } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -155,7 +156,7 @@ class LevelEngine implements StorageEngine {
   #stopped: string | undefined;
   /** When the folder was last opened again, and the pause before the next time; monotonic ms. */
   #renewed = Number.NEGATIVE_INFINITY;
-  #pause = RETRY_MS_MIN;
+  #retries = 0;
   /**
    * Keys of a commit that the disk did not take whole. What of it is in LevelDB's log shows only when the folder is
    * opened again; until then reads see none of it, and so it has to stay.
@@ -303,7 +304,7 @@ class LevelEngine implements StorageEngine {
     this.#known.written(writes);
     if (this.#stopped !== undefined) this.#log?.write('info', 'the disk is writable again');
     this.#stopped = undefined;
-    this.#pause = RETRY_MS_MIN;
+    this.#retries = 0;
     this.#unflushed += bytes;
     if (sync) return;
     this.#isFlushed = false;
@@ -340,10 +341,10 @@ class LevelEngine implements StorageEngine {
   async #renew(torn: readonly Key[], roomy: boolean): Promise<void> {
     const reason = this.#stopped ?? 'no space left on device';
     // Without new room it rarely helps, and costs a merge of files each time.
-    const pause = roomy ? RETRY_MS_MIN : this.#pause;
+    const pause = backoffMs(roomy ? 0 : this.#retries, RETRY_MS_MIN, RETRY_MS_MAX);
     if (performance.now() - this.#renewed < pause) throw new NoRoom(reason);
     this.#renewed = performance.now();
-    this.#pause = Math.min(2 * this.#pause, RETRY_MS_MAX);
+    this.#retries += 1;
     if (!(await this.#room.takesStart())) {
       if (!(await this.#folder.spare.use()) || !(await this.#room.takesStart())) throw this.#stop(reason);
     }

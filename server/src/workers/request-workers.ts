@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
+import { Backoff } from '@holdfast/core/base/backoff';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { WorkerPool } from '@holdfast/core/requests/workers/pool';
 import type { ConnectionPool } from '../http/connection-pool.ts';
@@ -74,7 +75,8 @@ export class RequestWorkers {
   #mainLoad = 0;
   #writes = { headIndex: 0, share: 0 };
   #fetches = 0;
-  #restart = { atMs: 0, pauseMs: 0 };
+  readonly #backoff = new Backoff(TICK_MS / 4, RESTART_MS_MAX);
+  #restartAt = 0;
 
   constructor(plan: Plan, deps: RequestWorkersDeps) {
     this.#plan = plan;
@@ -234,7 +236,7 @@ export class RequestWorkers {
   async #want(count: number): Promise<void> {
     this.#wanted = Math.max(this.#wanted, count);
     if (this.#wanted > 0 && this.#state.kind === 'waiting') await this.#load();
-    if (this.#state.kind !== 'running' || performance.now() < this.#restart.atMs) return;
+    if (this.#state.kind !== 'running' || performance.now() < this.#restartAt) return;
     try {
       while (this.#workers.size < this.#wanted) this.#add();
     } catch (error) {
@@ -301,9 +303,8 @@ export class RequestWorkers {
 
   #failed(message: string, cause: string): void {
     const now = performance.now();
-    const isRepeated = now < this.#restart.atMs + RESTART_MS_MAX && this.#restart.pauseMs > 0;
-    const pauseMs = isRepeated ? Math.min(RESTART_MS_MAX, 2 * this.#restart.pauseMs) : TICK_MS / 4;
-    this.#restart = { atMs: now + pauseMs, pauseMs };
+    if (now >= this.#restartAt + RESTART_MS_MAX) this.#backoff.reset();
+    this.#restartAt = now + this.#backoff.next();
     this.#deps.registry.increment('vault.core.worker.failures');
     this.#log.write('error', message, { cause });
   }

@@ -1,8 +1,9 @@
 /** Named locks of a mount, which keep two changes of one account apart. */
 import type { Slot } from '../../base/memory.ts';
+import { SingleFlight } from '../../base/single-flight.ts';
 import type { World } from '../../model/logical/reach.ts';
 
-const LOCKS: Slot<Map<string, Promise<unknown>>> = { create: () => new Map() };
+const LOCKS: Slot<SingleFlight<unknown>> = { create: () => new SingleFlight() };
 
 /** Runs `work` under the mount's lock `name`. It is not started when its deadline passed while it waited. */
 export async function exclusively<T>(
@@ -10,13 +11,6 @@ export async function exclusively<T>(
   name: string,
   work: () => Promise<T>,
 ): Promise<T> {
-  const locks = instance.memory(LOCKS);
-  const begin = () => (signal.aborted ? Promise.reject(signal.reason) : work());
-  const done = (locks.get(name) ?? Promise.resolve()).then(begin, begin);
-  locks.set(name, done);
-  try {
-    return await done;
-  } finally {
-    if (locks.get(name) === done) locks.delete(name);
-  }
+  const begin = async () => (signal.aborted ? Promise.reject(signal.reason) : work());
+  return instance.memory(LOCKS).queue(name, begin);
 }

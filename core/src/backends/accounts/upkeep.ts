@@ -4,6 +4,7 @@
  * failovers have lost.
  */
 
+import { backoffMs } from '@holdfast/api/retry';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { StepBack } from '../../base/env.ts';
 import type { Slot } from '../../base/memory.ts';
@@ -181,7 +182,7 @@ function retry({ env }: World, engine: string, task: string, { failures = 0 }: P
   env.metrics.increment(`holdfast.${engine}.upkeep_failures`);
   env.log.named(engine).write('error', 'a rotation or search failed; retrying', { task, reason: error });
   return {
-    time: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** failures, RETRY_MS_MAX),
+    time: env.clock.now() + backoffMs(failures, RETRY_FIRST_MS, RETRY_MS_MAX),
     failures: failures + 1,
     error,
   };

@@ -1,6 +1,7 @@
 /** One drill: copy the standby, promote the copy, check it, throw it away. The standby itself is only read. */
 import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
+import { Throttle, TIME_SHARES } from '../../base/budget.ts';
 import { utf8 } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
@@ -9,7 +10,6 @@ import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
 import { putOwn } from '../../replication/skeleton/rows.ts';
 import { readState } from '../../storage/archive/read.ts';
-import { throttleOf } from '../../storage/archive/throttle.ts';
 import { entriesIn, writeState } from '../../storage/archive/write.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
@@ -112,7 +112,7 @@ export class Drill {
     };
     await withScratch(
       this.#deps,
-      { bytes, signal: this.#scope.signal, throttle: paceOf(env), blocked },
+      { bytes, signal: this.#scope.signal, pause: paceOf(env), blocked },
       (scratch) =>
         this.#steps(scratch).finally(() => {
           this.step = 'discard';
@@ -158,11 +158,11 @@ export class Drill {
 
   async #copyInto(ledger: Ledger): Promise<void> {
     const { env, barrier } = this.#deps;
-    const throttle = throttleOf(env, barrier.ledger, this.#scope.signal);
+    const throttle = new Throttle(env, TIME_SHARES.backup, this.#scope.signal);
     const { state } = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged: (share, workMs) => {
         this.share = share;
-        return throttle(workMs);
+        return throttle.pause(workMs);
       },
     });
     const { head, own } = await readState(ledger, (message) => env.crypto.sha256(message), state);

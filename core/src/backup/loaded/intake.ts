@@ -1,6 +1,7 @@
 /** Reads a full backup and the incremental backups behind it into the rows of a loaded snapshot, up to a time or a WAL entry. */
 
 import { AssertionError, assert } from '../../base/assert.ts';
+import { Throttle, TIME_SHARES } from '../../base/budget.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { type Pace, paceOf, UNPACED } from '../../base/pace.ts';
@@ -14,18 +15,11 @@ import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { EntryTest } from './before-deletion.ts';
 import type { Rows } from './rows.ts';
 
-/**
- * Clients come first, readers too, so a load has a fixed top speed. That takes about a quarter of a slow core.
- * `npm run bench -- recover` shows the effect.
- */
-const BYTES_PER_MS_MAX = 18_500;
+/** About how fast a slow core loads a backup. `npm run bench -- recover` shows the effect on clients. */
+const BYTES_PER_MS = 74_000;
 /** Besides its bytes, a message that has to be decoded costs as much as this many. */
 const DECODING_BYTES = 1000;
-/** Shorter rests are added up. */
-const REST_MS_MIN = 10;
-/** After a wait for the source, the load catches up by at most this time. */
-const CREDIT_MS_MAX = 1000;
-/** Others run while a piece is awaited. Under load, a further turn for each piece would keep the load below its top speed. */
+/** Others run while a piece is awaited. Under load, a further turn for each piece would keep the load below its share. */
 const UNPACED_BYTES_MAX = 1024 * 1024;
 
 export class Intake {
@@ -39,13 +33,14 @@ export class Intake {
   readonly #pace: Pace;
   /** Of the full backup. */
   #head: Head | undefined;
-  #dueAt = Number.NEGATIVE_INFINITY;
+  readonly #throttle: Throttle;
 
   constructor(env: Env, rows: Rows, signal: Signal) {
     this.#env = env;
     this.#rows = rows;
     this.#signal = signal;
     this.#pace = paceOf(env);
+    this.#throttle = new Throttle(env, TIME_SHARES.recovery);
     this.ledger = ledgerOver(rows, () => {
       assert(this.#head !== undefined, 'the full backup has been read');
       return this.#head;
@@ -127,10 +122,8 @@ export class Intake {
 
   async #spend(bytes: number, pace: Pace = this.#pace): Promise<void> {
     if (this.#signal.aborted) throw this.#signal.reason;
-    const { clock, timers } = this.#env;
-    const now = clock.monotonic();
-    this.#dueAt = Math.max(this.#dueAt, now - CREDIT_MS_MAX) + bytes / BYTES_PER_MS_MAX;
-    await (this.#dueAt - now < REST_MS_MIN ? pace() : timers.sleep(this.#dueAt - now, this.#signal));
+    const ms = this.#throttle.pauseMs(bytes / BYTES_PER_MS);
+    await (ms > 0 ? this.#env.timers.sleep(ms, this.#signal) : pace());
   }
 }
 

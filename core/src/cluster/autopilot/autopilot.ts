@@ -6,7 +6,8 @@
 import type { Check } from '@holdfast/api/failover';
 import type { RaftState } from '@holdfast/api/raft-state';
 import type { Log, Signal } from '../../base/env.ts';
-import { createScope, orAborted, type Scope, ScopeEnded } from '../../base/scope.ts';
+import { Jobs } from '../../base/jobs.ts';
+import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import type { AutopilotControl, AutopilotDeps } from '../../model/ha/autopilot.ts';
 import { readSettings } from '../../model/ha/autopilot-settings.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -46,8 +47,8 @@ export class Autopilot implements AutopilotControl {
   #latest: Survey | undefined;
   /** On the monotonic clock. */
   #lastReconcile = Number.NEGATIVE_INFINITY;
-  /** A failure that repeats is logged once. */
-  #loggedFailure = '';
+  /** A change that is retried is announced only once. */
+  #isRetrying = false;
 
   constructor(deps: AutopilotDeps) {
     this.#deps = deps;
@@ -56,10 +57,19 @@ export class Autopilot implements AutopilotControl {
 
   start(): void {
     this.#scope = createScope();
-    this.#scope.run(
-      (signal) => this.#loop(signal),
-      (failure) => this.#failed(failure),
-    );
+    new Jobs(this.#deps.env, 'autopilot', this.#scope).loop({
+      name: 'autopilot',
+      failure: () => {
+        this.#isRetrying = true;
+        return ['warn', 'failed to reconcile the servers; retrying'];
+      },
+      retryMs: () => this.#roundMs(),
+      run: async (signal) => {
+        await orAborted(this.#round(signal), signal);
+        this.#isRetrying = false;
+        return this.#roundMs();
+      },
+    });
   }
 
   async stop(): Promise<void> {
@@ -78,24 +88,14 @@ export class Autopilot implements AutopilotControl {
     return [raftCheck(isCurrent ? latest.servers : undefined)];
   }
 
-  async #loop(signal: Signal): Promise<void> {
-    for (;;) {
-      try {
-        await orAborted(this.#round(signal), signal);
-        this.#loggedFailure = '';
-      } catch (failure) {
-        if (failure instanceof ScopeEnded) return;
-        this.#failed(failure);
-      }
-      const isJoining = this.#latest?.servers.some(
-        ({ voter, nonVoter, stableMs }) => !voter && !nonVoter && stableMs < JOINING_MS_MAX,
-      );
-      const roundMs = Math.min(
-        isJoining ? ROUND_MS_JOINING : ROUND_MS,
-        this.#deps.intervals?.updateIntervalMs ?? ROUND_MS,
-      );
-      await this.#deps.env.timers.sleep(roundMs, signal);
-    }
+  #roundMs(): number {
+    const isJoining = this.#latest?.servers.some(
+      ({ voter, nonVoter, stableMs }) => !voter && !nonVoter && stableMs < JOINING_MS_MAX,
+    );
+    return Math.min(
+      isJoining ? ROUND_MS_JOINING : ROUND_MS,
+      this.#deps.intervals?.updateIntervalMs ?? ROUND_MS,
+    );
   }
 
   async #round(signal: Signal): Promise<void> {
@@ -115,7 +115,7 @@ export class Autopilot implements AutopilotControl {
       // Membership changes are not fenced, and this node may have been paused since the survey.
       await ha.confirmLease();
       if (signal.aborted || (change.kind === 'step-down' && this.#deps.isChangingRole())) return;
-      if (this.#loggedFailure === '') this.#log.write('info', LOG_LINES[change.kind], { id: change.id });
+      if (!this.#isRetrying) this.#log.write('info', LOG_LINES[change.kind], { id: change.id });
       await this.#apply(change);
     }
   }
@@ -151,12 +151,5 @@ export class Autopilot implements AutopilotControl {
     const { raft, stepDown } = this.#deps;
     if (kind === 'step-down') return stepDown();
     return kind === 'remove' ? raft.remove(id) : raft.setVoter(id, kind === 'promote');
-  }
-
-  #failed(failure: unknown): void {
-    const reason = String(failure);
-    if (reason !== this.#loggedFailure)
-      this.#log.write('warn', 'failed to reconcile the servers; retrying', { reason });
-    this.#loggedFailure = reason;
   }
 }

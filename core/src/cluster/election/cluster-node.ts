@@ -2,6 +2,7 @@
 
 import type { Env, Signal } from '../../base/env.ts';
 import { createScope } from '../../base/scope.ts';
+import { Wakeup } from '../../base/wakeup.ts';
 import { Fitness } from '../../model/ha/fitness.ts';
 import type { NodeInfo } from '../../model/ha/nodes.ts';
 import { createVault, type Vault, type VaultDeps } from '../../node/vault.ts';
@@ -18,12 +19,11 @@ import type { Consensus } from './consensus.ts';
 import { DatabaseMonitor } from './database-monitor.ts';
 import { type ClusterParts, Election } from './election.ts';
 import { ExclusiveUse } from './exclusive-use.ts';
-import { FailureLog } from './failure-log.ts';
 import { activeClusterPort, findDestination } from './forwarding.ts';
 import { KeyHandover } from './key-handover.ts';
 import { LeaderLoop } from './leader-loop.ts';
 import { Membership } from './membership.ts';
-import { PollTimer } from './poll-timer.ts';
+import { readFailures } from './polling.ts';
 import { handleRequest } from './requests.ts';
 import { type Instance, leadershipOf } from './state.ts';
 import type { ClusterStorage } from './storage.ts';
@@ -78,8 +78,8 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
     ),
     fitness: new Fitness(env),
     exclusiveUse: deps.alone ? new ExclusiveUse(env.clock, env.log.named('core')) : undefined,
-    failures: new FailureLog(env, database),
-    timer: new PollTimer(env),
+    failures: readFailures(env, database),
+    timer: new Wakeup(env.timers),
   };
   const parts: ClusterParts = { ...common, candidacy: new Candidacy(common, () => loop.state) };
   const election = new Election(parts);

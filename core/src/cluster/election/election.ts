@@ -3,6 +3,7 @@ import type { Env, Signal } from '../../base/env.ts';
 import { NODE_ECHO_MS, STEP_DOWN_MS } from '../../base/limits.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
+import type { Wakeup } from '../../base/wakeup.ts';
 import type { Fitness } from '../../model/ha/fitness.ts';
 import type { Node } from '../../node/node.ts';
 import type { Lease, Leaser } from '../lease/lease.ts';
@@ -11,11 +12,10 @@ import type { Candidacy } from './candidacy.ts';
 import type { Consensus } from './consensus.ts';
 import type { DatabaseMonitor } from './database-monitor.ts';
 import type { ExclusiveUse } from './exclusive-use.ts';
-import type { FailureLog } from './failure-log.ts';
 import { type InitRequest, PendingInit } from './init-request.ts';
 import type { KeyHandover } from './key-handover.ts';
 import type { Membership } from './membership.ts';
-import type { PollTimer } from './poll-timer.ts';
+import { pollPauseMs, type ReadFailures } from './polling.ts';
 import type { Instance } from './state.ts';
 import type { ClusterStorage } from './storage.ts';
 import { Succession } from './succession.ts';
@@ -34,8 +34,8 @@ export type ClusterParts = {
   readonly exclusiveUse: ExclusiveUse | undefined;
   /** Present on a member of a Raft cluster. */
   readonly consensus: Consensus | undefined;
-  readonly failures: FailureLog;
-  readonly timer: PollTimer;
+  readonly failures: ReadFailures;
+  readonly timer: Wakeup;
 };
 
 /** `init` is set when the lease was taken only to run it. */
@@ -70,7 +70,7 @@ export class Election {
     // Autopilot counts a node as failed until its heartbeat reports the unseal. Nor would it get a new root key.
     const hasNews = () =>
       isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket()) || candidacy.hasNews();
-    const pause = () => timer.wait(signal, hasNews() ? 0 : this.#quietMs());
+    const pause = () => timer.sleep(pollPauseMs(env, hasNews() ? 0 : this.#quietMs()), signal);
     for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
       try {
         const now = env.clock.monotonic();

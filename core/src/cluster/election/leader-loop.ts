@@ -16,6 +16,7 @@ import type { Lease } from '../lease/lease.ts';
 import { type ClusterParts, type Election, isSealed } from './election.ts';
 import type { InitRequest } from './init-request.ts';
 import { Leadership } from './leadership.ts';
+import { pollPauseMs } from './polling.ts';
 import { assertTransition, type ClusterState, type Instance, type Leading, leadershipOf } from './state.ts';
 
 export type LeaderLoopDeps = ClusterParts & {
@@ -244,8 +245,8 @@ export class LeaderLoop {
   }
 
   async #reopen(previous: StandbyLedger, rootKey: Bytes | undefined, signal: Signal): Promise<Instance> {
-    const { openInstance, failures, timer } = this.#deps;
-    for (; ; await timer.wait(signal)) {
+    const { env, openInstance, failures, timer } = this.#deps;
+    for (; ; await timer.sleep(pollPauseMs(env), signal)) {
       try {
         const instance = await openInstance(signal, previous);
         if (rootKey !== undefined) await instance.vault.reopen(rootKey);

@@ -5,8 +5,8 @@ import type { Replica } from '../replica/replica.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 import type { Member, RaftHost } from './host.ts';
 import { NO_QUORUM_YET } from './member-tasks.ts';
-import { retried } from './repeated-problem.ts';
 import type { RequestPause } from './request-pause.ts';
+import { retried } from './retried.ts';
 import type { Upgrade } from './upgrade/upgrade.ts';
 
 export type MemberDataDeps = { readonly env: Env; readonly host: RaftHost; readonly store: EmbeddedStore };

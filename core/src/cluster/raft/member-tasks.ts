@@ -1,5 +1,6 @@
 /** What a member of a Raft cluster does in the background. Each task retries until its signal is aborted. */
 import type { Env, Signal } from '../../base/env.ts';
+import { FailureLog } from '../../base/failure-log.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { SEAL_RETRY_MS } from '../../storage/seal/seal-checks.ts';
@@ -9,7 +10,7 @@ import type { EmbeddedStore } from './embedded-store.ts';
 import type { HeldKeys } from './held-keys.ts';
 import type { Member, RaftHost } from './host.ts';
 import { CONNECTING_MS, type EmptyVault, type LocalVaultDeps } from './local-vault.ts';
-import { RepeatedProblem, retried } from './repeated-problem.ts';
+import { retried } from './retried.ts';
 
 const OPEN_RETRY_MS = 200;
 const SEAL_ENTRIES_MS = 2000;
@@ -31,13 +32,14 @@ export async function openMemberNode(
   const { apiAddress, clusterAddress, apiLevel: version } = deps.vault.config;
   const info = { id: member.cluster.nodeId, hostname: host.hostname, apiAddress, clusterAddress, version };
   const vault = { ...deps.vault, raft: member.cluster, standIn: undefined };
-  const problem = new RepeatedProblem(env, 'warn', 'could not open the data of the Raft cluster; retrying');
+  const problem = new FailureLog(env.clock, env.log.named('raft'));
   for (const since = env.clock.monotonic(); ; await env.timers.sleep(OPEN_RETRY_MS, signal)) {
     try {
       return await host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal });
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      if (env.clock.monotonic() - since >= CONNECTING_MS) problem.note(error);
+      if (env.clock.monotonic() - since >= CONNECTING_MS)
+        problem.failed('warn', 'could not open the data of the Raft cluster; retrying', error);
     }
   }
 }
@@ -83,13 +85,14 @@ export async function keepSealEntries(
   ledger: () => Ledger,
   signal: Signal,
 ): Promise<void> {
-  const problem = new RepeatedProblem(env, 'debug', 'could not refresh the local copy of the seal entries');
+  const problem = new FailureLog(env.clock, env.log.named('raft'));
   for (; ; await env.timers.sleep(SEAL_ENTRIES_MS, signal)) {
     try {
       const entries = await orAborted(readSealEntries(ledger()), signal);
       if (entries !== undefined) await store.saveSealEntries(entries);
     } catch (error) {
-      if (!signal.aborted) problem.note(error);
+      if (!signal.aborted)
+        problem.failed('debug', 'could not refresh the local copy of the seal entries', error);
     }
   }
 }

@@ -1,4 +1,6 @@
 /** A node with data never joins. If its `retry_join` names a node of another cluster, both were initialized by mistake. */
+
+import { backoffMs } from '@holdfast/api/retry';
 import type { Env, Signal } from '../../base/env.ts';
 import type { JoinTarget } from '../../model/ha/join-target.ts';
 import type { LeaderClient } from './join/leader-client.ts';
@@ -18,8 +20,8 @@ export async function watchOtherClusters(
 ): Promise<void> {
   const { env, client, targets } = deps;
   const known = new Set<string>();
-  for (let pauseMs = PAUSE_MS_MIN; ; ) {
-    await env.timers.sleep(pauseMs, signal);
+  for (let round = 0; ; ) {
+    await env.timers.sleep(backoffMs(round, PAUSE_MS_MIN, PAUSE_MS_MAX), signal);
     const ours = ownClusterId();
     if (ours === undefined) continue;
     const ids = await clusterIdsOf(client, targets, signal);
@@ -29,7 +31,7 @@ export async function watchOtherClusters(
       if (id !== ours) env.log.named('raft').write('warn', SEPARATE_CLUSTERS, { address, cluster_id: id });
     }
     if (ids.size > 0 && [...ids.keys()].every((address) => known.has(address))) return;
-    pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    round += 1;
   }
 }
 

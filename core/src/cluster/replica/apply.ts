@@ -31,6 +31,7 @@ export async function applyBatch(local: LocalStore, batch: readonly Commit[]): P
     { batches: [changesOf(batch)], expected: { root } },
     paceOf(machine.env),
   );
+  machine.env.budget?.noteRequests(machine.env.clock.monotonic(), draft.records.length);
   if (check !== 'unknown') draft.set({ damaged: check === 'differs' });
   const settled = command.kind === 'write' ? command.settled : undefined;
   if (settled !== undefined) draft.moveTo(settled);

@@ -4,6 +4,7 @@
  */
 
 import type { Env, Signal } from '../../base/env.ts';
+import { Jobs } from '../../base/jobs.ts';
 import { Fault, NotActive } from '../../base/refusal.ts';
 import { createScope, orAborted } from '../../base/scope.ts';
 import type { FencingToken } from '../../storage/engine/engine.ts';
@@ -16,7 +17,7 @@ import { CheckRequests } from './check-requests.ts';
 import type { CommitLog } from './commit-log.ts';
 import { Copier } from './copier.ts';
 import { Follower } from './follower.ts';
-import { type Job, Jobs } from './jobs.ts';
+import { startJob } from './jobs.ts';
 import { LocalStore } from './local-store.ts';
 import { MemberLedger } from './member-ledger.ts';
 import type { Peer, Peers, ReplicaService } from './peers.ts';
@@ -52,16 +53,6 @@ const STARTING_TICK_MS = 50;
 const BUSY_MS = 1000;
 const IDLE_READ_MS = 5000;
 
-const JOBS = {
-  follow: { name: 'apply the Raft log', pauseMs: 0, retryMsMax: 200 },
-  sync: { name: 'sync the WAL', pauseMs: 500, retryMsMax: 1000 },
-  trim: { name: 'trim the Raft log', pauseMs: 2000, retryMsMax: 5000 },
-  copy: { name: 'copy the data from another Raft node', pauseMs: 0, retryMsMax: 15_000 },
-  compact: { name: 'compact the storage', pauseMs: 0, retryMsMax: 60_000 },
-  abort: { name: 'cancel the replacement of the data', pauseMs: 0, retryMsMax: 2000 },
-  drop: { name: 'delete staged data', pauseMs: 0, retryMsMax: 60_000 },
-} as const satisfies Record<string, Job>;
-
 export class Replica implements ReplicaService {
   readonly #deps: ReplicaDeps;
   readonly #scope = createScope();
@@ -82,7 +73,7 @@ export class Replica implements ReplicaService {
 
   private constructor(deps: ReplicaDeps) {
     this.#deps = deps;
-    this.#jobs = new Jobs(deps.env, this.#scope);
+    this.#jobs = new Jobs(deps.env, undefined, this.#scope);
     this.#opening = this.#open();
     deps.peers.serve(this);
     this.#scope.run(
@@ -243,17 +234,17 @@ export class Replica implements ReplicaService {
     const { local, ledger } = parts;
     const { writer } = ledger;
     const jobs = this.#jobs;
-    if (local.synced.sequence < local.position.sequence) jobs.start(JOBS.sync, () => local.sync());
+    if (local.synced.sequence < local.position.sequence) startJob(jobs, 'sync', () => local.sync());
     if (local.compacted < local.position.compact)
-      jobs.start(JOBS.compact, (signal) => orAborted(ledger.compactFiles(), signal));
-    if (local.hasObsoletePrepared()) jobs.start(JOBS.drop, () => dropPrepared(parts));
+      startJob(jobs, 'compact', (signal) => orAborted(ledger.compactFiles(), signal));
+    if (local.hasObsoletePrepared()) startJob(jobs, 'drop', () => dropPrepared(parts));
     this.#startChecks(parts);
     if (writer !== undefined) {
-      if (ledger.hasAbandonedSwap) jobs.start(JOBS.abort, (signal) => orAborted(ledger.abortSwap(), signal));
-      jobs.start(JOBS.trim, (signal) => orAborted(writer.trim(), signal));
+      if (ledger.hasAbandonedSwap) startJob(jobs, 'abort', (signal) => orAborted(ledger.abortSwap(), signal));
+      startJob(jobs, 'trim', (signal) => orAborted(writer.trim(), signal));
       return;
     }
-    if (this.#isReadDue(parts)) jobs.start(JOBS.follow, (signal) => this.#follow(parts, signal));
+    if (this.#isReadDue(parts)) startJob(jobs, 'follow', (signal) => this.#follow(parts, signal));
     this.#startCopy(parts);
   }
 
@@ -262,7 +253,7 @@ export class Replica implements ReplicaService {
     if (!follower.isAnchored || follower.gap !== undefined) return;
     scrub.startDue(this.#jobs);
     const source = salvage.source();
-    if (source !== undefined) this.#jobs.start(JOBS.copy, (signal) => salvage.run(source, signal));
+    if (source !== undefined) startJob(this.#jobs, 'copy', (signal) => salvage.run(source, signal));
   }
 
   #isReadDue({ local, follower }: Parts): boolean {
@@ -291,11 +282,11 @@ export class Replica implements ReplicaService {
       swap !== undefined &&
       this.#deps.peers.list().some(({ id, isLive }) => id === swap.source && isLive)
     ) {
-      this.#jobs.start(JOBS.copy, (signal) => copier.prepare(swap, signal));
+      startJob(this.#jobs, 'copy', (signal) => copier.prepare(swap, signal));
     } else if (reason !== undefined) {
       const source = copier.source();
       if (source !== undefined)
-        this.#jobs.start(JOBS.copy, (signal) => copier.replaceStore(source, reason, signal));
+        startJob(this.#jobs, 'copy', (signal) => copier.replaceStore(source, reason, signal));
     }
   }
 

@@ -6,6 +6,7 @@
  * store 'damaged' only while another member can give a better copy.
  */
 import type { Env, Signal } from '../../base/env.ts';
+import type { Jobs } from '../../base/jobs.ts';
 import { Fault } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
@@ -17,7 +18,7 @@ import type { CheckStep } from '../../storage/ledger/ledger.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { CheckRequests } from './check-requests.ts';
-import type { Job, Jobs } from './jobs.ts';
+import { startJob } from './jobs.ts';
 import type { LocalStore } from './local-store.ts';
 import { isBalanced } from './own-sum.ts';
 import type { Peers } from './peers.ts';
@@ -40,8 +41,6 @@ type Known = {
   hole: number | undefined;
 };
 
-const SCRUB: Job = { name: 'check the stored data', pauseMs: 0, retryMsMax: 60_000 };
-const OWN: Job = { name: 'check the cluster-local entries', pauseMs: 0, retryMsMax: 60_000 };
 /** No read verifies them against a hash, and there are few. */
 const OWN_PAUSE_MS_MIN = 15_000;
 
@@ -96,10 +95,10 @@ export class Scrub {
     const now = env.clock.monotonic();
     this.#logChange();
     if (now >= this.#current().ownDueAt)
-      jobs.start(OWN, (signal) => orAborted(this.#checkOwn(false, signal), signal));
+      startJob(jobs, 'own', (signal) => orAborted(this.#checkOwn(false, signal), signal));
     const isDue = now >= this.#dueAt || (reads && integrity.isCheckRequested);
     if (requests.pending().length > 0 || (isDue && !content.repairing && !integrity.isDamaged))
-      jobs.start(SCRUB, (signal) => orAborted(this.#scrub(signal), signal));
+      startJob(jobs, 'scrub', (signal) => orAborted(this.#scrub(signal), signal));
   }
 
   async #scrub(signal: Signal): Promise<void> {

@@ -3,12 +3,14 @@
  * heartbeats, renews the credential and, during a cut-over, watches the source's Raft index. One looks for the source's other nodes.
  */
 
+import { backoffMs } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
 import type { SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
+import { Wakeup } from '../../base/wakeup.ts';
 import {
   type CutOver,
   type FollowerHost,
@@ -26,7 +28,6 @@ import {
 } from '../../storage/seal/ceremonies/address-limit.ts';
 import type { JobDeps } from '../restore/deps.ts';
 import { mustHaveNoOlderNode } from '../restore/older-nodes.ts';
-import { Alarm } from './alarm.ts';
 import { type ClientDeps, mustBeUnsealed } from './client.ts';
 import { Mirror, type MirrorDeps } from './mirror.ts';
 import { SourceNodes } from './nodes.ts';
@@ -56,9 +57,9 @@ export class Follower implements SourceFollower {
   readonly #deps: FollowerDeps;
   readonly #host: FollowerHost;
   readonly #mirror: Mirror;
-  readonly #pulls: Alarm;
-  readonly #heartbeats: Alarm;
-  readonly #surveys: Alarm;
+  readonly #pulls: Wakeup;
+  readonly #heartbeats: Wakeup;
+  readonly #surveys: Wakeup;
   readonly #nodes: SourceNodes;
   readonly #shareLimit: AddressLimit;
   readonly #resetLimit: AddressLimit;
@@ -79,9 +80,9 @@ export class Follower implements SourceFollower {
     this.#deps = deps;
     this.#host = host;
     this.#mirror = new Mirror(deps, host);
-    this.#pulls = new Alarm(deps.env.timers);
-    this.#heartbeats = new Alarm(deps.env.timers);
-    this.#surveys = new Alarm(deps.env.timers);
+    this.#pulls = new Wakeup(deps.env.timers);
+    this.#heartbeats = new Wakeup(deps.env.timers);
+    this.#surveys = new Wakeup(deps.env.timers);
     this.#nodes = new SourceNodes(host);
     this.#shareLimit = wrongShareLimit(deps.env.clock);
     this.#resetLimit = cancelLimit(deps.env.clock);
@@ -197,7 +198,7 @@ export class Follower implements SourceFollower {
     const seen = await this.#session.client.sight(signal, others);
     this.#downSince = mayServe(seen) ? undefined : (this.#downSince ?? clock.monotonic());
     // The state follows at once, and not only at the next interval.
-    if (this.#status.serves === !isUnsealed(seen)) this.#pulls.ring();
+    if (this.#status.serves === !isUnsealed(seen)) this.#pulls.wake();
     this.#update({ serves: isUnsealed(seen) });
     if (isUnsealed(seen))
       this.#update({ heard: { node: seen, time: clock.now(), monotonic: clock.monotonic() } });
@@ -226,11 +227,11 @@ export class Follower implements SourceFollower {
 
   cutOver(): void {
     const now = this.#deps.env.clock.now();
-    if (this.#cutOver === undefined || this.#cutOver.snapshots === 0) this.#pulls.ring();
+    if (this.#cutOver === undefined || this.#cutOver.snapshots === 0) this.#pulls.wake();
     const begun = { since: now, snapshots: 0, isBusy: false, last: undefined, stoppedSince: undefined };
     this.#cutOver = { ...(this.#cutOver ?? begun), until: now + CUT_OVER_MS_MAX };
-    this.#heartbeats.ring();
-    this.#surveys.ring();
+    this.#heartbeats.wake();
+    this.#surveys.wake();
   }
 
   close(): Promise<void> {
@@ -248,12 +249,12 @@ export class Follower implements SourceFollower {
 
   /** Pulls and converts until `use` has succeeded with a snapshot. */
   async #pullUntil<T>(signal: Signal, use: () => Promise<T>): Promise<T> {
-    for (let retryMs = RETRY_MS_MIN; ; retryMs *= 2) {
+    for (let retry = 0; ; retry++) {
       try {
         await this.#host.settle(signal);
         let isStale = this.#isRetryDue && this.#mirror.hasUnapplied();
         this.#isRetryDue = false;
-        if (isStale) this.#pulls.ring();
+        if (isStale) this.#pulls.wake();
         else
           await this.#download(signal).catch((error: unknown) => {
             // The snapshot whose conversion or update has failed may be the last one that the source ever gives.
@@ -265,7 +266,7 @@ export class Follower implements SourceFollower {
         await this.#mirror.convert(signal);
         this.#update({ activity: 'applying' });
         const result = await use();
-        if (isStale) this.#pulls.ring();
+        if (isStale) this.#pulls.wake();
         return result;
       } catch (error) {
         if (signal.aborted) throw signal.reason;
@@ -276,7 +277,7 @@ export class Follower implements SourceFollower {
       }
       const { intervalMs } = this.#host.access().source;
       const mayPass = this.#status.state === 'unreachable' || this.#status.state === 'failed';
-      await this.#pause(mayPass ? Math.min(retryMs, intervalMs) : intervalMs, signal);
+      await this.#pause(mayPass ? backoffMs(retry, RETRY_MS_MIN, intervalMs) : intervalMs, signal);
     }
   }
 
@@ -301,7 +302,7 @@ export class Follower implements SourceFollower {
   #retry(): void {
     if (this.#status.state !== 'following') this.#update({ state: 'starting', error: undefined });
     this.#isRetryDue = true;
-    this.#pulls.ring();
+    this.#pulls.wake();
   }
 
   async #watchIndex(seen: NodeSighting, signal: Signal): Promise<void> {
@@ -322,7 +323,7 @@ export class Follower implements SourceFollower {
     };
     const { state, activity } = this.#status;
     const hasMoved = (index ?? 0) > (this.#host.applied()?.raftIndex ?? 0);
-    if (state === 'following' && activity === 'waiting' && (hasMoved || before.isBusy)) this.#pulls.ring();
+    if (state === 'following' && activity === 'waiting' && (hasMoved || before.isBusy)) this.#pulls.wake();
   }
 
   #countForCutOver(requested: number, changes: number): void {

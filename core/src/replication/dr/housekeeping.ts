@@ -1,8 +1,7 @@
 /** Periodic work in every role: reviews the write guard, deletes spent key notes, trims and purges the WAL, and stores the last quorum and versions. */
 
+import { Jobs } from '../../base/jobs.ts';
 import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';
-import { isSealedRefusal } from '../../base/refusal.ts';
-import { repeat } from '../../base/repeat.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import { eraseDiscarded, purgeWhenDue } from '../sync/purge.ts';
 import type { Follower } from '../sync/retention.ts';
@@ -19,6 +18,7 @@ export function runHousekeeping(
   followers: () => Promise<readonly Follower[]>,
 ): void {
   const { env, barrier, config } = deps;
+  const jobs = new Jobs(env, 'replication', scope);
   let isPurging = false;
   const deleteCopies = async () => {
     const hadAny = (await deps.purgeStranded?.()) === true;
@@ -33,18 +33,19 @@ export function runHousekeeping(
   // Beside the other work, which must not wait for a compaction.
   const purge = (readers: readonly Follower[]) => {
     isPurging = true;
-    const purged = purgeAll(readers).finally(() => {
-      isPurging = false;
-    });
-    scope.run(
-      async (signal) => {
-        const result = await orAborted(purged, signal);
+    jobs.once({
+      name: 'purge the WAL',
+      failure: ['warn', 'could not purge the WAL; retrying'],
+      async run(signal) {
+        const result = await orAborted(purgeAll(readers), signal).finally(() => {
+          isPurging = false;
+        });
         if (result !== undefined) log.write('info', 'purged the data of filtered mounts', { result });
       },
-      (error) => log.write('warn', 'could not purge the WAL; retrying', { error: String(error) }),
-    );
+    });
   };
-  repeat(scope, env.timers, HOUSEKEEPING_MS, {
+  jobs.every(HOUSEKEEPING_MS, {
+    name: 'trim the WAL',
     async run() {
       await guard.review();
       await keys.sweep();
@@ -55,9 +56,6 @@ export function runHousekeeping(
       await saveLastQuorum(deps);
       await deps.versionGate?.().remember();
     },
-    failed(error) {
-      const level = isSealedRefusal(error) ? 'debug' : 'error';
-      log.write(level, 'could not trim the WAL; retrying', { error: String(error) });
-    },
+    failure: ['error', 'could not trim the WAL; retrying'],
   });
 }

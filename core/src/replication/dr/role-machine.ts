@@ -11,9 +11,9 @@
 
 import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
+import { Jobs } from '../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../base/limits.ts';
 import { sealedRefusal } from '../../base/refusal.ts';
-import { repeat } from '../../base/repeat.ts';
 import { RoleRunner } from '../skeleton/role-runner.ts';
 import type { DrState } from './context.ts';
 import { DisabledRole } from './disabled-role.ts';
@@ -176,12 +176,13 @@ export class DrRoleMachine implements DrState {
 
   /** Outlasts the roles, so that a primary also notices a pause between its stop and its restart (R8). */
   #watchForPauses(): void {
-    const { deps, log, pause } = this.#parts;
+    const { deps, pause } = this.#parts;
     // The time while this node was sealed or a standby is no pause, and only a primary has to act on one.
     pause.detected();
-    repeat(this.#runner.scope, deps.env.timers, HEARTBEAT_MS, {
+    new Jobs(deps.env, 'replication', this.#runner.scope).every(HEARTBEAT_MS, {
+      name: 'check for a process pause',
       run: async () => void (this.row().mode === 'primary' ? pause.sample() : pause.detected()),
-      failed: (error) => log.write('error', 'could not check for a process pause', { error: String(error) }),
+      failure: ['error', 'could not check for a process pause'],
     });
   }
 

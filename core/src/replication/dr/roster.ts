@@ -9,9 +9,9 @@
  *        A snapshot restore deletes it.
  */
 
+import { Jobs } from '../../base/jobs.ts';
 import { sameJson } from '../../base/json.ts';
 import { HEARTBEAT_MS, SECONDARIES_MAX } from '../../base/limits.ts';
-import { repeat } from '../../base/repeat.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -60,11 +60,12 @@ export type Inheritance = Pick<Roster, 'certificates'> & {
 
 /** On a primary, until `scope` ends. A pair without a further secondary has no roster. */
 export function keepRoster(dr: DrParts, scope: Scope): void {
-  const { deps, state, guard, log } = dr;
-  const { clock, timers } = deps.env;
+  const { deps, state, guard } = dr;
+  const { clock } = deps.env;
   if (deps.witness === undefined) return;
   let checked: string | undefined;
-  repeat(scope, timers, TICK_MS, {
+  new Jobs(deps.env, 'replication', scope).every(TICK_MS, {
+    name: 'replicate the list of secondaries',
     async run(signal) {
       const row = state.row();
       if (row.mode !== 'primary' || failoverIn(row)?.mode !== 'on' || row.copyOf !== undefined) return;
@@ -75,8 +76,7 @@ export function keepRoster(dr: DrParts, scope: Scope): void {
       checked = subject;
       await orAborted(publish(dr, row), signal);
     },
-    failed: (error) =>
-      log.write('debug', 'could not replicate the list of secondaries; retrying', { error: String(error) }),
+    failure: ['debug', 'could not replicate the list of secondaries; retrying'],
   });
 }
 

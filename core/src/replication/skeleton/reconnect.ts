@@ -1,4 +1,6 @@
 /** The loop in which a secondary tries to reach its primary. One attempt runs at a time. */
+
+import { backoffMs } from '@holdfast/api/retry';
 import type { Env, Signal } from '../../base/env.ts';
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN } from '../../base/limits.ts';
 
@@ -17,11 +19,12 @@ export type Attempts = {
  */
 export async function reconnect({ clock, timers }: Env, attempts: Attempts, signal: Signal): Promise<void> {
   const failed = async (error: unknown): Promise<Next> => (signal.aborted ? 'stop' : attempts.failed(error));
-  for (let waitMs = RECONNECT_MS_MIN; !signal.aborted; waitMs = Math.min(2 * waitMs, RECONNECT_MS_MAX)) {
+  for (let retry = 0; !signal.aborted; retry++) {
     const started = clock.monotonic();
     const next = await attempts.attempt(signal).catch(failed);
     if (next === 'stop') return;
-    if (clock.monotonic() - started > RECONNECT_MS_MAX) waitMs = RECONNECT_MS_MIN;
+    if (clock.monotonic() - started > RECONNECT_MS_MAX) retry = 0;
+    const waitMs = backoffMs(retry, RECONNECT_MS_MIN, RECONNECT_MS_MAX);
     await timers.sleep(next === 'back-off' ? waitMs : next.pauseMs, signal).catch(() => undefined);
   }
 }

@@ -6,8 +6,8 @@
  */
 
 import type { Env, Signal } from '../../base/env.ts';
+import { Jobs } from '../../base/jobs.ts';
 import { ANNOUNCE_MS, HEARTBEAT_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
-import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import type { EnrolledSecondary } from '../link/enroll/registry.ts';
 import type { PauseDetector } from './process-pause.ts';
@@ -40,9 +40,10 @@ export class StartupCheck {
 
   /** Detects a pause on an idle primary too. */
   watch(): void {
-    repeat(this.#scope, this.#env.timers, HEARTBEAT_MS, {
+    new Jobs(this.#env, 'replication', this.#scope).every(HEARTBEAT_MS, {
+      name: 'check for a newer epoch after a pause',
       run: async () => void this.settled(),
-      failed: (error) => this.#failed(error),
+      failure: (error) => void this.#failed(error),
     });
   }
 

@@ -3,11 +3,13 @@
  * can run there (R10).
  */
 
-import { messageOf } from '@holdfast/api/values';
 import { endLocks } from '../../backends/auth/lockout/locks.ts';
 import { gaugeOnCallExpiry, ON_CALL_GAUGES } from '../../backends/auth/token/on-call-expiry.ts';
+import { intervalAfter } from '../../base/budget.ts';
 import type { Env, Signal } from '../../base/env.ts';
+import { Jobs } from '../../base/jobs.ts';
 import { createScope } from '../../base/scope.ts';
+import { Wakeup } from '../../base/wakeup.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../../model/leases/expiry.ts';
 import { gaugeMounts } from '../../model/leases/mount-usage.ts';
 import { needsStorage } from '../../model/leases/owned.ts';
@@ -61,7 +63,7 @@ const DELETION_INTERVAL_MS = 1000;
  */
 const USAGE_INTERVAL_MS_MIN = 10_000;
 const USAGE_INTERVAL_MS_MAX = 600_000;
-const USAGE_PAUSE_FACTOR = 20;
+const USAGE_SHARE = 1 / 20;
 /** Dashboards average them over all nodes, so a node that no longer counts must not report 0. */
 const GAUGES_OF_JOBS = /^vault\.(token|expire|identity|secrets?|core\.(locked_users|mount_table))(\.|$)/;
 /** The daily pass over the tombstones does not compete with the start of the role. */
@@ -69,45 +71,15 @@ const TOMBSTONE_DELAY_MS = 3_600_000;
 /** Pause after a failed step, ms. */
 const RETRY_MS = 5000;
 
-/**
- * Runs `step` until `signal` is aborted; `step` returns the pause before the next run. `wakeSignal` is taken before each
- * step, so a wake-up during the step is not lost.
- */
-async function runJob(
-  env: Env,
-  what: string,
-  signal: Signal,
-  step: () => Promise<number>,
-  wakeSignal: () => Signal = () => signal,
-): Promise<void> {
-  while (!signal.aborted) {
-    const woken = wakeSignal();
-    let pause = RETRY_MS;
-    try {
-      pause = await step();
-    } catch (failure) {
-      if (signal.aborted) return;
-      const reason = messageOf(failure);
-      env.log.write('warn', `${what} failed; retrying`, { reason });
-    }
-    if (signal.aborted) return;
-    await (woken.aborted ? env.timers.sleep(0, signal) : env.timers.sleep(pause, woken)).catch(
-      () => undefined,
-    );
-  }
-}
-
 export function enterActive(deps: ActiveDeps): ActiveScope {
   const { env, store, barrier, mounts, tokens, backends } = deps;
   const scope = createScope();
-  const job = (what: string, step: (signal: Signal) => Promise<number>, wakeSignal?: () => Signal) =>
-    scope.run(
-      (signal) => runJob(env, what, signal, () => step(signal), wakeSignal),
-      (failure) => env.log.write('error', `${what} stopped after an error`, { reason: String(failure) }),
-    );
+  const jobs = new Jobs(env, undefined, scope);
+  const job = (name: string, run: (signal: Signal) => Promise<number>, wakeup?: Wakeup) =>
+    jobs.loop({ name, run, failure: ['warn', `${name} failed; retrying`], retryMs: () => RETRY_MS }, wakeup);
   // A promoted cluster may have renewed a lease or rotated a password: a primary that is cut off must not undo that.
-  const leasedJob: typeof job = (what, step, wakeSignal) =>
-    job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeSignal);
+  const leasedJob: typeof job = (what, step, wakeup) =>
+    job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeup);
   const revoker = createSecretRevoker({
     env,
     store,
@@ -135,8 +107,15 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   const jobDeps = { ...deps, scope, activeSince: env.clock.now() };
   for (const backend of backends) {
     for (const backendJob of backend.jobs ?? []) {
-      const round = () => runRound(jobDeps, backend, backendJob);
-      leasedJob(backendJob.what, round, () => mounts.wakeSignal(backend.name));
+      const wakeup = new Wakeup(env.timers);
+      mounts.addWakeup(backend.name, wakeup);
+      const round = async (signal: Signal) => {
+        const pauseMs = await runRound(jobDeps, backend, backendJob);
+        // Requests get a turn between two rounds.
+        if (wakeup.isPending) await env.timers.sleep(0, signal);
+        return pauseMs;
+      };
+      leasedJob(backendJob.what, round, wakeup);
     }
   }
   const gauges = new LabelledGauges(env.metrics);
@@ -147,8 +126,12 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
       const begun = env.clock.monotonic();
       if (!isFirst) await gauge(store, env, signal, gauges);
       isFirst = false;
-      const wanted = (env.clock.monotonic() - begun) * USAGE_PAUSE_FACTOR;
-      return Math.min(Math.max(wanted, USAGE_INTERVAL_MS_MIN), USAGE_INTERVAL_MS_MAX);
+      return intervalAfter(
+        env.clock.monotonic() - begun,
+        USAGE_SHARE,
+        USAGE_INTERVAL_MS_MIN,
+        USAGE_INTERVAL_MS_MAX,
+      );
     });
   };
   counting('counting tokens and leases', gaugeUsage);

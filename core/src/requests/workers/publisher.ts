@@ -12,8 +12,8 @@
 
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
+import { Jobs } from '../../base/jobs.ts';
 import { needsWriter } from '../../base/refusal.ts';
-import { repeat } from '../../base/repeat.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import type { DrMode } from '../../replication/control.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../../replication/dr/rows.ts';
@@ -78,12 +78,10 @@ export class Publisher {
       this.#start ??= { position, sequence: this.access.sequence() };
       this.renew();
     });
-    repeat(this.#granting, env.timers, GRANT_RENEW_MS, {
+    new Jobs(env, 'core', this.#granting).every(GRANT_RENEW_MS, {
+      name: 'renew the grant of the request workers',
       run: async () => this.renew(),
-      failed: (error) =>
-        env.log.named('core').write('error', 'failed to renew the grant of the request workers', {
-          reason: String(error),
-        }),
+      failure: ['error', 'failed to renew the grant of the request workers'],
     });
   }
 

@@ -1,7 +1,7 @@
 /** A request worker: it answers requests on its own thread while the writer grants that, and hands the others over. */
 
 import type { Env } from '../../base/env.ts';
-import { repeat } from '../../base/repeat.ts';
+import { Jobs } from '../../base/jobs.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
@@ -115,10 +115,11 @@ class Worker implements RequestWorker {
     this.#endSession();
     const session = new Session(deps);
     const housekeeping = createScope();
-    repeat(housekeeping, deps.env.timers, HOUSEKEEPING_MS, {
+    new Jobs(deps.env, undefined, housekeeping).every(HOUSEKEEPING_MS, {
+      name: 'release unused mounts',
       run: async () => (session.isCurrent() ? session.sweep() : this.#endSession()),
       // The next round looks at the same mounts again.
-      failed: () => undefined,
+      failure: () => undefined,
     });
     this.#current = { session, housekeeping };
     return session;

@@ -6,13 +6,13 @@
 import { assert } from '../../base/assert.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
+import { createScope } from '../../base/scope.ts';
 import type { Content } from './content.ts';
 import { sweepLog } from './copy/repair.ts';
 import type { Generations, Loaded } from './layout/generations.ts';
 import type { Upkeep } from './layout/layout.ts';
 import type { Ledger } from './ledger.ts';
 import type { Generation, IndexStore } from './merkle/index-store.ts';
-import { Background } from './parts/background.ts';
 import { committing } from './parts/committing.ts';
 import { following } from './parts/following.ts';
 import { reading } from './parts/reading.ts';
@@ -28,7 +28,8 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   readonly #machine: StateMachine<Index>;
   readonly #generations: Generations<Index>;
   readonly #upkeep: Upkeep<Index>;
-  readonly #background: Background;
+  /** Owns the work that no caller waits for. */
+  readonly #scope = createScope();
   /** Every ledger that it has staged, and those that are neither adopted nor discarded. */
   readonly #staged = new WeakMap<Ledger, EngineLedger<Index>>();
   readonly #pending = new Set<Ledger>();
@@ -41,17 +42,15 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   constructor(machine: StateMachine<Index>, generations: Generations<Index>, { isFillable = false } = {}) {
     const log = new StoredLog(machine);
     const upkeep = generations.layout.upkeepOf(machine, generations);
-    const background = new Background(machine.env.log);
     const indexRepair = () => this.#indexRepair;
     this.#machine = machine;
     this.#generations = generations;
     this.#upkeep = upkeep;
-    this.#background = background;
     this.parts = {
       ...reading({ machine, log, indexRepair, follow: () => this.follow() }),
       ...committing({ machine, upkeep, compact: () => this.compact() }),
       ...following({ machine, log, inbox: upkeep.inbox, isFillable, sweep: () => this.sweep() }),
-      ...repairing({ machine, upkeep, background, indexRepair }),
+      ...repairing({ machine, upkeep, closed: this.#scope.signal, indexRepair }),
       stage: () => this.#stage(),
       fileCopies: () => upkeep.fileCopies((staged) => this.#hold(new EngineLedger(staged, generations))),
       adopt: (staged) => this.adopt(staged),
@@ -86,7 +85,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
         assert(!content.repairing, 'adopt: the staged ledger is not settled');
         await this.replace({ content, index }, () => this.makeCurrent(content));
         this.#pending.delete(staged);
-        other.#background.close();
+        void other.#scope.end();
         other.#isAdopted = true;
         other.#machine.fail(new Fault('the staged ledger has been adopted'));
       }),
@@ -101,12 +100,12 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     await commit();
     this.#machine.replace(next);
     const deleted = this.#generations.release({ content, index }).then(() => this.#sweepAll());
-    void this.#background.watch(deleted, SWEEP_FAILED);
+    void this.#inBackground(deleted, SWEEP_FAILED);
   }
 
   /** Deletes, in the background, rows that nothing refers to any more. */
   sweep(): void {
-    void this.#background.watch(this.#sweepAll(), SWEEP_FAILED);
+    void this.#inBackground(this.#sweepAll(), SWEEP_FAILED);
   }
 
   async close({ checkpoint = true } = {}): Promise<void> {
@@ -126,7 +125,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
         onRepaired?.();
         this.#machine.env.log.write('info', 'the stored Merkle tree is repaired');
       });
-    this.#indexRepair = this.#background.watch(
+    this.#indexRepair = this.#inBackground(
       repair,
       'could not repair the stored Merkle tree; the next start retries',
     );
@@ -135,9 +134,9 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
 
   /** Ends all work, and leaves the index open. */
   protected async stop({ checkpoint }: { readonly checkpoint: boolean }): Promise<void> {
-    this.#background.close();
+    void this.#scope.end();
     await this.#upkeep.inbox?.close();
-    await this.#background.ended();
+    await this.#scope.end();
     // A shared store may be out of reach, and its next writer must not wait for that.
     if (this.#machine.catchUp === undefined) await this.#machine.settled();
     await this.#upkeep.stop({ checkpoint });
@@ -151,6 +150,16 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
 
   protected machineOf(staged: Ledger): StateMachine<Index> {
     return this.#ownerOf(staged).#machine;
+  }
+
+  /** Never rejects. */
+  #inBackground(work: Promise<void>, message: string): Promise<void> {
+    const failed = (error: unknown) => {
+      if (!this.#scope.signal.aborted)
+        this.#machine.env.log.write('error', message, { error: String(error) });
+    };
+    this.#scope.run(() => work, failed);
+    return work.catch(() => undefined);
   }
 
   async #stage(): Promise<Ledger> {
@@ -186,7 +195,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
       () => machine.exclusive(() => sweepLog(machine)),
       () => this.#sweeps.run(() => this.#upkeep.sweep()),
     ]) {
-      for (let more = true; more && !this.#background.isClosed; ) more = await step();
+      for (let more = true; more && !this.#scope.signal.aborted; ) more = await step();
     }
   }
 }

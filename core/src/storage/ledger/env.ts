@@ -10,6 +10,7 @@ export type LedgerEnv = {
   readonly metrics: Metrics;
   /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
   readonly timers?: Partial<Timers>;
+  readonly budget?: Env['budget'];
   readonly entryBytesMax?: number;
   readonly checkWrite?: Env['checkWrite'];
 };

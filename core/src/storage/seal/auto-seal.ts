@@ -4,9 +4,10 @@
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, equalConstantTime, wipe } from '../../base/bytes.ts';
-import type { Log, Signal } from '../../base/env.ts';
+import type { Log } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
-import { createScope, type Scope } from '../../base/scope.ts';
+import { createScope } from '../../base/scope.ts';
+import { FOREVER, Wakeup } from '../../base/wakeup.ts';
 import { Rewrapper, type RewrapperDeps } from './rewrapper.ts';
 import { checkSeal } from './seal-calls.ts';
 import { SEAL_RETRY_MS } from './seal-checks.ts';
@@ -27,8 +28,7 @@ export class AutoSeal {
   readonly #deps: AutoSealDeps;
   readonly #log: Log;
   readonly rewrapper: Rewrapper;
-  /** Ends to cut the pause between two rounds short. */
-  #pause: Scope = createScope();
+  readonly #wakeup: Wakeup;
   /** When the node may next unseal by itself, on the monotonic clock. */
   #notBefore = Number.NEGATIVE_INFINITY;
   /** The problem that the log named last. */
@@ -38,6 +38,7 @@ export class AutoSeal {
 
   constructor(deps: AutoSealDeps) {
     this.#deps = deps;
+    this.#wakeup = new Wakeup(deps.env.timers);
     this.rewrapper = new Rewrapper(deps);
     this.#log = deps.env.log.named('core');
   }
@@ -46,18 +47,15 @@ export class AutoSeal {
   async run(): Promise<void> {
     const { env, signal } = this.#deps;
     while (!signal.aborted) {
-      const pause = createScope(signal);
-      this.#pause = pause;
       const isIdle = (await this.round(false)) === 'shamir';
       const delay = this.#notBefore - env.clock.monotonic();
-      if (isIdle) await aborted(pause.signal);
-      else await env.timers.sleep(delay > 0 ? delay : SEAL_RETRY_MS, pause.signal).catch(() => undefined);
-      await pause.end();
+      const pauseMs = delay > 0 ? delay : SEAL_RETRY_MS;
+      await this.#wakeup.sleep(isIdle ? FOREVER : pauseMs, signal).catch(() => undefined);
     }
   }
 
   wake(): void {
-    void this.#pause.end();
+    this.#wakeup.wake();
   }
 
   /** The node stays sealed for one retry interval, so that a failing start does not spin. */
@@ -175,8 +173,4 @@ export class AutoSeal {
     }
     this.#logged = reason;
   }
-}
-
-function aborted(signal: Signal): Promise<void> {
-  return new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener('abort', resolve)));
 }

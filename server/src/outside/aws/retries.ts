@@ -1,5 +1,5 @@
 /** The SDK's standard retry strategy and its classes of errors, for its clients and for the calls that we sign ourselves. */
-import { isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
+import { backoffMs, isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { AwsFailureKind, AwsRetries } from '@holdfast/core/base/aws';
 import { orAborted } from '@holdfast/core/base/scope';
 import {
@@ -71,6 +71,6 @@ function backoffWithFloor() {
       baseMs = ms;
     },
     computeNextBackoffDelay: (retry: number) =>
-      Math.min(jittered(baseMs * 2 ** retry, Math.random()), MAXIMUM_RETRY_DELAY),
+      Math.min(jittered(backoffMs(retry, baseMs), Math.random()), MAXIMUM_RETRY_DELAY),
   };
 }

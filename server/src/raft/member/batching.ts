@@ -10,6 +10,7 @@
  *   -    Heartbeats, votes and read indexes have another connection, and are never delayed.
  */
 import type { Writable } from 'node:stream';
+import { backoffMs } from '@holdfast/api/retry';
 import type { EtcdTime } from '../../storage/etcd/time.ts';
 
 export const PERIOD_MS = 15;
@@ -146,7 +147,7 @@ export class Batching {
       this.#trial = undefined;
     } else if (commits < COMMITS_MIN) {
       this.#swap(this.#nextPair());
-      this.#resumeAt = this.#period + Math.min(TRIAL_PERIODS, 2 ** this.#stalls++);
+      this.#resumeAt = this.#period + backoffMs(this.#stalls++, 1, TRIAL_PERIODS);
     } else {
       this.#stalls = 0;
       this.#meanCommits += MEAN_WEIGHT * (commits - this.#meanCommits);

@@ -2,6 +2,7 @@
 import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
+import { backoffMs } from '@holdfast/api/retry';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
@@ -187,7 +188,7 @@ export class LocalMember {
     if (clock.monotonic() - since > STABLE_MS) [this.#exits, this.#fatalExits] = [0, 0];
     this.#fatalExits =
       fatal !== undefined && suggestsDamage(fatal, this.#parts.room()) ? this.#fatalExits + 1 : 0;
-    const pauseMs = Math.min(RESTART_MS_MAX, RESTART_MS_MIN * 2 ** this.#exits++);
+    const pauseMs = backoffMs(this.#exits++, RESTART_MS_MIN, RESTART_MS_MAX);
     this.#startAt = clock.monotonic() + pauseMs;
     // etcd ends when its member is removed, and a new member when the membership changed while it started.
     const { self, state } = roster;

@@ -1,5 +1,6 @@
 /** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them going. */
 import type { Signal } from '@holdfast/core/base/env';
+import { type Job, Jobs } from '@holdfast/core/base/jobs';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
 import { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import type { RaftRoom } from '@holdfast/core/model/ha/raft';
@@ -7,6 +8,7 @@ import type { Listener } from '@holdfast/core/replication/link/network';
 import type { Need } from '@holdfast/core/storage/engine/engine';
 import type { EtcdStatus } from '../../storage/etcd/api.ts';
 import { EtcdClient } from '../../storage/etcd/client.ts';
+import { EtcdProblem } from '../../storage/etcd/problem.ts';
 import { serveLease, TunnelNetwork } from '../lease/network.ts';
 import { leaseRecord } from '../lease/record.ts';
 import { ReplicaPeers } from '../log/replica-peers.ts';
@@ -31,9 +33,12 @@ import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { touchSockets } from './sockets.ts';
 import { canTakeWrites, type Report, within } from './status.ts';
-import { BUSY_MS, CALM_MS, IDLE_MS, Tasks } from './tasks.ts';
 import { Tunnels } from './tunnels.ts';
 
+/** The pause of each job, ms: while the cluster is idle, while it is healthy, and while something is about to change. */
+const IDLE_MS = 4000;
+const CALM_MS = 500;
+const BUSY_MS = 100;
 /** Of the tasks, ms. Under writes, the reports tell how far the log may be trimmed, and whether the disks have room. */
 const PAUSES_MS: Readonly<Record<Activity, number>> = { changing: CALM_MS, writing: 1000, idle: IDLE_MS };
 const SEARCH_MS = 5000;
@@ -70,7 +75,7 @@ export class RunningMember implements RaftMember {
   readonly #participation: Participation;
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   readonly #pace: Pace;
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
@@ -108,7 +113,7 @@ export class RunningMember implements RaftMember {
     this.#pace = new Pace(env.clock);
     this.#options = options;
     this.#sockets = sockets;
-    this.#tasks = new Tasks(env, this.#scope);
+    this.#jobs = new Jobs(env, undefined, this.#scope);
     this.#runner = new EtcdRunner(env, folder, sockets);
     this.roster = roster;
     this.store = store;
@@ -159,7 +164,7 @@ export class RunningMember implements RaftMember {
     roster.onChange(() => {
       this.#setEndpoints();
       this.leaser.configurationChanged();
-      this.#tasks.wake();
+      this.#jobs.wake();
     });
   }
 
@@ -182,30 +187,40 @@ export class RunningMember implements RaftMember {
     const recovery = this.#recovery;
     const { env, folder } = this.#options;
     const quorum = new QuorumWatch(env, peersFile(folder), this.multiplier);
-    this.#tasks.keep('exchange status with Raft peers', async () => {
+    this.#keep('exchange status with Raft peers', async () => {
       await this.peers.refresh();
       return this.#pause();
     });
-    this.#tasks.keep('start Raft storage', async (signal) => {
+    this.#keep('start Raft storage', async (signal) => {
       await recovery?.prepare(signal);
       await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
-        this.#tasks.keep('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
-      this.#tasks.keep('run etcd', () => this.#tend(quorum));
-      this.#tasks.keep('change the Raft membership', (ending) => this.#lead(ending));
-      this.#tasks.keep('record this node in the Raft configuration', () =>
+        this.#keep('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
+      this.#keep('run etcd', () => this.#tend(quorum));
+      this.#keep('change the Raft membership', (ending) => this.#lead(ending));
+      this.#keep('record this node in the Raft configuration', () =>
         this.#participation.record().then(() => Math.max(CALM_MS, this.#pause())),
       );
-      this.#tasks.keep('compare the Raft logs', () => this.logCheck.review().then(() => REVIEW_MS));
-      this.#tasks.keep('remember the Raft peers', async () => {
+      this.#keep('compare the Raft logs', () => this.logCheck.review().then(() => REVIEW_MS));
+      this.#keep('remember the Raft peers', async () => {
         this.roster.keepSightings();
         return SIGHTINGS_MS;
       });
-      this.#tasks.keep('look for Raft peers', (ending) => this.#search(ending));
-      this.#tasks.keep('keep the sockets of etcd', () =>
+      this.#keep('look for Raft peers', (ending) => this.#search(ending));
+      this.#keep('keep the sockets of etcd', () =>
         touchSockets(this.#sockets, new Date(env.clock.now())).then(() => TOUCH_MS),
       );
       return 'done';
+    });
+  }
+
+  /** Failures of etcd are expected without a quorum, which is logged elsewhere. */
+  #keep(name: string, run: Job<number | 'done'>['run']): void {
+    this.#jobs.loop({
+      name,
+      run,
+      failure: (error) => [error instanceof EtcdProblem ? 'debug' : 'error', `cannot ${name}`],
+      retryMs: (error) => (error instanceof EtcdProblem ? BUSY_MS : CALM_MS),
     });
   }
 
@@ -226,7 +241,7 @@ export class RunningMember implements RaftMember {
 
   setActive(active: boolean): void {
     this.#active = active;
-    this.#tasks.wake();
+    this.#jobs.wake();
   }
 
   noRoom(need: Need): string | undefined {
@@ -369,7 +384,7 @@ export class RunningMember implements RaftMember {
     this.#statusAt = this.#options.env.clock.monotonic();
     if (status !== undefined && status.raftTerm !== this.#term.number)
       this.#term = { number: status.raftTerm, since: this.#options.env.clock.monotonic() };
-    if (leads(status) && !leads(before)) this.#tasks.wake();
+    if (leads(status) && !leads(before)) this.#jobs.wake();
   }
 
   #lastReport(): Report {
@@ -447,7 +462,7 @@ export class RunningMember implements RaftMember {
     const more = `${roster.registry.version} ${leaser.lastRenewal()?.holder.id}`;
     const reported = this.#pace.activityOf(reports, more);
     const activity = reports.length > roster.peers.length ? reported : 'changing';
-    if (PAUSES_MS[activity] < PAUSES_MS[this.#lastActivity]) this.#tasks.wake();
+    if (PAUSES_MS[activity] < PAUSES_MS[this.#lastActivity]) this.#jobs.wake();
     this.#lastActivity = activity;
     return activity;
   }

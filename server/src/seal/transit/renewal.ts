@@ -1,6 +1,6 @@
 /** Keeps the token of a transit seal alive. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { jittered } from '@holdfast/api/retry';
+import { backoffMs, jittered } from '@holdfast/api/retry';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { fieldOf } from '@holdfast/core/base/parsed';
@@ -38,7 +38,7 @@ export async function renewToken(
       if (failures === 0)
         log.write('warn', 'could not renew the transit token; retrying', { error: outcome.reason });
       pauseMs = Math.min(
-        jittered(Math.min(PAUSE_MS_MIN * 2 ** failures++, RETRY_MS_MAX), Math.random()),
+        jittered(backoffMs(failures++, PAUSE_MS_MIN, RETRY_MS_MAX), Math.random()),
         lastTtlMs / 6,
       );
     } else {

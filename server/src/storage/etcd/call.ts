@@ -2,6 +2,8 @@
  * One call to the cluster, tried on member after member until its deadline. A stalled attempt is not cancelled when the next
  * begins: the first answer counts, so a slow cluster still makes progress.
  */
+
+import { backoffMs } from '@holdfast/api/retry';
 import type { Signal } from '@holdfast/core/base/env';
 import { type Method, type Request, type Response, revisionOf } from './api.ts';
 import type { Link, Pending, Stall } from './link.ts';
@@ -59,8 +61,9 @@ export class Call<M extends Method> {
   readonly #abort = () => this.fail('the request was cancelled');
   /** Of the pause, or of the wait before a repetition. */
   #stopTimer: (() => void) | undefined;
-  #pauseMs = PAUSE_MS_MIN;
-  #repeatAfterMs: number | undefined;
+  #retries = 0;
+  #repeats = 0;
+  readonly #repeatAfterMs: number | undefined;
   #unsure = false;
   #lastProblem: EtcdProblem | undefined;
 
@@ -94,8 +97,9 @@ export class Call<M extends Method> {
       return;
     }
     this.#tried.clear();
-    this.#stopTimer = this.#time.after(this.#pauseMs, () => this.#next());
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#stopTimer = this.#time.after(backoffMs(this.#retries++, PAUSE_MS_MIN, PAUSE_MS_MAX), () =>
+      this.#next(),
+    );
   }
 
   #attempt(link: Link): void {
@@ -112,9 +116,8 @@ export class Call<M extends Method> {
     this.#running.add(running);
     this.#tried.add(link);
     if (this.#repeatAfterMs === undefined) return;
-    const waitMs = this.#repeatAfterMs;
-    this.#stopTimer = this.#time.after(waitMs, () => {
-      this.#repeatAfterMs = 2 * waitMs;
+    this.#stopTimer = this.#time.after(backoffMs(this.#repeats, this.#repeatAfterMs), () => {
+      this.#repeats += 1;
       link.noteLate();
       this.#stalled(running, 'new-term');
     });

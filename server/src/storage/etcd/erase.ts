@@ -7,6 +7,8 @@
  *
  * etcd has no call that ends a WAL file or takes a snapshot. Transactions that store nothing fill the WAL until it does both.
  */
+
+import { backoffMs } from '@holdfast/api/retry';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type EtcdStatus, revisionOf } from './api.ts';
@@ -95,13 +97,13 @@ async function defragment(
 }
 
 async function retried<T>(client: EtcdClient, options: EraseOptions, step: () => Promise<T>): Promise<T> {
-  for (let waitMs = RETRY_MS_MIN; ; waitMs = Math.min(2 * waitMs, RETRY_MS_MAX)) {
+  for (let retry = 0; ; retry++) {
     try {
       return await step();
     } catch (error) {
       if (!(error instanceof EtcdProblem) || !options.isWanted()) throw error;
       options.log.write('warn', 'a purge waits for every Raft node; retrying', { reason: error.message });
-      await pause(client, options, waitMs);
+      await pause(client, options, backoffMs(retry, RETRY_MS_MIN, RETRY_MS_MAX));
     }
   }
 }

@@ -6,6 +6,7 @@
  * then it had not happened; or the row that it would have left, then it had.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '@holdfast/api/retry';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -164,7 +165,7 @@ export class PostgresqlEngine extends RemoteEngine {
     /** Whether an answer was lost. */
     let unsure = false;
     let refusals = 0;
-    for (let pause = PAUSE_MS_MIN; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
+    for (let retry = 0; ; retry++) {
       try {
         const parameters = [encodeTurn(turn), encodeTurn(next), values.deleted, values.keys, values.values];
         const [row] = await this.#connections.writing.run(this.#statements.commit, parameters, msMax);
@@ -191,7 +192,7 @@ export class PostgresqlEngine extends RemoteEngine {
         if (!unsure && (retreated.aborted || this.#isFinal(problem, refusals, waited)))
           throw this.#stop(problem);
       }
-      await this.#time.sleep(pause, retreated).catch(() => undefined);
+      await this.#time.sleep(backoffMs(retry, PAUSE_MS_MIN, PAUSE_MS_MAX), retreated).catch(() => undefined);
     }
   }
 
@@ -310,7 +311,7 @@ export class PostgresqlEngine extends RemoteEngine {
   /** Does what may be done twice again while the database is away. */
   async #patiently<T>(work: () => Promise<T>): Promise<T> {
     const begun = this.#time.now();
-    for (let pause = PAUSE_MS_MIN; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
+    for (let retry = 0; ; retry++) {
       try {
         return await work();
       } catch (error) {
@@ -321,7 +322,7 @@ export class PostgresqlEngine extends RemoteEngine {
           throw new Fault(`the database did not respond: ${problem.message}`, problem);
         }
       }
-      await this.#time.sleep(pause);
+      await this.#time.sleep(backoffMs(retry, PAUSE_MS_MIN, PAUSE_MS_MAX));
     }
   }
 }

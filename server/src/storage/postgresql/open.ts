@@ -1,5 +1,6 @@
 /** Opens a database as a storage engine: connections, tables, engine. Waits for a database that is not there yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '@holdfast/api/retry';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { RowEngine } from '@holdfast/core/storage/engine/engine';
@@ -61,7 +62,7 @@ async function whenThere(
   work: () => Promise<void>,
 ): Promise<void> {
   let said = Number.NEGATIVE_INFINITY;
-  for (let tries = 1, pause = PAUSE_MS_MIN; ; tries++, pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
+  for (let tries = 1; ; tries++) {
     let problem: DatabaseProblem;
     try {
       return await work();
@@ -78,6 +79,6 @@ async function whenThere(
       log?.write('warn', 'waiting for the database', { reason: problem.message });
       said = performance.now();
     }
-    await sleep(pause);
+    await sleep(backoffMs(tries - 1, PAUSE_MS_MIN, PAUSE_MS_MAX));
   }
 }

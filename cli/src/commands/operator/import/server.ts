@@ -1,6 +1,6 @@
 /** One of the two servers of an import. */
 
-import { jittered, retryAfterMs } from '@holdfast/api/retry';
+import { backoffMs, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Client, Query } from '../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../client/errors.ts';
 import { parseSecret } from '../../../client/secret.ts';
@@ -133,12 +133,13 @@ export class Server {
     // An address would resolve such a name, and lead to another path.
     if (/\/\/|(?:^|\/)\.\.?(?:\/|$)/.test(path))
       throw new ItemFailure('a path with "//", "." or ".." cannot be requested');
-    for (let waitMs = WAIT_MS_MIN; ; waitMs *= 2) {
+    for (let retry = 0; ; retry++) {
       try {
         return parseSecret(await this.#send(method, path, options))?.data;
       } catch (error) {
         if (error instanceof ApiError && (!PASSING.includes(error.status) || CLOSED.test(error.body)))
           return this.#refused(error, absent);
+        const waitMs = backoffMs(retry, WAIT_MS_MIN);
         if (waitMs > patienceWith(error)) throw error;
         const askedMs = Math.min(askedPauseMs(error) ?? 0, RETRY_AFTER_MS_MAX);
         await this.#client.settings.transport.pause(Math.max(jittered(waitMs, Math.random()), askedMs));

@@ -1,4 +1,5 @@
 /** Paces the requests to one server. After a 429 all of them wait, and then go on at half the rate. */
+import { backoffMs } from '@holdfast/api/retry';
 
 /** Without Retry-After, which Vault sends only with enable_rate_limit_response_headers, the waits double. */
 const WAIT_MS_MIN = 500;
@@ -19,8 +20,9 @@ export class Throttle {
   #blocked: Promise<void> | undefined;
   /** Counts the waits, so that requests that were refused together wait once. */
   #round = 0;
-  /** Requests served since the last wait, and the time waited since the last of them. */
+  /** Requests served since the last wait, and the waits since the last of them. */
   #served = 0;
+  #waits = 0;
   #waitedMs = 0;
 
   /** `rate` is in requests a second; 0 sets no limit. */
@@ -42,6 +44,7 @@ export class Throttle {
 
   served(): void {
     this.#served += 1;
+    this.#waits = 0;
     this.#waitedMs = 0;
   }
 
@@ -50,7 +53,7 @@ export class Throttle {
     if (round !== this.#round) return true;
     const waitMs =
       retryAfterMs === undefined
-        ? Math.min(Math.max(this.#waitedMs, WAIT_MS_MIN), WAIT_MS_MAX)
+        ? backoffMs(Math.max(0, this.#waits - 1), WAIT_MS_MIN, WAIT_MS_MAX)
         : retryAfterMs + ROUNDING_MS;
     if (this.#waitedMs + waitMs > BLOCKED_MS_MAX) return false;
     if (this.#served > 0) {
@@ -59,6 +62,7 @@ export class Throttle {
       this.#gapMs = Math.max(this.#gapMs, Math.min(slower, GAP_MS_MAX));
     }
     this.#served = 0;
+    this.#waits += 1;
     this.#waitedMs += waitMs;
     this.#round += 1;
     this.#tell(waitMs);

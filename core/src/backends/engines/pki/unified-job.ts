@@ -1,5 +1,6 @@
 /** Keeps a cluster's revocations in step with its performance replication set: serves the queue, and sends the outbox. */
 
+import { intervalAfter } from '../../../base/budget.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
@@ -27,7 +28,7 @@ const BUSY_PAUSE_MS = 10;
 const PAGE_KEYS_MAX = 64;
 /** Between two comparisons, ms: at least this, and so long that comparing takes a fiftieth of the time. */
 const COMPARISON_PAUSE_MS_MIN = 60_000;
-const COMPARISON_PAUSE_FACTOR = 50;
+const COMPARISON_SHARE = 1 / 50;
 
 /** Times are monotonic, ms. */
 type Comparison =
@@ -116,7 +117,7 @@ async function compare({ instance, read, write, env: { clock } }: World): Promis
     });
   }
   const now = clock.monotonic();
-  const until = now + Math.max(COMPARISON_PAUSE_MS_MIN, (now - begun) * COMPARISON_PAUSE_FACTOR);
+  const until = now + intervalAfter(now - begun, COMPARISON_SHARE, COMPARISON_PAUSE_MS_MIN);
   progress.comparison =
     next === undefined ? { kind: 'waiting', until } : { kind: 'running', begun, after: next };
   return next !== undefined;

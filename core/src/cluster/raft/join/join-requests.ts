@@ -1,6 +1,7 @@
 /** Starts the join that sys/storage/raft/join or `retry_join` asks for. A node that has data is never changed by either. */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../../../base/env.ts';
+import { FailureLog } from '../../../base/failure-log.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { JoinTarget } from '../../../model/ha/join-target.ts';
@@ -12,7 +13,6 @@ import type { RaftHost } from '../host.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { LocalVaultDeps } from '../local-vault.ts';
 import { watchOtherClusters } from '../other-clusters.ts';
-import { RepeatedProblem } from '../repeated-problem.ts';
 import { describeSelf, type RaftSettings } from '../self.ts';
 import { awaitJoin } from '../stand-in.ts';
 import { JOIN_RETRY_MS, Joiner, joinFailure } from './joiner.ts';
@@ -35,7 +35,7 @@ const WAS_REMOVED =
 export class JoinRequests {
   readonly #deps: JoinRequestsDeps;
   readonly #client: LeaderClient;
-  readonly #problem: RepeatedProblem;
+  readonly #problem: FailureLog;
   /** The attempt that an unseal has started. */
   #hurried: Promise<void> | undefined;
   /** The search of the last request that had `retry`. */
@@ -46,7 +46,7 @@ export class JoinRequests {
   constructor(deps: JoinRequestsDeps) {
     this.#deps = deps;
     this.#client = new LeaderClient(deps.env, deps.host, deps.vault.config.apiAddress);
-    this.#problem = new RepeatedProblem(deps.env, 'info', 'no Raft cluster to join yet; retrying');
+    this.#problem = new FailureLog(deps.env.clock, deps.env.log.named('raft'));
   }
 
   /** For sys/seal-status, while the node is uninitialized. */
@@ -130,7 +130,12 @@ export class JoinRequests {
     } catch (error) {
       const needsOperator = error instanceof Refusal || error instanceof JoinRefused;
       this.#obstacle = needsOperator ? messageOf(error) : undefined;
-      if (life.mayJoin() && !signal.aborted) this.#problem.note(error, needsOperator ? 'error' : undefined);
+      if (life.mayJoin() && !signal.aborted)
+        this.#problem.failed(
+          needsOperator ? 'error' : 'info',
+          'no Raft cluster to join yet; retrying',
+          error,
+        );
     }
   }
 

@@ -5,12 +5,12 @@
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
+import { FailureLog } from '../../../base/failure-log.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { createScope, type Scope } from '../../../base/scope.ts';
+import { Wakeup } from '../../../base/wakeup.ts';
 import type { RaftCandidate } from '../../../model/ha/raft.ts';
 import type { JoinRequest } from '../../../model/ha/raft-lifecycle.ts';
 import type { HeldKeys } from '../held-keys.ts';
-import { RepeatedProblem } from '../repeated-problem.ts';
 import { wipeProof } from './join-protocol.ts';
 import { type Challenge, JoinRefused, type LeaderClient, type Peer } from './leader-client.ts';
 
@@ -34,9 +34,9 @@ export class Joiner {
   readonly keys: HeldKeys;
   readonly self: RaftCandidate;
   readonly #deps: JoinerDeps;
-  readonly #problem: RepeatedProblem;
+  readonly #problem: FailureLog;
   #peer: Peer;
-  #pause: Scope | undefined;
+  readonly #wakeup: Wakeup;
   #refusal: Refusal | undefined;
 
   constructor(deps: JoinerDeps) {
@@ -44,7 +44,8 @@ export class Joiner {
     this.self = deps.self;
     this.#deps = deps;
     this.#peer = deps.peer;
-    this.#problem = new RepeatedProblem(deps.env, 'warn', 'failed to join the raft cluster; retrying');
+    this.#wakeup = new Wakeup(deps.env.timers);
+    this.#problem = new FailureLog(deps.env.clock, deps.env.log.named('raft'));
   }
 
   /** The last failure that only an operator can repair. */
@@ -57,20 +58,18 @@ export class Joiner {
     const joining = `this node is joining the Raft cluster at ${this.#peer.address}`;
     const needsKeys = this.keys.rootKey === undefined && !this.keys.opensByItself();
     const next = needsKeys ? '; unseal it with the unseal keys of that cluster' : '';
-    const last = this.#problem.last === undefined ? '' : `; last attempt: ${this.#problem.last}`;
+    const last = this.#problem.reason === undefined ? '' : `; last attempt: ${this.#problem.reason}`;
     return joining + next + last;
   }
 
   /** Begins the next attempt at once. */
   wake(): void {
-    void this.#pause?.end();
+    this.#wakeup.wake();
   }
 
   /** Tries until the cluster has admitted this node, and `enter` has started its member with the grant. */
   async run(enter: (grant: Bytes) => Promise<void>, signal: Signal): Promise<void> {
     for (;;) {
-      const pause = createScope(signal);
-      this.#pause = pause;
       let pauseMs = JOIN_RETRY_MS;
       try {
         const grant = await this.#attempt(signal);
@@ -78,14 +77,12 @@ export class Joiner {
           return await enter(grant)
             .catch(cannotStart)
             .finally(() => wipe(grant));
-        this.#problem.solved();
+        this.#problem.succeeded();
       } catch (error) {
         if (signal.aborted) throw signal.reason;
         pauseMs = this.#failed(error);
       }
-      await this.#deps.env.timers.sleep(pauseMs, pause.signal).catch(() => undefined);
-      await pause.end();
-      if (signal.aborted) throw signal.reason;
+      await this.#wakeup.sleep(pauseMs, signal);
     }
   }
 
@@ -111,7 +108,7 @@ export class Joiner {
 
   /** Returns the pause before the next attempt. */
   #failed(error: unknown): number {
-    this.#problem.note(error);
+    this.#problem.failed('warn', 'failed to join the raft cluster; retrying', error);
     // A Refusal comes from a key service.
     if (!(error instanceof JoinRefused || error instanceof Refusal)) {
       return this.keys.rootKey === undefined ? JOIN_RETRY_MS : ANSWER_RETRY_MS;

@@ -1,6 +1,8 @@
 /** Keeps this node's copy of the rows ready, begins it again when it must, and finishes it from the frozen rows. */
 import { messageOf } from '@holdfast/api/values';
+import { Backoff } from '../../../base/backoff.ts';
 import type { Env, Signal } from '../../../base/env.ts';
+import { FailureLog } from '../../../base/failure-log.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { ConversionReport } from '../../../model/ha/nodes.ts';
@@ -9,7 +11,6 @@ import { readHead } from '../../../storage/ledger/layout/generations.ts';
 import type { RowKeys } from '../../../storage/ledger/layout/rows.ts';
 import { Divergence } from '../../../storage/ledger/ledger.ts';
 import type { RaftHost } from '../host.ts';
-import { RepeatedProblem } from '../repeated-problem.ts';
 import { currentRows } from './frozen-rows.ts';
 import { COPY_GENERATION, LiveCopy, type LiveCopyDeps } from './live-copy.ts';
 
@@ -30,25 +31,24 @@ const PROGRESS_LOG_MS = 5000;
 
 const DAMAGED = 'its data does not match the Merkle root; see sys/replication/merkle-check';
 
+const COPY_FAILED = 'could not copy the data into the store of this node; retrying';
+
 export class Preparation {
   report: ConversionReport = { state: 'copying', detail: 'it has not begun its copy' };
   hasBegun = false;
   readonly #deps: PreparationDeps;
   readonly #signal: Signal;
   readonly #turn = new Mutex();
-  readonly #problem: RepeatedProblem;
+  readonly #problem: FailureLog;
   #copy: LiveCopy | undefined;
-  #retry = { at: 0, ms: RETRY_MS_MIN };
+  readonly #backoff = new Backoff(RETRY_MS_MIN, RETRY_MS_MAX);
+  #retryAt = 0;
   #isFinishing = false;
 
   constructor(deps: PreparationDeps, signal: Signal) {
     this.#deps = deps;
     this.#signal = signal;
-    this.#problem = new RepeatedProblem(
-      deps.env,
-      'warn',
-      'could not copy the data into the store of this node; retrying',
-    );
+    this.#problem = new FailureLog(deps.env.clock, deps.env.log.named('raft'));
   }
 
   /** Brings the copy up to date. `report` has the outcome. */
@@ -56,7 +56,7 @@ export class Preparation {
     const { env, source } = this.#deps;
     this.hasBegun = true;
     return this.#turn.run(async () => {
-      if (this.#isFinishing || env.clock.monotonic() < this.#retry.at) return;
+      if (this.#isFinishing || env.clock.monotonic() < this.#retryAt) return;
       try {
         const { keys } = await currentRows(env, source);
         if ((await this.#headOf(keys))?.repairing)
@@ -72,7 +72,7 @@ export class Preparation {
             detail: 'its disk has no room for a second copy of the data',
           });
         this.report = { state: 'blocked', detail: messageOf(error) };
-        this.#problem.note(error);
+        this.#problem.failed('warn', COPY_FAILED, error);
       }
     });
   }
@@ -156,10 +156,9 @@ export class Preparation {
   }
 
   async #giveUp(report: ConversionReport): Promise<void> {
-    const { ms } = this.#retry;
     this.report = report;
-    this.#problem.note(report.detail);
-    this.#retry = { at: this.#deps.env.clock.monotonic() + ms, ms: Math.min(2 * ms, RETRY_MS_MAX) };
+    this.#problem.failed('warn', COPY_FAILED, report.detail);
+    this.#retryAt = this.#deps.env.clock.monotonic() + this.#backoff.next();
     await this.#copy?.discard();
   }
 

@@ -10,6 +10,7 @@
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Log, Signal } from '../../../base/env.ts';
+import { FailureLog } from '../../../base/failure-log.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { FencingToken, RowEngine } from '../../../storage/engine/engine.ts';
@@ -22,8 +23,8 @@ import type { Replica } from '../../replica/replica.ts';
 import { isSource } from '../../replica/retention.ts';
 import type { EmbeddedStore } from '../embedded-store.ts';
 import type { Member, OldRows, RaftHost } from '../host.ts';
-import { RepeatedProblem, retried } from '../repeated-problem.ts';
 import type { RequestPause } from '../request-pause.ts';
+import { retried } from '../retried.ts';
 import { currentRows, freezing } from './frozen-rows.ts';
 import { type Gate, gateOf } from './gate.ts';
 import { Preparation } from './preparation.ts';
@@ -134,11 +135,7 @@ export class Upgrade implements ClusterStorage {
 
   /** Resolves when `node` runs over the replica. */
   async run(node: ClusterNode): Promise<void> {
-    const waiting = new RepeatedProblem(
-      this.#deps.env,
-      'info',
-      'the conversion of the Raft storage is waiting',
-    );
+    const waiting = new FailureLog(this.#deps.env.clock, this.#deps.env.log.named('raft'));
     await Promise.all([
       this.#repeat(GATE_MS, () => this.#review(node, waiting)),
       this.#repeat(FOLLOW_MS, async () =>
@@ -161,17 +158,19 @@ export class Upgrade implements ClusterStorage {
   /** Until the rows are frozen. The node reports a missing quorum elsewhere. */
   async #repeat(ms: number, work: () => Promise<void>): Promise<void> {
     const { env } = this.#deps;
-    const problem = new RepeatedProblem(env, 'debug', 'a step of the conversion failed; retrying');
+    const problem = new FailureLog(env.clock, env.log.named('raft'));
     while (this.#replica === undefined) {
       await orAborted(
-        work().catch((error: unknown) => problem.note(error)),
+        work().catch((error: unknown) =>
+          problem.failed('debug', 'a step of the conversion failed; retrying', error),
+        ),
         this.#signal,
       );
       if (this.#replica === undefined) await env.timers.sleep(ms, this.#signal);
     }
   }
 
-  async #review(node: ClusterNode, waiting: RepeatedProblem): Promise<void> {
+  async #review(node: ClusterNode, waiting: FailureLog): Promise<void> {
     const { env, member } = this.#deps;
     const gate = gateOf(await member.cluster.servers(), await member.leaser.members(), member.multiplier);
     const now = env.clock.monotonic();
@@ -181,7 +180,11 @@ export class Upgrade implements ClusterStorage {
     if (gate.kind !== 'open') {
       const isLate = now - this.#gateSince >= PATIENCE_MS * member.multiplier;
       // Without the row counts, which would make each reason a new one.
-      waiting.note(gate.reason.replaceAll(/ \(\d+ rows so far\)/g, ''), isLate ? 'warn' : 'info');
+      waiting.failed(
+        isLate ? 'warn' : 'info',
+        'the conversion of the Raft storage is waiting',
+        gate.reason.replaceAll(/ \(\d+ rows so far\)/g, ''),
+      );
       if (gate.kind !== 'majority' || !isLate) return;
     }
     if (this.#preparation.report.state !== 'ready' || now < this.#freezeAt) return;

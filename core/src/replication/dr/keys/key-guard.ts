@@ -8,6 +8,7 @@
  */
 
 import type { Env } from '../../../base/env.ts';
+import { Wakeup } from '../../../base/wakeup.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import {
   type BarrierControl,
@@ -24,7 +25,6 @@ import { readRole } from '../role-store.ts';
 import type { PrimaryRow, RoleRow } from '../rows.ts';
 import { holding } from '../safety/quorum.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
-import { Waiters } from '../safety/waiters.ts';
 import { type Demand, PATIENCE_MS, Uncovered, type WriteGuard } from '../safety/write-guard.ts';
 import { keyMaterialAt, mayBeKeyMaterial, type StoredKey } from './material.ts';
 import {
@@ -74,7 +74,7 @@ export type KeyGuardDeps = {
 
 export class KeyGuard {
   readonly #deps: KeyGuardDeps;
-  readonly #waiters: Waiters;
+  readonly #waiters: Wakeup;
   readonly #open = new Map<string, Unconfirmed>();
   /** Confirmed, while their notes are still stored. */
   readonly #spent = new Set<string>();
@@ -83,7 +83,7 @@ export class KeyGuard {
 
   constructor(deps: KeyGuardDeps) {
     this.#deps = deps;
-    this.#waiters = new Waiters(deps.env.timers);
+    this.#waiters = new Wakeup(deps.env.timers);
     deps.barrier.watchCommits((tx, writes, opensEpoch) => {
       if (!opensEpoch && deps.row().mode !== 'primary') return undefined;
       const keys: string[] = [];

@@ -8,9 +8,9 @@
  */
 
 import { assert } from '../../../base/assert.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { isStrict } from '../../skeleton/own-seal.ts';
 import { StartupCheck } from '../../skeleton/startup-check.ts';
@@ -74,8 +74,10 @@ export class DrPrimaryRole {
     if (deps.otherAddresses !== undefined) {
       // A store that hangs must not hold up the end of this role. After a failure the next tick tries again.
       const ignore = () => undefined;
-      const run = async () => void publishOutOfService(guard, store).catch(ignore);
-      repeat(this.#scope, deps.env.timers, HEARTBEAT_MS, { run, failed: ignore });
+      const jobs = new Jobs(deps.env, 'replication', this.#scope);
+      const run = async () =>
+        void jobs.track('publish the service state', () => publishOutOfService(guard, store)).catch(ignore);
+      jobs.every(HEARTBEAT_MS, { name: 'schedule the service state', run, failure: ignore });
     }
     await keys.begin();
     await guard.recount();

@@ -10,6 +10,7 @@
 
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { Wakeup } from '../../../base/wakeup.ts';
 import { durabilityText, synchronousMounts } from '../../../model/mounts/durability.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
@@ -23,7 +24,6 @@ import type { LeaseWitness } from './lease-witness.ts';
 import { following, grants, holding, type LeaseGrant } from './quorum.ts';
 import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
 import { SAFETY_TEXT } from './texts.ts';
-import { Waiters } from './waiters.ts';
 
 /** Writes wait through the beginning of a shortage, which a secondary that only dials again does not outlast. */
 export const PATIENCE_MS = 2000;
@@ -67,7 +67,7 @@ export type WriteGuardDeps = {
 export class WriteGuard {
   readonly settings: SafetySettings;
   readonly #deps: WriteGuardDeps;
-  readonly #waiters: Waiters;
+  readonly #waiters: Wakeup;
   /** Monotonic time at which a write first met the present shortage, by the durability that it wanted. */
   readonly #shortSince = new Map<number, number>();
   /** Cluster IDs; undefined before the first count. */
@@ -84,7 +84,7 @@ export class WriteGuard {
 
   constructor(deps: WriteGuardDeps) {
     this.#deps = deps;
-    this.#waiters = new Waiters(deps.env.timers);
+    this.#waiters = new Wakeup(deps.env.timers);
     this.settings = deps.settings;
   }
 

@@ -6,9 +6,9 @@
  *   R10  The ledger is frozen before the follower starts, so a secondary appends no WAL entry of its own.
  */
 
+import { Jobs } from '../../../base/jobs.ts';
 import { IDLE_SAVE_MS, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { withRenewalOf } from '../../link/primary-link.ts';
@@ -68,12 +68,13 @@ export class DrSecondaryRole {
       },
       this.#logs('error', 'stopped asking whether another secondary was promoted'),
     );
-    repeat(this.#scope, timers, CONTACT_SAVE_MS, {
+    new Jobs(deps.env, 'replication', this.#scope).every(CONTACT_SAVE_MS, {
+      name: 'save the progress of replication',
       run: async () => {
         if (isSaveDue(this.view(), this.#saved, deps.barrier.ledger.member === undefined ? 0 : IDLE_SAVE_MS))
           await this.saveContact();
       },
-      failed: this.#logs('error', 'could not save the progress of replication; retrying'),
+      failure: ['error', 'could not save the progress of replication; retrying'],
     });
   }
 

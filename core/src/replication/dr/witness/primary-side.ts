@@ -5,7 +5,7 @@
 
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
-import { repeat } from '../../../base/repeat.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
 import { LOCAL_CAUSES } from '../../../model/ha/fitness.ts';
 import { versionOf } from '../../link/program.ts';
@@ -33,6 +33,8 @@ export type Asked = {
   /** Called at the secondary's grant, with whether it has stored what `permit` says. */
   readonly answered?: (isStored: boolean) => void;
 };
+
+const RENEWAL_FAILED = 'could not renew the lease at the witness; retrying';
 
 export class PrimarySide implements LeaseWitness {
   readonly renewer: Renewer;
@@ -111,10 +113,11 @@ export class PrimarySide implements LeaseWitness {
       const stored = await orAborted(this.#commits.storedBacklog(), signal);
       if (stored !== undefined) this.#currentBacklog().inherit(stored);
     }, this.#failed);
-    const everyTick = (run: (signal: Signal) => Promise<void>) =>
-      repeat(this.#scope, deps.env.timers, TICK_MS, { run, failed: this.#failed });
-    everyTick(async () => this.#tick());
-    everyTick(async (signal) => {
+    const jobs = new Jobs(deps.env, 'replication', this.#scope);
+    const everyTick = (name: string, run: (signal: Signal) => Promise<void>) =>
+      jobs.every(TICK_MS, { name, run, failure: ['warn', RENEWAL_FAILED] });
+    everyTick('review the witness lease', async () => this.#tick());
+    everyTick('check that commits succeed', async (signal) => {
       if (!this.#checksCommits()) return;
       await this.#commits.runIfDue(signal, this.#currentBacklog().summary());
       if (this.#commits.isStalled()) return;
@@ -473,7 +476,5 @@ export class PrimarySide implements LeaseWitness {
   }
 
   readonly #failed = (error: unknown): void =>
-    this.#parts.log.write('warn', 'could not renew the lease at the witness; retrying', {
-      error: String(error),
-    });
+    this.#parts.log.write('warn', RENEWAL_FAILED, { error: String(error) });
 }

@@ -9,9 +9,9 @@
  */
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { sameJson } from '../../../base/json.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { reasonOf } from '../../skeleton/words.ts';
@@ -84,12 +84,13 @@ export class SecondarySide {
 
   /** Idempotent. */
   start(): void {
-    const { deps, log, store } = this.#parts;
+    const { deps, store } = this.#parts;
     if (this.#isRunning || failoverIn(store.row()) === undefined) return;
     this.#isRunning = true;
-    repeat(this.#scope, deps.env.timers, TICK_MS, {
+    new Jobs(deps.env, 'replication', this.#scope).every(TICK_MS, {
+      name: 'check the witness',
       run: async () => (this.#isPollDue() ? this.#poll() : undefined),
-      failed: (error) => log.write('warn', 'could not check the witness; retrying', { error: String(error) }),
+      failure: ['warn', 'could not check the witness; retrying'],
     });
   }
 

@@ -5,6 +5,7 @@
 
 import type { Check, CheckName } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -16,7 +17,6 @@ import { reasonOf } from '../../skeleton/words.ts';
 import { selfOf } from '../facts/peers.ts';
 import { preventsServing } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
-import { Tasks } from '../tasks.ts';
 import { follows } from '../workflows/steps.ts';
 import { prepareAgreement } from '../workflows/switchover.ts';
 import { readRecords } from './records.ts';
@@ -44,34 +44,37 @@ type Knowledge = {
 export class Candidate {
   readonly #dr: Dr;
   readonly #readiness: ReadinessChecker;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   #known: Knowledge = {};
 
   constructor(dr: Dr, readiness: ReadinessChecker) {
     this.#dr = dr;
     this.#readiness = readiness;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'test the audit devices for an automatic failover',
       failure: ['debug', 'could not test the audit devices for an automatic failover'],
       run: (signal) => orAborted(this.#testAudit(this.#known), signal),
     });
     // A call to a lost primary hangs, which must not delay the checks.
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'check the readiness for an automatic failover',
       failure: ['debug', 'could not check the readiness for an automatic failover'],
       run: (signal) => orAborted(this.#check(this.#known), signal),
     });
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'prepare an automatic failover with the primary',
       failure: ['debug', 'could not prepare an automatic failover with the primary'],
       run: (signal) => this.#callPrimary(this.#known, signal),
     });
   }
 
   stop(): Promise<void> {
-    return this.#tasks.stop();
+    return this.#jobs.stop();
   }
 
   roleStarting(): void {

@@ -5,6 +5,7 @@
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { SettingsChange } from '../../dr/witness/settings.ts';
@@ -15,7 +16,6 @@ import { otherOf } from '../facts/peers.ts';
 import { snapshotOf } from '../facts/snapshot.ts';
 import { nameOf } from '../facts/words.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
-import { Tasks } from '../tasks.ts';
 import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
 import { Candidate } from './candidate.ts';
 import { addObservations, readRecords } from './records.ts';
@@ -25,27 +25,27 @@ import { statusOf } from './status.ts';
 export class FailoverDriver {
   readonly #dr: Dr;
   readonly #run: RunWorkflow;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   readonly #candidate: Candidate;
   readonly #rejoiner: Rejoiner;
 
   constructor(dr: Dr, readiness: ReadinessChecker, peers: PeerRegistry, run: RunWorkflow) {
     this.#dr = dr;
     this.#run = run;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
     this.#candidate = new Candidate(dr, readiness);
     this.#rejoiner = new Rejoiner(dr, peers, run);
   }
 
   start(sealed: Signal): void {
     if (this.#dr.deps.witness !== undefined)
-      for (const part of [this.#tasks, this.#candidate]) part.start(sealed);
+      for (const part of [this.#jobs, this.#candidate]) part.start(sealed);
     // Only the pair needs a witness.
     this.#rejoiner.start(sealed);
   }
 
   async stop(): Promise<void> {
-    for (const part of [this.#tasks, this.#candidate, this.#rejoiner]) await part.stop();
+    for (const part of [this.#jobs, this.#candidate, this.#rejoiner]) await part.stop();
   }
 
   roleStarting(): void {
@@ -94,7 +94,8 @@ export class FailoverDriver {
       would_fail_over: obstacle === undefined,
       summary: `${nameOf(snapshot.self)} lost contact with ${nameOf(otherOf(snapshot))} at ${utc(lastGrant)}, and ${outcome}.`,
     };
-    this.#tasks.once({
+    this.#jobs.once({
+      name: 'store an observation',
       failure: ['error', `could not store an observation: ${observation.summary}`],
       run: () => addObservations(this.#dr, [observation]),
     });

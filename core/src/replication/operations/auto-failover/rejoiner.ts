@@ -9,7 +9,9 @@
  */
 
 import type { RejoinStatus } from '@holdfast/api/auto-failover';
+import { Backoff } from '../../../base/backoff.ts';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
@@ -25,7 +27,6 @@ import { reasonOf } from '../../skeleton/words.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { nameOf } from '../facts/words.ts';
-import { Tasks } from '../tasks.ts';
 import { addressesToTry } from '../workflows/join.ts';
 import { readRuns, resumableRun } from '../workflows/journal.ts';
 import { automaticRequest, type RunWorkflow } from '../workflows/request.ts';
@@ -46,9 +47,9 @@ export class Rejoiner {
   readonly #dr: Dr;
   readonly #peers: PeerRegistry;
   readonly #run: RunWorkflow;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   #status = RUNNING;
-  #backoffMs = 0;
+  readonly #backoff = new Backoff(HEARTBEAT_MS / 2, RECONNECT_REFUSED_MS);
   /** False once the journal is known to hold no unfinished rejoin. */
   #mayResume = true;
   /** When to deliver the revocations of this cluster, monotonic. Each role has its own, which a late response cannot change. */
@@ -58,13 +59,14 @@ export class Rejoiner {
     this.#dr = dr;
     this.#peers = peers;
     this.#run = run;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
     this.#mayResume = true;
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'finish the rejoin',
       failure: ['debug', 'could not finish the rejoin; retrying'],
       // A seal waits for this task while it holds the command lock, for which a workflow may be waiting.
       run: (signal) => orAborted(this.#advance(signal), signal),
@@ -72,12 +74,12 @@ export class Rejoiner {
   }
 
   stop(): Promise<void> {
-    return this.#tasks.stop();
+    return this.#jobs.stop();
   }
 
   roleStarting(): void {
     this.#status = RUNNING;
-    this.#backoffMs = 0;
+    this.#backoff.reset();
     this.#delivery = { dueAt: Number.NEGATIVE_INFINITY };
   }
 
@@ -95,8 +97,7 @@ export class Rejoiner {
     const status = await this.#attempt(signal).catch((error: unknown) => this.#failed(error));
     if (!this.#isReplaced()) return;
     this.#publish(status);
-    this.#backoffMs = Math.min(2 * this.#backoffMs || HEARTBEAT_MS / 2, RECONNECT_REFUSED_MS);
-    await this.#dr.deps.env.timers.sleep(this.#backoffMs, signal);
+    await this.#dr.deps.env.timers.sleep(this.#backoff.next(), signal);
   }
 
   async #attempt(signal: Signal): Promise<RejoinStatus> {

@@ -5,34 +5,35 @@
  */
 
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PROMOTION_KEY, type Promotion, type RoleRow } from '../../dr/rows.ts';
-import { Tasks } from '../tasks.ts';
 
 const RECORD_INTERVAL_MS = 5000;
 
 export class FormerPrimaryTracker {
   readonly #dr: DrContext;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
 
   constructor(dr: DrContext) {
     this.#dr = dr;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(RECORD_INTERVAL_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(RECORD_INTERVAL_MS, {
+      name: 'store the number of stranded WAL entries',
       failure: ['error', 'could not store the number of stranded WAL entries; retrying'],
       run: async () => this.#dr.state.row().mode === 'primary' && recordStrandedCount(this.#dr),
     });
   }
 
   stop(): Promise<void> {
-    return this.#tasks.stop();
+    return this.#jobs.stop();
   }
 }
 

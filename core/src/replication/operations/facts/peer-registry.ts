@@ -5,13 +5,13 @@
 
 import { text, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { PEERS_KEY } from '../../../storage/barrier/barrier.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
 import { servingOf } from '../../dr/facts/serving.ts';
 import { askOver } from '../../dr/peer-rpc.ts';
 import type { Peer } from '../../dr/rows.ts';
-import { Tasks } from '../tasks.ts';
 import { peerOf, primaryIn, selfOf } from './peers.ts';
 import { type Snapshot, type SnapshotSource, snapshotOf } from './snapshot.ts';
 
@@ -22,7 +22,7 @@ const PEERS_MAX = 16;
 
 export class PeerRegistry {
   readonly #dr: SnapshotSource;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   #list: PeerList | undefined;
   /** The JSON in storage; 'saving' while a write is in flight, so that a slow disk queues no more. */
   #stored: { readonly json: string | undefined } | 'saving' = { json: undefined };
@@ -31,21 +31,22 @@ export class PeerRegistry {
 
   constructor(dr: SnapshotSource) {
     this.#dr = dr;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   async start(sealed: Signal): Promise<void> {
     this.#list = await storedPeerList(this.#dr.deps.barrier.ledger);
     this.#stored = { json: JSON.stringify(this.#list) };
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'refresh the list of peers',
       failure: ['debug', 'could not refresh the list of peers'],
       run: async () => this.refresh(),
     });
   }
 
   stop(): Promise<void> {
-    return this.#tasks.stop();
+    return this.#jobs.stop();
   }
 
   known(): readonly Peer[] {
@@ -60,7 +61,8 @@ export class PeerRegistry {
   /** Remembers the peers that the role knows now. Storing them and asking the primary happen in the background. */
   refresh(): void {
     if (this.#dr.state.role() === 'bootstrapping') return;
-    this.#tasks.once({
+    this.#jobs.once({
+      name: 'store the list of peers',
       failure: ['debug', 'could not store the list of peers'],
       run: async (signal) => {
         this.#list = this.#merged();

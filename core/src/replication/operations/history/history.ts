@@ -4,11 +4,11 @@
  */
 
 import type { Env, Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { Tasks } from '../tasks.ts';
 import {
   type Change,
   type ClusterEvent,
@@ -71,7 +71,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
   readonly #env: Env;
   readonly #store: Store;
   readonly #observed: Observed<Observation>;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   readonly #watchers = new Set<(notice: Notice) => void>();
   #unsavedEvents: readonly ClusterEvent[] = [];
   #unsavedPoints: readonly LagPoint[] = [];
@@ -82,25 +82,27 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     this.#env = env;
     this.#store = store;
     this.#observed = observed;
-    this.#tasks = new Tasks(env);
+    this.#jobs = new Jobs(env, 'replication');
   }
 
   start(sealed: Signal): void {
     this.#lastSample = this.#observed.observe(undefined);
     for (const change of this.#observed.atStart?.(this.#lastSample) ?? []) this.#add(...change);
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'sample the replication state',
       failure: ['error', 'could not sample the replication state; retrying'],
       run: async () => this.sample(),
     });
-    this.#tasks.every(SAVE_INTERVAL_MS, {
+    this.#jobs.every(SAVE_INTERVAL_MS, {
+      name: 'store the replication history',
       failure: ['error', 'could not store the replication history; retrying'],
       run: async () => this.#isSaveDue() && this.#save(),
     });
   }
 
   async stop(): Promise<void> {
-    await this.#tasks.stop();
+    await this.#jobs.stop();
     // The node may be stopping because it has lost its storage.
     await this.#save().catch(() => undefined);
     this.#lastSample = undefined;

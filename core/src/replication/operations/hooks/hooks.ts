@@ -6,11 +6,11 @@
 import type { HookEvent, HooksStatus, HooksTest, PublicAddressCheck } from '@holdfast/api/hooks';
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { Performance } from '../../performance/performance.ts';
-import { Tasks } from '../tasks.ts';
 import type { HookEdge } from './edge.ts';
 import { type Entry, HookJournal, isOpen } from './journal.ts';
 import { checkPublicAddress } from './public-address.ts';
@@ -29,7 +29,7 @@ export class Hooks {
   readonly #dr: Dr;
   readonly #performance: Performance;
   readonly #edge: HookEdge;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   #isActive = false;
   /** Present while this node is active, from its first hook on. */
   #journal: HookJournal | undefined;
@@ -41,6 +41,7 @@ export class Hooks {
   #isTesting = false;
 
   readonly #record = {
+    name: 'journal a role change for the hooks',
     failure: ['error', 'could not journal a role change for the hooks; retrying'],
     run: async () => {
       await this.#journal?.record();
@@ -52,18 +53,18 @@ export class Hooks {
     this.#dr = dr;
     this.#performance = performance;
     this.#edge = edge;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   async start(sealed: Signal): Promise<void> {
-    this.#tasks.start(sealed);
+    this.#jobs.start(sealed);
     this.#isActive = true;
     if (this.#needsJournal()) await this.#openJournal();
   }
 
   async stop(): Promise<void> {
     const journal = this.#journal;
-    const stopped = this.#tasks.stop();
+    const stopped = this.#jobs.stop();
     journal?.changes.wake();
     this.#isActive = false;
     this.#journal = undefined;
@@ -74,7 +75,7 @@ export class Hooks {
 
   /** Adopts the edge's present hooks. The journal knows a hook by its name, so open deliveries continue with its new settings. */
   reload(): void {
-    if (this.#needsJournal()) this.#tasks.once({ ...this.#record, run: () => this.#openJournal() });
+    if (this.#needsJournal()) this.#jobs.once({ ...this.#record, run: () => this.#openJournal() });
     if (this.#senders === undefined) return;
     this.#startSenders();
     this.#journal?.changes.wake();
@@ -85,7 +86,7 @@ export class Hooks {
   /** Wraps the commit of each role change. Its event is journalled in the background. */
   aroundRoleChange<T>(change: () => Promise<T>): Promise<T> {
     if (this.#journal !== undefined)
-      return this.#journal.duringRoleChange(change).finally(() => this.#tasks.once(this.#record));
+      return this.#journal.duringRoleChange(change).finally(() => this.#jobs.once(this.#record));
     const changed = change();
     const ended = () => {
       this.#unjournalled -= 1;
@@ -178,7 +179,7 @@ export class Hooks {
     const eventOf = (entry: Entry) => this.#eventOf(entry);
     const parts = { dr: this.#dr, performance: this.#performance, edge, journal, inherited, eventOf };
     this.#senders = { parts, names: new Set() };
-    this.#tasks.every(RECORD_INTERVAL_MS, this.#record);
+    this.#jobs.every(RECORD_INTERVAL_MS, this.#record);
     this.#startSenders();
   }
 
@@ -190,7 +191,11 @@ export class Hooks {
       if (names.has(name)) continue;
       names.add(name);
       const sender = new HookSender(name, parts);
-      this.#tasks.once({ failure: ['error', 'a hook has stopped'], run: (signal) => sender.run(signal) });
+      this.#jobs.once({
+        name: 'deliver events to hooks',
+        failure: ['error', 'a hook has stopped'],
+        run: (signal) => sender.run(signal),
+      });
     }
     for (const { hook, event } of deliveriesOf(parts.journal.entries()).filter(isOpen)) {
       if (!configured.has(hook))

@@ -11,10 +11,10 @@
 import type { HookDelivery, HookEventType } from '@holdfast/api/hooks';
 import { uuid } from '../../../base/ids.ts';
 import { Mutex } from '../../../base/mutex.ts';
+import { Wakeup } from '../../../base/wakeup.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { epochsWithRestore } from '../../dr/restores.ts';
-import { Waiters } from '../../dr/safety/waiters.ts';
 import type { ReplicationKind } from '../../skeleton/kind.ts';
 import type { HookEdge } from './edge.ts';
 import { type EpochOrigin, epochOrigin } from './epoch-origin.ts';
@@ -43,7 +43,7 @@ type Row = { readonly roles: Roles; readonly entries: readonly Entry[] };
 
 export class HookJournal {
   /** Woken by each commit. */
-  readonly changes: Waiters;
+  readonly changes: Wakeup;
   readonly #dr: DrContext;
   readonly #edge: HookEdge;
   readonly #mutex = new Mutex();
@@ -55,7 +55,7 @@ export class HookJournal {
 
   /** One for each time that a node becomes active. */
   constructor(dr: DrContext, edge: HookEdge) {
-    this.changes = new Waiters(dr.deps.env.timers);
+    this.changes = new Wakeup(dr.deps.env.timers);
     this.#dr = dr;
     this.#edge = edge;
   }

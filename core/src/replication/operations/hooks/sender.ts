@@ -5,6 +5,7 @@
  * begins none for its old role.
  */
 import type { HookEvent } from '@holdfast/api/hooks';
+import { backoffMs } from '@holdfast/api/retry';
 import type { Signal } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -104,7 +105,7 @@ export class HookSender {
     const state = error === null ? 'delivered' : attempts < ATTEMPTS_MAX ? 'retrying' : 'failed';
     await this.#update(entry, (stored) => ({ ...stored, state, error }));
     this.#report(due, state, outcome);
-    await journal.changes.until(isOutdated, Math.min(BACKOFF_MS_MIN * 2 ** (attempts - 1), BACKOFF_MS_MAX));
+    await journal.changes.until(isOutdated, backoffMs(attempts - 1, BACKOFF_MS_MIN, BACKOFF_MS_MAX));
   }
 
   async #awaitClaim({ entry, delivery }: Due, isOver: () => boolean): Promise<void> {

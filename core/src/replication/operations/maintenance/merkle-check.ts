@@ -1,5 +1,6 @@
 /** `merkle-check`: compares all data with the Merkle index, has what differs repaired, and stores the result. */
 
+import { backoffMs } from '@holdfast/api/retry';
 import { Mutex } from '../../../base/mutex.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -18,8 +19,8 @@ const ROUNDS_MAX = 8;
 /** The pause before all sources are tried again doubles from the first to the second. */
 const SEARCH_PAUSE_MS_MIN = 30_000;
 const SEARCH_PAUSE_MS_MAX = 3_600_000;
-/** The other Raft nodes scrub at half speed. They get this long, and this many times what this node's check took. */
-const MEMBERS_WAIT = { ms: 15_000, factor: 3 } as const;
+/** The other Raft nodes throttle their scrubs. They get this long, and this many times what this node's check took. */
+const MEMBERS_WAIT = { ms: 15_000, factor: 6 } as const;
 const NAMED_ENTRIES_MAX = 100;
 
 export class MerkleChecker {
@@ -28,7 +29,7 @@ export class MerkleChecker {
   readonly #turn = new Mutex();
   /** The last result that this node stored. */
   #wasCorrupted = false;
-  #lastSearch = { monotonic: 0, pauseMs: SEARCH_PAUSE_MS_MIN };
+  #lastSearch = { monotonic: 0, retries: 0 };
 
   constructor(dr: Dr, healer: Healer) {
     this.#dr = dr;
@@ -86,9 +87,10 @@ export class MerkleChecker {
     const { ledger } = this.#dr.deps.barrier;
     if (!this.#wasCorrupted) return;
     const monotonic = this.#dr.deps.env.clock.monotonic();
-    const { pauseMs } = this.#lastSearch;
-    const isDue = monotonic - this.#lastSearch.monotonic >= pauseMs;
-    if (isDue) this.#lastSearch = { monotonic, pauseMs: Math.min(2 * pauseMs, SEARCH_PAUSE_MS_MAX) };
+    const { retries } = this.#lastSearch;
+    const isDue =
+      monotonic - this.#lastSearch.monotonic >= backoffMs(retries, SEARCH_PAUSE_MS_MIN, SEARCH_PAUSE_MS_MAX);
+    if (isDue) this.#lastSearch = { monotonic, retries: retries + 1 };
     await this.#turn.run(() => (isDue ? this.#healer.fromAnywhere() : this.#healer.fromPeers()));
     if (!ledger.integrity.isDamaged && !ledger.repairing()) await this.repair();
   }
@@ -125,7 +127,7 @@ export class MerkleChecker {
       }
       if (round === ROUNDS_MAX || (await this.#healer.fromAnywhere()) === 0) break;
     }
-    this.#lastSearch = { monotonic: deps.env.clock.monotonic(), pauseMs: SEARCH_PAUSE_MS_MIN };
+    this.#lastSearch = { monotonic: deps.env.clock.monotonic(), retries: 0 };
     if (integrity.isDamaged)
       log.write('error', 'found no intact copy of the damaged data; retrying', { entries: integrity.count });
   }

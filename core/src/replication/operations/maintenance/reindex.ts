@@ -2,20 +2,20 @@
 
 import type { ReindexStatus } from '@holdfast/api/dr-status';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
+import { Wakeup } from '../../../base/wakeup.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { noteAdoption } from '../../dr/adopted-damage.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { mustAllow } from '../../dr/role.ts';
-import { Waiters } from '../../dr/safety/waiters.ts';
 import { keyringOf } from '../../dr/stranded/own-writes.ts';
 import { TEXT } from '../../dr/texts.ts';
 import type { Performance } from '../../performance/performance.ts';
 import { accepted } from '../../skeleton/commands.ts';
 import { WARNING } from '../../skeleton/texts.ts';
-import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 
 /** `isDamaged` is undefined until the data is checked and repaired. */
@@ -30,9 +30,9 @@ const STAGE = { building: 2, done: 0 } as const;
 export class Reindexer {
   readonly #dr: Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>;
   readonly #performance: Pick<Performance, 'reindexed'>;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   readonly #merkle: MerkleChecker;
-  readonly #waiters: Waiters;
+  readonly #waiters: Wakeup;
   #refusal: string | undefined;
   #running: Progress | undefined;
   /** Unix seconds of the last success; 0 for never. */
@@ -44,18 +44,18 @@ export class Reindexer {
     merkle: MerkleChecker,
   ) {
     this.#merkle = merkle;
-    this.#waiters = new Waiters(dr.deps.env.timers);
+    this.#waiters = new Wakeup(dr.deps.env.timers);
     this.#dr = dr;
     this.#performance = performance;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
+    this.#jobs.start(sealed);
   }
 
   stop(): Promise<void> {
-    return this.#tasks.stop();
+    return this.#jobs.stop();
   }
 
   /** Starts a reindex unless one is running. */
@@ -64,7 +64,8 @@ export class Reindexer {
     const hasStarted = await this.#dr.roles.command(async () => {
       mustAllow(this.#dr.state.role(), 'reindex');
       if (this.#running !== undefined) return false;
-      this.#tasks.once({
+      this.#jobs.once({
+        name: 'reindex',
         failure: ['error', 'reindex failed'],
         run: (signal) => this.#run(progress, force, signal),
       });

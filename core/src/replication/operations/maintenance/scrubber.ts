@@ -1,10 +1,8 @@
-/**
- * The scrub: checks all data against the Merkle index in the background, on the active node and in every role. Damage that it
- * or anybody else finds starts a Merkle check, and repairs are retried for as long as damage remains.
- */
-import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
+import { FailureLog } from '../../../base/failure-log.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { orAborted } from '../../../base/scope.ts';
+import { Wakeup } from '../../../base/wakeup.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
 import {
   FIRST_SCRUB_MS,
@@ -17,8 +15,6 @@ import type { CheckStep } from '../../../storage/ledger/ledger.ts';
 import { adoptedAt } from '../../dr/adopted-damage.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lastCheck } from '../../dr/facts/last-check.ts';
-import { Waiters } from '../../dr/safety/waiters.ts';
-import { Tasks } from '../tasks.ts';
 import type { MerkleChecker } from './merkle-check.ts';
 
 const RETRY_MS = 10_000;
@@ -27,8 +23,8 @@ const GAUGE_MS = 5000;
 export class Scrubber {
   readonly #dr: Dr;
   readonly #merkle: MerkleChecker;
-  readonly #tasks: Tasks;
-  readonly #waiters: Waiters;
+  readonly #jobs: Jobs;
+  readonly #waiters: Wakeup;
   /** Monotonic ms: when a scrub last ended or this node became active, when the next is due, and when a result was stored. */
   #endedAt = 0;
   #dueAt = 0;
@@ -37,8 +33,8 @@ export class Scrubber {
   constructor(dr: Dr, merkle: MerkleChecker) {
     this.#dr = dr;
     this.#merkle = merkle;
-    this.#tasks = new Tasks(dr.deps.env);
-    this.#waiters = new Waiters(dr.deps.env.timers);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
+    this.#waiters = new Wakeup(dr.deps.env.timers);
   }
 
   /** Damage that was known before counts until a check says otherwise. */
@@ -56,9 +52,14 @@ export class Scrubber {
     integrity.onChange = () => this.wake();
     env.metrics.increment('vault.storage.repaired_entries', 0);
     this.#publish();
-    this.#tasks.start(sealed);
-    this.#tasks.once({ failure: ['error', 'the scrub has stopped'], run: (signal) => this.#run(signal) });
-    this.#tasks.every(GAUGE_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.once({
+      name: 'watch for damaged data',
+      failure: ['error', 'the scrub has stopped'],
+      run: (signal) => this.#run(signal),
+    });
+    this.#jobs.every(GAUGE_MS, {
+      name: 'update the scrub metrics',
       failure: ['error', 'could not update the scrub metrics'],
       run: async () => this.#publish(),
     });
@@ -67,7 +68,7 @@ export class Scrubber {
   async stop(): Promise<void> {
     const { env, barrier } = this.#dr.deps;
     barrier.ledger.integrity.onChange = undefined;
-    await this.#tasks.stop();
+    await this.#jobs.stop();
     env.metrics.gauge('vault.storage.damaged', -1);
     env.metrics.gauge('vault.storage.scrub_age_seconds', -1);
   }
@@ -83,25 +84,22 @@ export class Scrubber {
     signal.addEventListener('abort', () => this.#waiters.wake(), { once: true });
     const isReplacing = () => state.role() === 'bootstrapping';
     const isUrgent = () => !isReplacing() && (integrity.isNew || this.#isAwaited());
-    for (let failure = ''; ; ) {
+    // A restore or an outage of the storage ends a scan once.
+    const failures = new FailureLog(deps.env.clock, log, RETRY_MS + 2 * SLEEP_MS_MAX);
+    for (;;) {
       await this.#waiters.until(() => signal.aborted || isUrgent(), RETRY_MS);
       if (signal.aborted) return;
       try {
         // A repair waits for the command lock, which sealing holds while it waits for this task.
         if (!isReplacing()) await orAborted(this.#work(signal), signal);
-        failure = '';
+        failures.succeeded();
         // Damage that is reported again and again must not keep the node busy.
         if (integrity.isNew) await deps.env.timers.sleep(SLEEP_MS_MAX, signal);
       } catch (error) {
         if (signal.aborted) return;
-        // A restore or an outage of the storage ends a scan once.
-        log.write(
-          failure === messageOf(error) ? 'warn' : 'debug',
-          'could not check the stored data; retrying',
-          { error: messageOf(error) },
-        );
-        await deps.env.timers.sleep(failure === '' ? SLEEP_MS_MAX : RETRY_MS, signal);
-        failure = messageOf(error);
+        const pauseMs = failures.reason === undefined ? SLEEP_MS_MAX : RETRY_MS;
+        failures.failed('warn', 'could not check the stored data; retrying', error);
+        await deps.env.timers.sleep(pauseMs, signal);
       }
     }
   }
@@ -118,8 +116,8 @@ export class Scrubber {
     const { env, barrier } = this.#dr.deps;
     const { integrity } = barrier.ledger;
     const isDue = env.clock.monotonic() >= this.#dueAt && !barrier.ledger.repairing();
-    if (integrity.isNew) await this.#merkle.repair();
-    else if (isDue || this.#isAwaited()) await this.#scrub(signal);
+    if (integrity.isNew) await this.#jobs.track('repair damaged data', () => this.#merkle.repair());
+    else if (isDue || this.#isAwaited()) await this.#jobs.track('scrub', () => this.#scrub(signal));
     else await this.#merkle.retry();
   }
 

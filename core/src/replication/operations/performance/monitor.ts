@@ -4,6 +4,7 @@ import type { ReplicationTopology } from '@holdfast/api/history';
 import type { PerformanceCheckName, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { lackingMounts } from '../../../model/mounts/hidden.ts';
@@ -15,7 +16,6 @@ import { HistoryRecorder } from '../history/history.ts';
 import { readinessAnnouncer } from '../history/readiness-change.ts';
 import { rootKeyChecks } from '../readiness/root-key-check.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
-import { Tasks } from '../tasks.ts';
 import { publishGauges } from './gauges.ts';
 import { changesBetween, DORMANT, type Observation, observe } from './observation.ts';
 import { readinessOf } from './readiness.ts';
@@ -29,14 +29,14 @@ export class PerformanceMonitor {
   readonly #performance: Performance;
   readonly #locator: PrimaryLocator;
   readonly #host: OperationsDeps;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
 
   constructor(performance: Performance, locator: PrimaryLocator, host: OperationsDeps) {
     const { roles } = performance;
     this.#performance = performance;
     this.#locator = locator;
     this.#host = host;
-    this.#tasks = new Tasks(roles.deps.env);
+    this.#jobs = new Jobs(roles.deps.env, 'replication');
     this.history = new HistoryRecorder<Observation>(roles.deps.env, roles.deps.barrier, {
       prefix: 'own/replication/performance/history/',
       observe: (last = DORMANT) => observe(roles, last),
@@ -48,8 +48,9 @@ export class PerformanceMonitor {
     const { roles } = this.#performance;
     const announce = readinessAnnouncer(this.history);
     this.history.start(sealed);
-    this.#tasks.start(sealed);
-    this.#tasks.every(PUBLISH_INTERVAL_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(PUBLISH_INTERVAL_MS, {
+      name: 'update the metrics of performance replication',
       // A role change closes the Merkle indexes that the status reads.
       failure: ['debug', 'could not update the metrics of performance replication; retrying'],
       run: async () => {
@@ -66,7 +67,7 @@ export class PerformanceMonitor {
 
   /** A sealed or standby node knows none of the gauges, and the last values must not pass for current. */
   async stop(): Promise<void> {
-    await this.#tasks.stop();
+    await this.#jobs.stop();
     await this.history.stop();
     publishGauges(this.#performance.roles.deps.env.metrics, { mode: 'disabled' }, undefined);
   }

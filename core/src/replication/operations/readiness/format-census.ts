@@ -4,11 +4,11 @@
  */
 
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { formatOfEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
-import { Tasks } from '../tasks.ts';
 
 export type Census = { readonly complete: boolean; readonly keys: readonly string[] };
 
@@ -34,24 +34,25 @@ const FOUND_KEYS_MAX = 1000;
 
 export class FormatCensus {
   readonly #dr: DrContext;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   #scan: Scan | undefined;
 
   constructor(dr: DrContext) {
     this.#dr = dr;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'schedule the format scan',
       failure: ['debug', 'could not scan for entries in a newer format'],
       run: async () => this.scanIfNeeded(),
     });
   }
 
   stop(): Promise<void> {
-    return this.#tasks.stop();
+    return this.#jobs.stop();
   }
 
   /** A new role may have other data, so the running scan ends. */
@@ -61,7 +62,8 @@ export class FormatCensus {
 
   scanIfNeeded(): void {
     if (this.#scan !== undefined || !this.#isNeeded()) return;
-    this.#tasks.once({
+    this.#jobs.once({
+      name: 'scan for entries in a newer format',
       failure: ['debug', 'could not scan for entries in a newer format'],
       run: (signal) => this.#run(signal),
     });

@@ -5,6 +5,7 @@
 
 import { wipe } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
@@ -17,7 +18,6 @@ import type { Dr } from '../../dr/dr.ts';
 import type { Role } from '../../dr/role.ts';
 import type { RoleRow } from '../../dr/rows.ts';
 import type { HostFacts, OperationsDeps } from '../deps.ts';
-import { Tasks } from '../tasks.ts';
 import { type AuditProbe, lacksGeneralDevice, type ProbeResults } from './host-checks.ts';
 import { COMMIT_MS_MAX } from './readiness.ts';
 
@@ -42,7 +42,7 @@ const TEST_WRITE_KEY = 'own/replication/dr/trial';
 export class HostProbe {
   readonly #dr: Source;
   readonly #host: OperationsDeps;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   #period: Period = { mode: 'disabled' };
   #portHolders = 0;
   /** By the UUID of the device. */
@@ -53,19 +53,20 @@ export class HostProbe {
   constructor(dr: Source, host: OperationsDeps) {
     this.#host = host;
     this.#dr = dr;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'schedule the host probe',
       failure: ['debug', 'could not probe this host'],
       run: async () => this.refreshInBackground(),
     });
   }
 
   async stop(): Promise<void> {
-    await this.#tasks.stop();
+    await this.#jobs.stop();
     this.#period = { mode: 'disabled' };
   }
 
@@ -103,7 +104,8 @@ export class HostProbe {
 
   refreshInBackground(): void {
     if (this.#dr.state.role() === 'disabled') return;
-    this.#tasks.once({
+    this.#jobs.once({
+      name: 'probe this host',
       failure: ['debug', 'could not probe this host'],
       run: (signal) => orAborted(this.refresh(), signal),
     });

@@ -4,6 +4,7 @@
  */
 import type { Check } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
@@ -16,7 +17,6 @@ import { KEY_TEXT } from '../../dr/keys/texts.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { type StrandedRows, setsIn, walEntriesIn } from '../../skeleton/stranded/rows.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
-import { Tasks } from '../tasks.ts';
 import { warn } from './check.ts';
 
 type Rekey = { readonly config: SealConfig; readonly time: number };
@@ -28,18 +28,19 @@ const STOPS_FROM_FORMAT = 3;
 
 export class StrandedRekeySearch {
   readonly #dr: Pick<Dr, 'deps' | 'state' | 'roles'>;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   /** By secondary ID. A search is repeated when the size of the stranded sets changes. */
   readonly #searches = new Map<string, Search>();
 
   constructor(dr: Pick<Dr, 'deps' | 'state' | 'roles'>) {
     this.#dr = dr;
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(HEARTBEAT_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(HEARTBEAT_MS, {
+      name: 'schedule the search for a stranded rekey',
       failure: ['debug', 'could not search for a stranded rekey'],
       run: async () => {
         for (const session of this.#candidates()) this.#search(session);
@@ -48,7 +49,7 @@ export class StrandedRekeySearch {
   }
 
   async stop(): Promise<void> {
-    await this.#tasks.stop();
+    await this.#jobs.stop();
     this.reset();
   }
 
@@ -86,7 +87,8 @@ export class StrandedRekeySearch {
     if (primary === undefined || this.#searches.get(id)?.records === strandedRecords) return;
     const search: Search = { records: strandedRecords };
     this.#searches.set(id, search);
-    this.#tasks.once({
+    this.#jobs.once({
+      name: 'search for a stranded rekey',
       failure: ['debug', 'could not search for a stranded rekey'],
       run: async (signal) => {
         search.rekeys = await orAborted(rekeysIn(primary.strandedRows(id)), signal);

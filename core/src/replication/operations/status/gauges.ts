@@ -2,6 +2,7 @@
 
 import { CHECK_NAMES, type CheckState, type Readiness } from '@holdfast/api/failover';
 import type { Metrics, Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { lagRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
@@ -20,7 +21,6 @@ import type { ClusterHistory } from '../history/history.ts';
 import { type ReadinessSample, readinessAnnouncer } from '../history/readiness-change.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
-import { Tasks } from '../tasks.ts';
 
 type Source = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
 
@@ -28,7 +28,7 @@ export class Gauges {
   readonly #dr: Source;
   readonly #readiness: ReadinessChecker;
   readonly #history: ClusterHistory;
-  readonly #tasks: Tasks;
+  readonly #jobs: Jobs;
   readonly #announce: (sample: ReadinessSample) => void;
   #couldTakeOver = true;
 
@@ -37,12 +37,13 @@ export class Gauges {
     this.#readiness = readiness;
     this.#history = history;
     this.#announce = readinessAnnouncer(history);
-    this.#tasks = new Tasks(dr.deps.env);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
   }
 
   start(sealed: Signal): void {
-    this.#tasks.start(sealed);
-    this.#tasks.every(PUBLISH_INTERVAL_MS, {
+    this.#jobs.start(sealed);
+    this.#jobs.every(PUBLISH_INTERVAL_MS, {
+      name: 'update the replication metrics',
       failure: ['error', 'could not update the replication metrics; retrying'],
       run: () => this.#publishAll(),
     });
@@ -50,7 +51,7 @@ export class Gauges {
 
   /** A sealed or standby node knows none of these values, and the last ones must not pass for current. */
   async stop(): Promise<void> {
-    await this.#tasks.stop();
+    await this.#jobs.stop();
     this.#publish({ ...NOT_A_SECONDARY, ...ofPrimary(undefined), ...ofPromotion(undefined) });
     this.#publish({
       write_lease_held: undefined,

@@ -8,8 +8,8 @@
  *   -    Replication waits for no external system, and goes on when a step fails.
  */
 import { messageOf } from '@holdfast/api/values';
+import { Jobs } from '../../../base/jobs.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { repeat } from '../../../base/repeat.ts';
 import type { Scope } from '../../../base/scope.ts';
 import {
   difference,
@@ -39,6 +39,8 @@ type Step = (tx: Tx, departure: Departure) => Promise<StepResult>;
 const BATCH_MAX = 200;
 const INTERVAL_MS = 1000;
 
+const CLEANUP_FAILED = 'could not clean up after a disabled, moved or filtered mount; retrying';
+
 export class Departures {
   readonly #deps: Pick<PerformanceDeps, 'env' | 'barrier'>;
   readonly #hooks: PerformanceHooks;
@@ -61,9 +63,12 @@ export class Departures {
     const hooks = deps.performanceHooks;
     if (hooks === undefined || !(await deps.barrier.read(isInSet))) return undefined;
     const departures = new Departures(deps, hooks, scope);
-    const failed = (error: unknown) => departures.#report(error);
-    await departures.#revoke().catch(failed);
-    repeat(scope, deps.env.timers, INTERVAL_MS, { run: () => departures.#work(), failed });
+    await departures.#revoke().catch((error: unknown) => departures.#report(error));
+    new Jobs(deps.env, 'replication', scope).every(INTERVAL_MS, {
+      name: 'clean up after removed mounts',
+      failure: ['warn', CLEANUP_FAILED],
+      run: () => departures.#work(),
+    });
     return departures;
   }
 
@@ -159,11 +164,7 @@ export class Departures {
 
   #report(error: unknown): void {
     if (this.#scope.signal.aborted) return;
-    this.#deps.env.log
-      .named('replication')
-      .write('warn', 'could not clean up after a disabled, moved or filtered mount; retrying', {
-        error: messageOf(error),
-      });
+    this.#deps.env.log.named('replication').write('warn', CLEANUP_FAILED, { error: messageOf(error) });
   }
 }
 

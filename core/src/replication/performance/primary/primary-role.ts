@@ -9,8 +9,8 @@
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../../base/assert.ts';
 import type { Log } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { heldMounts } from '../../../model/mounts/mount-set.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
@@ -99,10 +99,23 @@ export class PerformancePrimaryRole {
     await this.server.port.open();
     this.server.issuer.start(this.#scope);
     if (this.row.formerly !== undefined) this.#announce(this.row.formerly, promotion?.formerMemberId);
-    const failed = this.#failed('a task of the performance primary failed; retrying');
-    repeat(this.#scope, env.timers, INDEX_IDLE_MS, { run: async () => this.#source.sweep(), failed });
-    repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#drAddresses.store(), failed });
-    repeat(this.#scope, env.timers, HEARTBEAT_MS, { run: () => this.#recordAbsences(), failed });
+    const jobs = new Jobs(env, 'replication', this.#scope);
+    const failure = ['error', 'a task of the performance primary failed; retrying'] as const;
+    jobs.every(INDEX_IDLE_MS, {
+      name: 'close idle Merkle indexes',
+      failure,
+      run: async () => this.#source.sweep(),
+    });
+    jobs.every(HEARTBEAT_MS, {
+      name: 'store the DR addresses',
+      failure,
+      run: () => this.#drAddresses.store(),
+    });
+    jobs.every(HEARTBEAT_MS, {
+      name: 'record absent secondaries',
+      failure,
+      run: () => this.#recordAbsences(),
+    });
     this.#check.watch();
     await checking.ended;
     if (this.#state === checking) this.#state = { kind: 'serving' };

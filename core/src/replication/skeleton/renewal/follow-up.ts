@@ -1,8 +1,10 @@
 /** Work that follows each root key rotation. It compares stored state with the root key, so any active node continues it. */
 
+import { Backoff } from '../../../base/backoff.ts';
 import type { Signal } from '../../../base/env.ts';
-import { isSealedRefusal } from '../../../base/refusal.ts';
-import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
+import { Jobs } from '../../../base/jobs.ts';
+import type { Scope } from '../../../base/scope.ts';
+import { FOREVER, Wakeup } from '../../../base/wakeup.ts';
 import { rotationOf } from '../../link/rotation.ts';
 import type { SkeletonDeps } from '../deps.ts';
 
@@ -21,33 +23,21 @@ export function followRotations(
   what: string,
   step: Step,
 ): () => void {
-  let woken = Promise.withResolvers<void>();
-  let pauseMs = RETRY_FIRST_MS;
-  let problem: string | undefined;
+  const wakeup = new Wakeup(env.timers);
+  const backoff = new Backoff(RETRY_FIRST_MS, RETRY_MS_MAX);
   const wake = () => {
-    pauseMs = RETRY_FIRST_MS;
-    woken.resolve();
+    backoff.reset();
+    wakeup.wake();
   };
-  const failed = (error: unknown) => {
-    const isNews = problem !== String(error) && !scope.signal.aborted && !isSealedRefusal(error);
-    problem = String(error);
-    env.log
-      .named('replication')
-      .write(isNews ? 'warn' : 'debug', `could not renew ${what}; retrying`, { error: problem });
-    return false;
-  };
-  const attempt = async () => step(rotationOf(barrier), scope.signal);
-  const loop = async (signal: Signal) => {
-    while (!signal.aborted) {
-      woken = Promise.withResolvers();
-      const isDone = await attempt().catch(failed);
-      const pause = createScope(signal);
-      if (!isDone) env.timers.sleep(pauseMs, pause.signal).then(woken.resolve, () => undefined);
-      pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX);
-      await orAborted(woken.promise, signal).finally(() => pause.end());
-    }
-  };
-  const unwatch = barrier.onRootKey(wake);
-  scope.run((signal) => loop(signal).finally(unwatch), failed);
+  if (!scope.signal.aborted) scope.signal.addEventListener('abort', barrier.onRootKey(wake));
+  new Jobs(env, 'replication', scope).loop(
+    {
+      name: `renew ${what}`,
+      failure: ['warn', `could not renew ${what}; retrying`],
+      retryMs: () => backoff.next(),
+      run: async (signal) => ((await step(rotationOf(barrier), signal)) ? FOREVER : backoff.next()),
+    },
+    wakeup,
+  );
   return wake;
 }

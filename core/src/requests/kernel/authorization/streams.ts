@@ -3,9 +3,9 @@
  * what its caller could read when it asked. Event subscriptions have `events/rights.ts`.
  */
 import { assert } from '../../../base/assert.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { deniedByPolicy, invalidToken, Refusal } from '../../../base/refusal.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { createScope } from '../../../base/scope.ts';
 import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
@@ -69,15 +69,14 @@ function confirmedFeed(feed: Feed, { env }: TokenDeps, confirm: () => Promise<vo
       (line) => (env.clock.monotonic() - confirmedAt > UNCHECKED_MS_MAX ? finish() : take(line)),
       finish,
     );
-    repeat(scope, env.timers, CHECK_INTERVAL_MS, {
+    new Jobs(env, undefined, scope).every(CHECK_INTERVAL_MS, {
+      name: 'reauthorize open streams',
       async run() {
         const begun = env.clock.monotonic();
         await confirm();
         confirmedAt = begun;
       },
-      failed(failure) {
-        if (failure instanceof Refusal && failure.status < 500) finish();
-      },
+      failure: (error) => void (error instanceof Refusal && error.status < 500 && finish()),
     });
     return stop;
   };

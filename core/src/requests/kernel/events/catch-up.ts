@@ -7,6 +7,7 @@
  *   -   Each page is authorized in a transaction of its own, just before it is sent.
  */
 import { matchesAny } from '@holdfast/api/glob';
+import { Throttle, TIME_SHARES } from '../../../base/budget.ts';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -32,8 +33,6 @@ type Job = { readonly member: Member; readonly steps: AsyncGenerator<number, voi
 export const CATCH_UP_SECRETS_MAX = 10_000;
 /** For all subscriptions together. */
 export const CATCH_UP_SECRETS_PER_SECOND_MAX = 5000;
-/** A step is followed by a pause of at least this many times its duration. */
-const PAUSE_FACTOR = 3;
 /** For a client that has not read what it was sent. */
 const RETRY_MS = 250;
 
@@ -44,6 +43,7 @@ export class CatchUps {
   readonly #fail: (error: unknown) => void;
   /** By tenant, in the order of their turns. */
   readonly #waiting = new Map<string | undefined, Set<Job>>();
+  readonly #throttle: Throttle;
   #isRunning = false;
 
   constructor(core: Core, scope: Scope, source: string, fail: (error: unknown) => void) {
@@ -51,6 +51,7 @@ export class CatchUps {
     this.#scope = scope;
     this.#source = source;
     this.#fail = fail;
+    this.#throttle = new Throttle(core.env, TIME_SHARES.events);
   }
 
   add(member: Member, kind: CatchUpKind): void {
@@ -83,7 +84,7 @@ export class CatchUps {
     const begun = clock.monotonic();
     const step = await job.steps.next().catch(job.member.fail);
     const shareMs = (1000 * (step?.value ?? 0)) / CATCH_UP_SECRETS_PER_SECOND_MAX;
-    await this.#sleep(Math.max(shareMs, PAUSE_FACTOR * (clock.monotonic() - begun)));
+    await this.#sleep(Math.max(shareMs, this.#throttle.pauseMs(clock.monotonic() - begun)));
     if (step?.done === false) this.#queue(job);
   }
 

@@ -6,8 +6,8 @@
  *   -   An open subscription has missed no event. Whatever would lose one ends the subscription.
  */
 import { uuid } from '../../../base/ids.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { keepingUp, type Pace } from '../../../base/pace.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Owner } from '../../../base/shares.ts';
 import type { Ending } from '../../../model/events/event.ts';
@@ -116,9 +116,10 @@ export class Dispatcher {
         this.enqueue({ kind: 'of-cluster', event: ofHistory('performance', notice) }),
       ),
     ];
-    repeat(this.#scope, env.timers, CHECK_INTERVAL_MS, {
+    new Jobs(env, undefined, this.#scope).every(CHECK_INTERVAL_MS, {
+      name: 'check event subscriptions',
       run: async () => this.#check(),
-      failed: this.#fail,
+      failure: (error) => void this.#fail(error),
     });
   }
 

@@ -2,6 +2,8 @@
  * The mounts that have events, and when all secrets at a path change at once. It compares the mount table with what it has seen, so
  * a disable, a move, an upgrade, a recovery and a paths filter need no code of their own.
  */
+
+import { intervalAfter } from '../../../base/budget.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
@@ -29,8 +31,8 @@ export type MountListener = {
 
 const ENGINE_TABLE = /^(?:shared|local)\/core\/mounts/;
 const REMEMBERED_MAX = 10_000;
-/** A scan is followed by a pause of this many times its duration. */
-const PAUSE_FACTOR = 9;
+/** While mounts keep changing, scans take about this share of the time. */
+const SCAN_SHARE = 1 / 9;
 
 /** Mounts are named by their storage prefixes. */
 export class MountWatch {
@@ -119,7 +121,7 @@ export class MountWatch {
       const begun = clock.monotonic();
       await this.#scan();
       this.#state = 'scanning';
-      await timers.sleep(PAUSE_FACTOR * (clock.monotonic() - begun), this.#scope.signal);
+      await timers.sleep(intervalAfter(clock.monotonic() - begun, SCAN_SHARE, 0), this.#scope.signal);
     }
     this.#state = 'idle';
   }

@@ -3,6 +3,7 @@
 import type { Endpoint } from '@holdfast/api';
 import { AssertionError, assert } from '../../../base/assert.ts';
 import { inRanges } from '../../../base/cidr.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { isWithin, relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
@@ -12,7 +13,6 @@ import {
   permissionDenied,
   Refusal,
 } from '../../../base/refusal.ts';
-import { repeat } from '../../../base/repeat.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { AuditRecord } from '../../../model/audit/broker.ts';
 import { countEntity, countLease } from '../../../model/leases/creation-metrics.ts';
@@ -320,12 +320,10 @@ async function intend(pass: Pass): Promise<void> {
 /** Keeps that lease from expiring while the handler waits outside. If this fails, `confirmLease` refuses the request. */
 export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }: World): void {
   if (intent === undefined) return;
-  repeat(createScope(signal), env.timers, EXTENSION_INTERVAL_MS, {
+  new Jobs(env, undefined, createScope(signal)).every(EXTENSION_INTERVAL_MS, {
+    name: 'extend the leases of pending secrets',
     run: () => writeAll((tx) => extendUnconfirmed(tx, intent, env.clock.now())),
-    failed: (failure) =>
-      env.log.write('warn', 'extending the lease of a pending secret failed; retrying', {
-        reason: String(failure),
-      }),
+    failure: ['warn', 'extending the lease of a pending secret failed; retrying'],
   });
 }
 

@@ -10,6 +10,7 @@ import type { Signal } from '../../../base/env.ts';
 import { Memory, type Slot } from '../../../base/memory.ts';
 import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
+import type { Wakeup } from '../../../base/wakeup.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { MountInstance, Mounts, PoolSlot } from '../../../model/logical/instance.ts';
 import type { MountEvent } from '../../../model/logical/mount-events.ts';
@@ -154,8 +155,8 @@ export class MountInstances implements Mounts {
   /** Instances whose mount may be missing from the table, oldest first. */
   readonly #unconfirmed = new Map<Instance, MountId>();
   readonly #pools = new Memory();
-  /** By mount type: ending the scope ends the pause of that type's jobs. */
-  readonly #pauses = new Map<string, Scope>();
+  /** The pauses of the jobs, by mount type. */
+  readonly #wakeups = new Map<string, readonly Wakeup[]>();
 
   constructor(deps: MountInstancesDeps) {
     this.#deps = deps;
@@ -177,16 +178,13 @@ export class MountInstances implements Mounts {
     return this.#byUuid.get(id.uuid) ?? this.#create(id);
   }
 
-  /** Aborted by the next `wakeJobs` for a mount of `type`, and at the end of the role. */
-  wakeSignal(type: string): Signal {
-    const pause = this.#pauses.get(type) ?? createScope(this.#deps.role);
-    this.#pauses.set(type, pause);
-    return pause.signal;
+  /** Lets the mounts of this type wake a job. */
+  addWakeup(type: string, wakeup: Wakeup): void {
+    this.#wakeups.set(type, [...(this.#wakeups.get(type) ?? []), wakeup]);
   }
 
   wakeJobs({ type }: MountEntry): void {
-    void this.#pauses.get(type)?.end();
-    this.#pauses.delete(type);
+    for (const wakeup of this.#wakeups.get(type) ?? []) wakeup.wake();
   }
 
   disabled(mount: MountId): void {

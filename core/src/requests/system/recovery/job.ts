@@ -1,6 +1,7 @@
 /** A recovery or its dry run. It runs on the active node beyond its request, and ends with its snapshot or its caller's token. */
 
 import type { Recovery } from '@holdfast/api/recovery';
+import { Throttle, TIME_SHARES } from '../../../base/budget.ts';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
@@ -9,7 +10,6 @@ import type { Caller, Context } from '../../../model/logical/context.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import type { Core } from '../../kernel/core.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
-import { CommitShare } from './commit-share.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import { LaterWrites } from './later-writes.ts';
 import { Permits } from './permits.ts';
@@ -114,7 +114,7 @@ export class RecoveryJob {
       caller: this.caller,
       request: this.#origin.request,
       planned: new Set(tasks.filter(({ kind }) => kind !== 'secret').map(({ to }) => to)),
-      share: new CommitShare(core),
+      throttle: new Throttle(core.env, TIME_SHARES.recovery),
       history: new LaterWrites(comparison, new Set(tasks.flatMap(({ follows }) => follows))),
       note: (path, text) => this.#report.note(path, text),
       advance: (entries) => {
@@ -130,17 +130,16 @@ export class RecoveryJob {
       const permits = await Permits.renewed(core, this.caller);
       await run.pace();
       if (!run.isDry) await guard.admit(demands);
+      const begun = core.env.clock.monotonic();
       if (!run.isDry) await Promise.all(batch.map((task) => this.#audit(task)));
-      const work = async () => {
-        const attempts = batch.map(async (task) =>
-          this.#count(task, await attempt(run, permits, task, isWhole && at === 0), run),
-        );
-        await Promise.allSettled(attempts);
-        await Promise.all(attempts);
-      };
+      const attempts = batch.map(async (task) =>
+        this.#count(task, await attempt(run, permits, task, isWhole && at === 0), run),
+      );
+      await Promise.allSettled(attempts);
+      await Promise.all(attempts);
       // A mount or a namespace pauses between its own steps.
-      const isStep = !run.isDry && !isWhole && at + batch.length < tasks.length;
-      await (isStep ? run.share.step(work) : work());
+      if (!isWhole && at + batch.length < tasks.length)
+        await run.throttle.pause(core.env.clock.monotonic() - begun);
       if (!run.isDry) await guard.confirm(demands);
       at += batch.length;
     }

@@ -1,12 +1,12 @@
 /** One step of a recovery: an item, a mount, or a namespace without its mounts. A dry run makes the list that the recovery runs. */
 
 import type { RecoveryItem } from '@holdfast/api/recovery';
+import type { Throttle } from '../../../base/budget.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Remark } from '../../../model/logical/recovery.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
-import type { CommitShare } from './commit-share.ts';
 import type { Comparison } from './comparison.ts';
 import type { LaterWrites } from './later-writes.ts';
 import { type Permit, Permits } from './permits.ts';
@@ -19,7 +19,7 @@ export type Run = Comparison & {
   readonly request: Request;
   /** The paths that its tasks write, but for secrets. */
   readonly planned: ReadonlySet<string>;
-  readonly share: CommitShare;
+  readonly throttle: Throttle;
   readonly history: LaterWrites;
   /** `path` counts from the root namespace. */
   readonly note: (path: string, text: string) => void;

@@ -114,6 +114,7 @@ async function store(
       onMismatch(new Divergence(`state at index ${draft.position.index} differs from the primary's`));
     draft.isUrgent = acknowledged !== undefined;
     drafts.push(draft);
+    machine.env.budget?.noteRequests(machine.env.clock.monotonic(), draft.records.length);
   }
   for (const draft of drafts) {
     const from = draft.position.index - draft.records.length;

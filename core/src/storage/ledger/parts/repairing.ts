@@ -1,23 +1,23 @@
 /** The `Repairing` part of a ledger. */
 
+import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { discardDamaged, heal, salvage } from '../integrity/heal.ts';
 import { isIntact } from '../integrity/sum-check.ts';
 import { verify } from '../integrity/verify.ts';
 import type { Upkeep } from '../layout/layout.ts';
 import type { Progress, Repairing } from '../ledger.ts';
-import type { Background } from './background.ts';
 import type { ReadingDeps } from './reading.ts';
 
 export type RepairingDeps = Pick<ReadingDeps, 'machine' | 'indexRepair'> & {
   readonly upkeep: Pick<Upkeep, 'repairIndex' | 'reindex'>;
-  readonly background: Background;
+  readonly closed: Signal;
 };
 
-export function repairing({ machine, upkeep, background, indexRepair }: RepairingDeps): Repairing {
+export function repairing({ machine, upkeep, closed, indexRepair }: RepairingDeps): Repairing {
   function untilClosed(progress: Progress): Progress {
     return (done, total) => {
-      if (background.isClosed) throw new Fault('the ledger is closed');
+      if (closed.aborted) throw new Fault('the ledger is closed');
       progress(done, total);
     };
   }

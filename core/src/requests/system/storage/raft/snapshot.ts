@@ -1,21 +1,25 @@
 /** Saves everything that this cluster stores into one file, and takes such a file back. */
 import { sysStorageRaftSnapshot } from '@holdfast/api/endpoints/sys-storage-raft';
 import { archiveOf } from '../../../../backup/archive-of.ts';
+import { Throttle, TIME_SHARES } from '../../../../base/budget.ts';
 import { EMPTY } from '../../../../base/bytes.ts';
-import { throttleOf } from '../../../../storage/archive/throttle.ts';
 import { writeState } from '../../../../storage/archive/write.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
-/** Clients wait 60 s by default. Only a snapshot that is more work than this rests for writers. */
+/** Clients wait 60 s by default. Only the work beyond this is throttled. */
 const URGENT_MS = 15_000;
 
 export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
   read: async ({ core }) => {
     const { barrier, env } = core;
-    const throttle = throttleOf(env, barrier.ledger, undefined, URGENT_MS);
+    const throttle = new Throttle(env, TIME_SHARES.backup);
+    let workedMs = 0;
     const archive = archiveOf(core, (facts) => writeState(barrier.ledger, facts), {
-      paged: (_share, workMs) => throttle(workMs),
+      paged(_share, workMs) {
+        workedMs += workMs;
+        return throttle.pause(workedMs > URGENT_MS ? workMs : 0);
+      },
       ended: ({ index }) =>
         env.log.named('storage.raft').write('info', 'read all data for a snapshot', { index }),
     });
