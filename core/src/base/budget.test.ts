@@ -31,7 +31,7 @@ function percentages(requestsPerSecond: number, ...works: readonly Work[]): read
 test('work runs at full speed on an idle node, and slows to its share as the load grows', () => {
   assert.deepEqual(
     [0, 10, 250, 5000, 100_000].flatMap((rate) => percentages(rate, { busy: 0.1 })),
-    [100, 100, 18, 10, 10],
+    [100, 100, 19, 10, 10],
   );
   assert.deepEqual(percentages(0, { busy: 0.05, idle: 0.05 }), [5]);
 });

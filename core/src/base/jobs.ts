@@ -77,6 +77,8 @@ export class Jobs {
 
   /** Runs `job` now, and again after the pause that it returns. `wakeup` cuts that pause short. */
   loop(job: Job<number | 'done'> & Retried, wakeup: Wakeup = new Wakeup(this.#env.timers)): void {
+    // Two loops with one name keep separate states, so the success of one hides no failure of the other.
+    this.#states.delete(job.name);
     this.#spawn(job, async (state, signal) => {
       this.#wakeups.add(wakeup);
       for (;;) {

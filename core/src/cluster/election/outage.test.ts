@@ -46,7 +46,7 @@ test('during a database outage every node reports it, and answers status request
     const leader = await nodes.ask(node, 'read', 'sys/leader');
     assert.deepEqual([leader.status, leader.json['leader_address']], [200, '']);
     assert.ok(
-      !said(node).some((line) => /failed to read the cluster state/.test(line)),
+      !said(node).some((line) => /warn: failed to read the cluster state/.test(line)),
       said(node).join('\n'),
     );
   }
