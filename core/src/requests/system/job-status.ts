@@ -1,9 +1,9 @@
 /** The background jobs of this node, for `sys/host-info` and the metrics. */
 import type { Env } from '../../base/env.ts';
 import type { JobStatus } from '../../base/jobs.ts';
-import type { Json } from '../../base/json.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
+import type { Json } from '../../model/logical/request.ts';
 
 const ERROR_LENGTH_MAX = 300;
 const GAUGES = /^holdfast\.job\./;

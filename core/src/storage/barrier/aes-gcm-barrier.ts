@@ -279,6 +279,7 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   replicate(entries: readonly StoredWrite[], extra: (tx: Tx) => void, next?: NextRootKey): Promise<void> {
+    this.#env.budget?.noteRequests(this.#env.clock.monotonic(), entries.length);
     const chain = entries.findLast(({ key }) => key === ROOT_KEYS_KEY);
     const stored = entries.findLast(({ key }) => key === SET_KEYRING_KEY)?.value;
     return this.#retry(async (pass) => {
