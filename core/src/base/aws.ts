@@ -1,5 +1,6 @@
 /** The Query APIs of AWS. Core chooses the calls and which may be repeated; the edge signs, sends and paces the retries. */
 import type { Signal } from './env.ts';
+import type { Keeper } from './keeper.ts';
 
 export type AwsService = 'iam' | 'sts' | 'ec2';
 
@@ -45,7 +46,7 @@ export type AwsRetries = (failure: AwsFailure, signal: Signal) => Promise<boolea
 
 export interface Aws {
   /** One attempt. Rejects with AwsFailure. */
-  call(call: AwsCall, signal: Signal): Promise<AwsAnswer>;
+  call(call: AwsCall, signal: Signal, keeper?: Keeper): Promise<AwsAnswer>;
   /** For one call; a negative maximum is the default. Absent where nothing is retried. */
   readonly retries?: ((retriesMax: number) => AwsRetries) | undefined;
   readonly ambient?: AmbientAws;

@@ -2,6 +2,7 @@
 import type { Bytes } from './bytes.ts';
 import type { FailureKind } from './databases.ts';
 import type { Signal } from './env.ts';
+import type { Keeper } from './keeper.ts';
 
 export type TlsVersion = 'tls10' | 'tls11' | 'tls12' | 'tls13';
 
@@ -64,6 +65,7 @@ export interface Directories {
     target: DirectoryTarget,
     signal: Signal,
     work: (session: DirectorySession) => Promise<T>,
+    keeper?: Keeper,
   ): Promise<T>;
   /** Why a client certificate and its key are unusable; undefined when they are a pair. */
   keyPairProblem(certificate: string, key: string): Promise<string | undefined>;

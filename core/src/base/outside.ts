@@ -4,6 +4,7 @@ import type { Bytes } from './bytes.ts';
 import type { Databases } from './databases.ts';
 import type { Directories } from './directories.ts';
 import type { Signal } from './env.ts';
+import type { Keeper } from './keeper.ts';
 
 export type HttpQuestion = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -21,6 +22,8 @@ export type HttpQuestion = {
   readonly followsNoRedirect?: true;
   /** The body holds a stored secret, so it follows no redirect to another server. */
   readonly hasSecretBody?: boolean;
+  /** It does no harm if it arrives twice, so it may use a kept connection. */
+  readonly isRepeatable?: true;
   /** Longest answer that is taken, bytes; HTTP_REPLY_BYTES_MAX when absent. */
   readonly replyBytesMax?: number;
 };
@@ -84,7 +87,7 @@ export interface Outside {
    * Asks a server. Redirects are followed. Throws Error with a reason that may be shown, without headers and
    * bodies, when there is no answer, when it is too long, or when the signal is aborted. A Fault other than an Outage is final.
    */
-  http(question: HttpQuestion, signal: Signal): Promise<HttpReply>;
+  http(question: HttpQuestion, signal: Signal, keeper?: Keeper): Promise<HttpReply>;
   /**
    * One request whose answer may have any size. It follows no redirect. The connection lasts until the body is read, or the signal
    * is aborted. Throws Fault with a reason that may be shown, as does the body. Absent in a world without a network.

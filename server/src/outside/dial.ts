@@ -11,6 +11,7 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { RecentlyUsed } from '@holdfast/core/base/recently-used';
+import { SingleFlight } from '@holdfast/core/base/single-flight';
 
 /** The addresses to dial for a name or an IP address. It may refuse the host. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
@@ -66,7 +67,7 @@ const net = () => process.getBuiltinModule('node:net');
 const tls = () => process.getBuiltinModule('node:tls');
 
 /** A lookup holds a thread of Node's pool until it ends, so concurrent callers share it. */
-const lookups = new Map<string, Promise<readonly string[]>>();
+const lookups = new SingleFlight<readonly string[]>();
 /** Names that hang can fill those threads. Other names then keep their last answer, as in RFC 8767. */
 const answers = new RecentlyUsed<{ readonly addresses: readonly string[]; readonly at: number }>(ANSWERS_MAX);
 
@@ -132,30 +133,26 @@ export function racingLookup(port: number, limits: Limits): LookupFunction {
 export function systemAddresses(host: string, family: 0 | 4 | 6 = 0): Promise<readonly string[]> {
   if (net().isIP(host) > 0) return Promise.resolve([host]);
   const key = `${family} ${host}`;
-  const shared = lookups.get(key);
-  if (shared !== undefined) return shared;
-  const { promise, resolve, reject } = Promise.withResolvers<readonly string[]>();
-  const slow = setTimeout(() => {
-    const last = answers.get(key);
-    if (last !== undefined && performance.now() - last.at < ANSWER_AGE_MS_MAX) resolve(last.addresses);
-  }, SLOW_LOOKUP_MS).unref();
-  lookups.set(key, promise);
-  void lookUp(host || 'localhost', family)
-    .finally(() => {
-      clearTimeout(slow);
-      lookups.delete(key);
-    })
-    .then(
+  const ask = () =>
+    lookUp(host || 'localhost', family).then(
       (addresses) => {
         answers.set(key, { addresses, at: performance.now() });
-        resolve(addresses);
+        return addresses;
       },
       (error: unknown) => {
         if (!isPassingError(error)) answers.delete(key);
-        reject(new DialError(`${host} cannot be resolved (${codeOf(error)})`, codeOf(error), error));
+        throw new DialError(`${host} cannot be resolved (${codeOf(error)})`, codeOf(error), error);
       },
     );
-  return promise;
+  return lookups.share(key, ask, (done) => {
+    const { promise, resolve, reject } = Promise.withResolvers<readonly string[]>();
+    const slow = setTimeout(() => {
+      const last = answers.get(key);
+      if (last !== undefined && performance.now() - last.at < ANSWER_AGE_MS_MAX) resolve(last.addresses);
+    }, SLOW_LOOKUP_MS).unref();
+    done.finally(() => clearTimeout(slow)).then(resolve, reject);
+    return promise;
+  });
 }
 
 /** Where only one address can be used. Go prefers IPv4 too, and a collector at "localhost" often listens only there. */

@@ -1,14 +1,16 @@
 /** One HTTP request of this server and its answer. Every call to the outside shares its proxy rules, trust and address checks. */
 
-import type { IncomingMessage } from 'node:http';
+import type { Agent, IncomingMessage } from 'node:http';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
+import type { Keeper } from '@holdfast/core/base/keeper';
 import type { HttpReply, StreamReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { release } from '../release.ts';
 import { checkedAddresses, hostOf } from './addresses.ts';
 import type { Resolve } from './dial.ts';
+import { keptTlsOptions, overKeptConnection } from './kept.ts';
 import { proxyFor } from './proxy.ts';
 import { openRequest } from './request.ts';
 import type { Trust } from './trust.ts';
@@ -32,7 +34,13 @@ export type Exchange = {
   readonly msMax?: number;
   /** A unix socket to dial in place of the URL's host. */
   readonly socketPath?: string | undefined;
+  /** Keeps the TLS context. If the request is repeatable and its address is checked, it also keeps the connection. */
+  readonly keeper?: Keeper | undefined;
+  /** It does no harm if it arrives twice. */
+  readonly isRepeatable?: boolean | undefined;
 };
+
+const CONNECTION_HEADERS = /^(?:connection|expect|transfer-encoding|upgrade)$/i;
 
 let product: string | undefined;
 
@@ -114,19 +122,37 @@ export async function streamed(
   return { ...headOf(response), body: body() };
 }
 
-function send(question: Omit<Exchange, 'replyBytesMax'>, signal: AbortSignal): Promise<IncomingMessage> {
-  const { method, url, body, tls, socketPath } = question;
+async function send(
+  question: Omit<Exchange, 'replyBytesMax'>,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
+  const { method, url, body, tls, socketPath, keeper } = question;
   const headers = {
     'user-agent': userAgent(),
     ...question.headers,
     ...(body !== undefined && { 'content-length': String(Buffer.byteLength(body)) }),
   };
-  return new Promise((answered, reject) => {
-    const proxy = question.isDirect ? undefined : proxyFor(url, process.env);
-    const resolve = question.isConfigured ? question.resolve : checkedAddresses;
-    const route = { url, tls, proxy, verifiesProxy: true, socketPath, resolve };
-    openRequest(route, { method, headers, signal }).on('response', answered).on('error', reject).end(body);
-  });
+  const proxy = question.isDirect ? undefined : proxyFor(url, process.env);
+  const resolve = question.isConfigured ? question.resolve : checkedAddresses;
+  const optionsOf = (trust?: Trust) => keptTlsOptions(trust, keeper);
+  const route = { url, tls, optionsOf, proxy, verifiesProxy: true, socketPath, resolve };
+  const open = (agent?: Agent) => openRequest(route, { method, headers, signal, agent }).end(body);
+  if (keeper && question.isRepeatable && !question.isConfigured && hasClearEnd(question))
+    return overKeptConnection(route, keeper, open);
+  return new Promise((answered, reject) => open().on('response', answered).on('error', reject));
+}
+
+/**
+ * The headers and body of an AWS login are the client's. If the server could see the end of that request elsewhere, the next
+ * login on the connection might get its response.
+ */
+function hasClearEnd({ method, headers, body = '' }: Pick<Exchange, 'method' | 'headers' | 'body'>): boolean {
+  if (body.length > 0 && method !== 'POST' && method !== 'PUT') return false;
+  return Object.entries(headers).every(([name, value]) =>
+    name.toLowerCase() === 'content-length'
+      ? value === String(Buffer.byteLength(body))
+      : !CONNECTION_HEADERS.test(name),
+  );
 }
 
 function headOf({ statusCode = 0, headers }: IncomingMessage): Omit<HttpReply, 'body'> {

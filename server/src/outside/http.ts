@@ -4,6 +4,7 @@
  */
 import { promisify } from 'node:util';
 import type { Signal } from '@holdfast/core/base/env';
+import type { Keeper } from '@holdfast/core/base/keeper';
 import {
   HTTP_REPLY_BYTES_MAX,
   type HttpQuestion,
@@ -31,11 +32,11 @@ export const httpOutside: Outside = {
   podFiles: () => readPodFiles(),
   stream: async ({ url, headers = {}, ...question }, signal) =>
     streamed({ ...question, url: parseUrl(url), headers, msMax: STREAM_SILENT_MS_MAX }, signal),
-  async http(first, signal) {
+  async http(first, signal, keeper) {
     let question = first;
     let url = parseUrl(question.url);
     for (let hop = 0; hop <= REDIRECTS_MAX; hop++) {
-      const reply = await ask(url, question, signal);
+      const reply = await ask(url, question, signal, keeper);
       const { location } = reply.headers;
       const isRedirect = REDIRECTS_AS_GET.has(reply.status) || REDIRECTS_WITH_BODY.has(reply.status);
       if (question.unverified || question.followsNoRedirect || !isRedirect || location === undefined)
@@ -74,8 +75,8 @@ function withoutHeader(question: HttpQuestion, name: string): HttpQuestion {
   return { ...question, headers };
 }
 
-async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<HttpReply> {
-  const { method, replyBytesMax = HTTP_REPLY_BYTES_MAX } = question;
+async function ask(url: URL, question: HttpQuestion, signal: Signal, keeper?: Keeper): Promise<HttpReply> {
+  const { method, isRepeatable, replyBytesMax = HTTP_REPLY_BYTES_MAX } = question;
   const authorization = basicAuthOf(url);
   const headers = {
     accept: 'application/json, */*',
@@ -85,11 +86,12 @@ async function ask(url: URL, question: HttpQuestion, signal: Signal): Promise<Ht
   };
   const tls = { ca: question.caPem || undefined, skipVerify: question.unverified };
   const body = question.bytes ?? question.body;
-  const reply = await exchange({ method, url, headers, body, tls, replyBytesMax }, signal).catch(
-    (error: unknown) => {
-      throw error instanceof Fault ? connectionFault(error.message, error.cause) : error;
-    },
-  );
+  const reply = await exchange(
+    { method, url, headers, body, tls, replyBytesMax, keeper, isRepeatable },
+    signal,
+  ).catch((error: unknown) => {
+    throw error instanceof Fault ? connectionFault(error.message, error.cause) : error;
+  });
   if (reply.headers['content-encoding']?.toLowerCase() !== 'gzip' || reply.body.length === 0) return reply;
   const { gunzip } = process.getBuiltinModule('node:zlib');
   const plain = await promisify(gunzip)(reply.body, { maxOutputLength: replyBytesMax }).catch((error) => {

@@ -2,11 +2,18 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PodFiles } from '@holdfast/core/base/outside';
+import { SingleFlight } from '@holdfast/core/base/single-flight';
 
 export const POD_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** Read anew each time: Kubernetes replaces the token while the server runs. */
-export async function readPodFiles(folder = POD_FOLDER): Promise<PodFiles> {
+const reads = new SingleFlight<PodFiles>();
+
+/** Concurrent logins share one read. Nothing is kept: Kubernetes replaces the token while the server runs. */
+export function readPodFiles(folder = POD_FOLDER): Promise<PodFiles> {
+  return reads.share(folder, () => read(folder));
+}
+
+async function read(folder: string): Promise<PodFiles> {
   const [caPem, token] = await Promise.all(
     ['ca.crt', 'token'].map((name) => readFile(join(folder, name), 'utf8').catch(() => undefined)),
   );

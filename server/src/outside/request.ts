@@ -9,6 +9,8 @@ import { type Trust, tlsOptions } from './trust.ts';
 export type Route = {
   readonly url: URL;
   readonly tls?: Trust | undefined;
+  /** In place of `tlsOptions`, for a caller that keeps them. */
+  readonly optionsOf?: typeof tlsOptions;
   readonly proxy?: URL | undefined;
   /** An https proxy is verified even if the server is not: the proxy's password is not the caller's to risk. */
   readonly verifiesProxy?: boolean;
@@ -73,11 +75,11 @@ export function connectionPool(): Agent {
 }
 
 async function connect(
-  { url, tls, proxy, verifiesProxy, socketPath, resolve }: Route,
+  { url, tls, proxy, verifiesProxy, socketPath, resolve, optionsOf = tlsOptions }: Route,
   signal: AbortSignal | undefined,
 ): Promise<Socket> {
   const { host, port } = placeOf(url);
-  const options = url.protocol === 'https:' ? await tlsOptions(tls) : undefined;
+  const options = url.protocol === 'https:' ? await optionsOf(tls) : undefined;
   if (proxy !== undefined) {
     const tunnel = await dialThrough(proxy, url, verifiesProxy ? { ...tls, skipVerify: false } : tls, signal);
     return options ? startTls(tunnel, host, options, { signal }) : tunnel;

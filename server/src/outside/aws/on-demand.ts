@@ -6,7 +6,7 @@ import { endpointUrl } from './endpoints.ts';
 const credentials = () => import('../../backup/s3/credentials.ts');
 
 export const awsOnDemand: Aws = {
-  call: async (call, signal) => (await import('./call.ts')).callAws(call, signal),
+  call: async (call, signal, keeper) => (await import('./call.ts')).callAws(call, signal, keeper),
   retries(retriesMax) {
     let retries: AwsRetries | undefined;
     return async (failure, signal) => {

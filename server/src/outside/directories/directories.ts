@@ -5,9 +5,9 @@ import { keyPair } from '../key-pair.ts';
 
 export function createDirectories(): Directories {
   return {
-    async session(target, signal, work) {
+    async session(target, signal, work, keeper) {
       const { runSession } = await import('./session.ts');
-      return await runSession(target, signal, work);
+      return await runSession(target, signal, work, keeper);
     },
     async keyPairProblem(certificate, key) {
       try {

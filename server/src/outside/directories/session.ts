@@ -10,11 +10,13 @@ import {
   WHO_AM_I,
 } from '@holdfast/core/base/directories';
 import type { Signal } from '@holdfast/core/base/env';
+import type { Keeper } from '@holdfast/core/base/keeper';
 import { BindRequest, ExtendedRequest, ProtocolOperation } from 'ldapts';
 import { checkedAddresses, hostOf } from '../addresses.ts';
 import { textOf } from '../databases/driver.ts';
 import { dial, startTls } from '../dial.ts';
-import { type Trust, tlsOptions } from '../trust.ts';
+import { keptTlsOptions } from '../kept.ts';
+import type { Trust } from '../trust.ts';
 import { type Answer, Link } from './link.ts';
 import { changeRequest, searchRequest } from './messages.ts';
 
@@ -36,10 +38,11 @@ export async function runSession<T>(
   target: DirectoryTarget,
   signal: Signal,
   work: (session: DirectorySession) => Promise<T>,
+  keeper?: Keeper,
 ): Promise<T> {
   const reasons: string[] = [];
   for (const url of target.urls) {
-    const link = await open(url, target, signal).catch((error: unknown) => {
+    const link = await open(url, target, signal, keeper).catch((error: unknown) => {
       reasons.push(`error connecting to host "${url}": ${textOf(error)}`);
     });
     if (link === undefined) continue;
@@ -56,11 +59,16 @@ export async function runSession<T>(
   throw new DirectoryFailure('unreached', reasons.join('; '));
 }
 
-async function open(address: string, target: DirectoryTarget, signal: Signal): Promise<Link> {
+async function open(
+  address: string,
+  target: DirectoryTarget,
+  signal: Signal,
+  keeper?: Keeper,
+): Promise<Link> {
   const url = new URL(address);
   const host = hostOf(url);
   const isLdaps = url.protocol === 'ldaps:';
-  const tls = isLdaps || target.startTls ? await tlsOptions(trustOf(target.tls)) : undefined;
+  const tls = isLdaps || target.startTls ? await keptTlsOptions(trustOf(target.tls), keeper) : undefined;
   const port = Number(url.port || (isLdaps ? 636 : 389));
   const until = performance.now() + target.connectMs;
   const left = () => ({ signal, msMax: Math.max(1, until - performance.now()) });

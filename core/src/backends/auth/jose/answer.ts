@@ -24,9 +24,10 @@ type Attempt = (signal: Signal) => Promise<HttpReply>;
  * reason that may be shown, also when it takes longer than `ms`.
  */
 export function answerOf(world: Asking, question: HttpQuestion, ms = ANSWER_MS_MAX): Promise<HttpReply> {
+  const attempt: Attempt = (signal) => asked(world, { ...question, isRepeatable: true }, signal);
   return despiteStatus(world, ms, isPassingStatus, (signal) =>
-    asked(world, question, signal).catch((failure: unknown) =>
-      failure instanceof Unreached ? asked(world, question, signal) : Promise.reject(failure),
+    attempt(signal).catch((failure: unknown) =>
+      failure instanceof Unreached ? attempt(signal) : Promise.reject(failure),
     ),
   );
 }
@@ -41,9 +42,9 @@ export function answerOfSingleUse(world: Asking, question: HttpQuestion): Promis
   );
 }
 
-/** One attempt, for callers whose retries are a setting. */
+/** One attempt at a question that may be repeated, for callers whose retries are a setting. */
 export function answerOnce(world: Asking, question: HttpQuestion, ms = ANSWER_MS_MAX): Promise<HttpReply> {
-  return within(world, ms, (signal) => asked(world, question, signal));
+  return within(world, ms, (signal) => asked(world, { ...question, isRepeatable: true }, signal));
 }
 
 function despiteStatus(

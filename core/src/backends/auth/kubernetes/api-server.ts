@@ -21,11 +21,12 @@ type Members = Readonly<Record<string, unknown>>;
 /** The API server of a configuration, completed by what the pod of this server has. */
 export async function apiServerOf(config: Config, { outside, instance }: World): Promise<ApiServer> {
   const { host, caCert, reviewerJwt, disableLocal } = config;
-  const pod = disableLocal ? undefined : await outside.podFiles();
+  const ownCa = certificatesIn(instance, caCert);
+  const pod = disableLocal || (ownCa && reviewerJwt) ? undefined : await outside.podFiles();
   const bare = baseUrl(host);
   return {
     url: /^https?:\/\//i.test(bare) ? bare : `https://${bare}`,
-    caPem: certificatesIn(instance, caCert) ?? certificatesIn(instance, pod?.caPem ?? '') ?? '',
+    caPem: ownCa ?? certificatesIn(instance, pod?.caPem ?? '') ?? '',
     ownToken: reviewerJwt || (pod?.token ?? '').trim(),
   };
 }

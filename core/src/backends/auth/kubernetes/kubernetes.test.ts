@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
-import type { PodFiles } from '../../../base/outside.ts';
+import type { Keeper } from '../../../base/keeper.ts';
+import type { Outside, PodFiles } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
 import { type Asked, systemNode } from '../../../requests/system/testing/system-node.ts';
@@ -27,7 +28,14 @@ async function kubernetesWorld(config: object = {}, role: object = {}) {
   const api = testApiServer('https://10.0.0.1:6443');
   api.accounts.set('u1', { namespace: 'team-a', name: 'app' });
   const pod: { files: PodFiles } = { files: { caPem: undefined, token: undefined } };
-  const outside = { http: api.answer, podFiles: async () => pod.files };
+  const keepers: Keeper[] = [];
+  const outside: Outside = {
+    http(question, _signal, keeper) {
+      if (keeper && question.isRepeatable) keepers.push(keeper);
+      return api.answer(question);
+    },
+    podFiles: async () => pod.files,
+  };
   const scope = createScope();
   // The node of the tests knows nobody outside.
   Object.assign(node.core, {
@@ -53,8 +61,15 @@ async function kubernetesWorld(config: object = {}, role: object = {}) {
   const set = { kubernetes_host: `${api.url}/`, disable_local_ca_jwt: true, token_reviewer_jwt: REVIEWER };
   assert.equal((await write('config', { ...set, ...config })).status, 204);
   assert.equal((await write('role/app', { ...ROLE, ...role })).status, 204);
-  return { ...node, api, pod, key, ask, write, tokenOf, login, set };
+  return { ...node, api, pod, key, ask, write, tokenOf, login, set, keepers, scope };
 }
+
+test('the connection of a review is kept for its mount, until the role ends', async () => {
+  const { login, tokenOf, ask, keepers, scope } = await kubernetesWorld();
+  await login(await tokenOf('app'));
+  const { data } = await ask('read', 'sys/auth/kubernetes');
+  assert.deepEqual(keepers, [{ owner: [data['uuid']], until: scope.signal }]);
+});
 
 test('a pod logs in with its token, which the API server reviews', async () => {
   const { login, tokenOf, api, ask } = await kubernetesWorld({}, { policies: 'one', token_ttl: '20m' });

@@ -4,11 +4,12 @@ import { type Aws, changesNothing } from '../../../base/aws.ts';
 import type { Databases } from '../../../base/databases.ts';
 import type { Directories } from '../../../base/directories.ts';
 import type { Env, Signal } from '../../../base/env.ts';
+import type { Keeper } from '../../../base/keeper.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { EpochStart } from '../../../model/logical/context.ts';
-import type { MountInstance } from '../../../model/logical/instance.ts';
+import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
 import type { Reach, World } from '../../../model/logical/reach.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -48,14 +49,18 @@ export type ReachDeps = OutsideDeps & {
 
 /** The `Reach` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
 export function reachFrom(
-  deps: ReachDeps & { readonly store: Store },
+  deps: ReachDeps & { readonly store: Store; readonly role: Signal },
   instance: MountInstance,
   owner: Signal,
 ): Reach {
-  const { env, epochs, mayWrite } = deps;
+  const { env, epochs, mayWrite, sharesCredentials } = deps;
   return async (work, { onlyLooks, asServer, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
     if (owner.aborted) throw roleLeft();
-    const whole = outsideOf(deps, asServer ?? instance.namespace === undefined);
+    const kept = keptFor(deps.outside, { owner: ownerOfMount(instance), until: deps.role });
+    const whole = outsideOf(
+      { outside: kept, sharesCredentials },
+      asServer ?? instance.namespace === undefined,
+    );
     const outside = onlyLooks
       ? whole
       : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);
@@ -108,6 +113,23 @@ export function reachFrom(
     } finally {
       await scope.end();
     }
+  };
+}
+
+/** The kernel names the keeper, so that no mount can get the connections of another. */
+function keptFor(outside: Outside, keeper: Keeper): Outside {
+  const { aws, directories } = outside;
+  return {
+    ...outside,
+    podFiles: () => outside.podFiles(),
+    http: (question, signal) => outside.http(question, signal, keeper),
+    ...(aws && { aws: { ...aws, call: (call, signal) => aws.call(call, signal, keeper) } }),
+    ...(directories && {
+      directories: {
+        keyPairProblem: (certificate, key) => directories.keyPairProblem(certificate, key),
+        session: (target, signal, work) => directories.session(target, signal, work, keeper),
+      },
+    }),
   };
 }
 

@@ -1,0 +1,190 @@
+/**
+ * The outgoing connections and TLS contexts that outlast a call (docs/decisions/0132-kept-connections.md).
+ *
+ * Invariants
+ *   -    Only the same keeper gets a connection again, and only on the same route.
+ *   -    Only a request that may be repeated is sent over a kept connection.
+ *   -    Nothing is kept beyond the keeper's signal, and an idle connection does not keep the process alive.
+ */
+import { hash } from 'node:crypto';
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { isPassingStatus } from '@holdfast/api/retry';
+import type { Signal } from '@holdfast/core/base/env';
+import type { Keeper } from '@holdfast/core/base/keeper';
+import { SharedCache } from '@holdfast/core/base/shared-cache';
+import { Shares } from '@holdfast/core/base/shares';
+import { descriptorLimit } from '../process/descriptors.ts';
+import type { TlsOptions } from './dial.ts';
+import { connectionPool, type Route } from './request.ts';
+import { type Trust, tlsOptions } from './trust.ts';
+
+/** Of the process. They come out of its own descriptors, so a low limit allows fewer. */
+export const IDLE_MAX: number = Math.min(64, Math.floor(descriptorLimit() / 128));
+/** Load balancers commonly drop a connection after 60 s of silence. */
+export const IDLE_MS_MAX = 30_000;
+/** A new connection resolves the name and verifies the certificate again. */
+export const AGE_MS_MAX = 60_000;
+/** After this, a kept connection may have been dropped without notice. Less than half of the 5 s of an OCSP request. */
+export const SILENT_MS_MAX = 2000;
+
+const CONTEXTS_BYTES_MAX = 2 * 1024 * 1024;
+/** Estimates of OpenSSL's memory: for a context, and for each character of its PEM texts. */
+const CONTEXT_BYTES = 32 * 1024;
+const BYTES_PER_CHARACTER = 4;
+
+const REQUEST_TIMEOUT = 408;
+
+type Kept = {
+  /** By route, the most recently used last. */
+  readonly idle: Map<string, readonly Connection[]>;
+  readonly contexts: SharedCache<TlsOptions>;
+};
+
+const keptUntil = new WeakMap<Signal, Kept>();
+const idleShares = new Shares(IDLE_MAX);
+
+/** As `tlsOptions`. Without a keeper, nothing is kept. */
+export async function keptTlsOptions(
+  trust: Trust | undefined,
+  keeper: Keeper | undefined,
+): Promise<TlsOptions> {
+  if (keeper === undefined) return tlsOptions(trust);
+  const { contexts } = keptBy(keeper);
+  const text = JSON.stringify([keeper.owner, trust]);
+  const name = hash('sha256', text);
+  const known = contexts.get(name);
+  if (known !== undefined) return known;
+  const options = await tlsOptions(trust);
+  contexts.set(keeper.owner, name, options, CONTEXT_BYTES + BYTES_PER_CHARACTER * text.length);
+  return options;
+}
+
+/**
+ * The response to a request that may be repeated, on a route with checked addresses. If a kept connection fails or stays silent,
+ * `send` is called once more, for a new connection. The first response counts.
+ */
+export function overKeptConnection(
+  { url, tls, proxy, socketPath }: Route,
+  keeper: Keeper,
+  send: (agent: Agent) => ClientRequest,
+): Promise<IncomingMessage> {
+  const route = hash('sha256', JSON.stringify([keeper.owner, url.origin, tls, proxy, socketPath]));
+  const { idle } = keptBy(keeper);
+  const closeIdle = () => {
+    for (const connection of idle.get(route) ?? []) connection.close();
+  };
+  return new Promise((resolve, reject) => {
+    const requests: ClientRequest[] = [];
+    let isAnswered = false;
+    const repeat = () => {
+      if (isAnswered || requests.length > 1) return;
+      closeIdle();
+      attempt(new Connection(route, keeper));
+    };
+    const attempt = (connection: Connection) => {
+      const request = send(connection.take());
+      requests.push(request);
+      const silence = setTimeout(() => {
+        // Otherwise a slow server would get every request twice.
+        connection.retire();
+        if (request.reusedSocket) repeat();
+      }, SILENT_MS_MAX).unref();
+      const settle = () => {
+        isAnswered = true;
+        for (const other of requests) if (other !== request) other.destroy();
+      };
+      request.on('error', (error) => {
+        clearTimeout(silence);
+        if (isAnswered) return;
+        if (request.reusedSocket && error.name !== 'AbortError') return repeat();
+        settle();
+        reject(error);
+      });
+      request.on('response', (response) => {
+        clearTimeout(silence);
+        // Some servers announce the end of an idle connection with this status.
+        if (request.reusedSocket && response.statusCode === REQUEST_TIMEOUT) {
+          request.destroy();
+          return repeat();
+        }
+        if (isPassingStatus(response.statusCode ?? 0)) {
+          // Behind a load balancer, the retry may then reach another server.
+          connection.retire();
+          closeIdle();
+        }
+        settle();
+        resolve(response);
+      });
+    };
+    attempt(idle.get(route)?.at(-1) ?? new Connection(route, keeper));
+  });
+}
+
+/** Each has an agent of its own, which decides whether the socket can carry another request, and dials if it cannot. */
+class Connection {
+  readonly #agent = connectionPool();
+  readonly #route: string;
+  readonly #keeper: Keeper;
+  #endMs = performance.now() + AGE_MS_MAX;
+  /** Set while it is idle. */
+  #leaveIdle: (() => void) | undefined;
+
+  constructor(route: string, keeper: Keeper) {
+    this.#route = route;
+    this.#keeper = keeper;
+    this.#agent.on('free', (socket: Socket) => this.#keep(socket));
+  }
+
+  take(): Agent {
+    this.#leaveIdle?.();
+    this.#leaveIdle = undefined;
+    return this.#agent;
+  }
+
+  /** It ends with its request. */
+  retire(): void {
+    this.#endMs = 0;
+  }
+
+  close(): void {
+    this.take().destroy();
+  }
+
+  #keep(socket: Socket): void {
+    const { owner, until } = this.#keeper;
+    const leftMs = Math.floor(this.#endMs - performance.now());
+    const release = leftMs > 0 && !socket.destroyed && !until.aborted && idleShares.take(owner);
+    const close = () => this.close();
+    if (!release) {
+      close();
+      return;
+    }
+    const { idle } = keptBy(this.#keeper);
+    const timer = setTimeout(close, Math.min(IDLE_MS_MAX, leftMs)).unref();
+    socket.on('close', close);
+    idle.set(this.#route, [...(idle.get(this.#route) ?? []), this]);
+    this.#leaveIdle = () => {
+      release();
+      clearTimeout(timer);
+      socket.off('close', close);
+      const others = idle.get(this.#route)?.filter((other) => other !== this) ?? [];
+      if (others.length > 0) idle.set(this.#route, others);
+      else idle.delete(this.#route);
+    };
+  }
+}
+
+function keptBy({ until }: Keeper): Kept {
+  const known = keptUntil.get(until);
+  if (known !== undefined) return known;
+  const kept: Kept = { idle: new Map(), contexts: new SharedCache(CONTEXTS_BYTES_MAX) };
+  if (until.aborted) return kept;
+  const end = () => {
+    keptUntil.delete(until);
+    for (const connection of [...kept.idle.values()].flat()) connection.close();
+  };
+  keptUntil.set(until, kept);
+  until.addEventListener('abort', end, { once: true });
+  return kept;
+}
