@@ -12,6 +12,7 @@ import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
 import { floors } from './measurements/floors.ts';
+import { handshakes } from './measurements/handshakes.ts';
 import { lag } from './measurements/lag.ts';
 import { largeRaft } from './measurements/large-raft.ts';
 import { launch } from './measurements/launch.ts';
@@ -80,7 +81,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     secondaries,
   },
   witness: { 'site-losses': siteLosses, 'link-cuts': linkCuts },
-  context: { vault, etcd, floors, syncs },
+  context: { vault, etcd, floors, handshakes, syncs },
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };
 
