@@ -163,6 +163,7 @@ const KINDS: Readonly<Record<keyof Written, (value: unknown) => boolean>> = {
   metricsOpen: (value) => typeof value === 'boolean',
   redacted: areTexts,
 };
+const CHECKS = Object.entries(KINDS);
 
 function areTexts(value: unknown): boolean {
   return Array.isArray(value) && value.every((one) => typeof one === 'string');
@@ -178,7 +179,5 @@ function parse(text: string | undefined): unknown {
 }
 
 function isWritten(value: unknown): value is Written {
-  if (typeof value !== 'object' || value === null) return false;
-  const members = new Map(Object.entries(value));
-  return Object.entries(KINDS).every(([name, isOfKind]) => isOfKind(members.get(name)));
+  return isObject(value) && CHECKS.every(([name, isOfKind]) => isOfKind(value[name]));
 }

@@ -7,9 +7,8 @@
  *   -    A large body is sent only after the active node asked for it (`100 Continue`).
  */
 import { createHash, X509Certificate } from 'node:crypto';
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import { Agent, request as open } from 'node:https';
-import { type PeerCertificate, TLSSocket } from 'node:tls';
+import { Agent, type ClientRequest, type IncomingMessage, request as open } from 'node:http';
+import { type ConnectionOptions, connect, type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Log } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { type Owner, ownerOfPath } from '@holdfast/core/base/shares';
@@ -86,6 +85,8 @@ const CONNECTIONS_MAX = 512;
 const SUBSCRIBING_MAX = 16;
 /** Of a connection that carries no request, ms. */
 const IDLE_MS = 60_000;
+/** Before the first TCP keepalive probe, as in Node's agent. */
+const PROBE_MS = 1_000;
 const CONNECT_MS_MAX = 2_000;
 /** Between two looks at whether the node that owes an answer is still the active one, ms. */
 const LOOK_MS = 1_000;
@@ -153,14 +154,13 @@ function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): 
   return ownerOfPath(chroot + (namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
 }
 
+/** Every connection of it is TLS to that place. Node's HTTPS agent would copy and compare the TLS options for each request. */
 function agentOf({ material, pin, to }: Place, connectMsMax: number): Agent {
-  return new Agent({
-    keepAlive: true,
-    maxFreeSockets: CONNECTIONS_MAX,
+  const address = placeOf(new URL(to.clusterAddress));
+  const options: ConnectionOptions = {
+    ...address,
     timeout: IDLE_MS,
-    scheduling: 'lifo',
-    maxCachedSessions: 0,
-    lookup: racingLookup(placeOf(new URL(to.clusterAddress)).port, { msMax: connectMsMax }),
+    lookup: racingLookup(address.port, { msMax: connectMsMax }),
     // One for all connections: to read the certificates anew costs more than a handshake.
     ...clusterTls(material),
     ALPNProtocols: [ALPN_REQUESTS, authorityHint(material.authority)],
@@ -170,7 +170,10 @@ function agentOf({ material, pin, to }: Place, connectMsMax: number): Agent {
       pin === undefined || pinOf(shown) === pin
         ? undefined
         : new Error('it does not hold the key of the primary'),
-  });
+  };
+  const agent = new Agent({ keepAlive: true, maxFreeSockets: CONNECTIONS_MAX, timeout: IDLE_MS });
+  agent.createConnection = () => connect(options).setNoDelay().setKeepAlive(true, PROBE_MS);
+  return agent;
 }
 
 function pinOf({ raw }: PeerCertificate): string {
@@ -178,20 +181,14 @@ function pinOf({ raw }: PeerCertificate): string {
   return createHash('sha256').update(key).digest('hex');
 }
 
-function addressOf({ to }: Place): { readonly host: string; readonly port: string } {
-  const { hostname, port } = new URL(to.clusterAddress);
-  return { host: hostname.replace(/^\[|\]$/g, ''), port };
-}
-
 function openChannels(
   route: Route,
   connected: (reason: string | undefined) => void,
 ): NonNullable<Route['channels']> {
-  const { agent, place, connectMsMax } = route;
+  const { agent, connectMsMax } = route;
   return new Promise((resolve) => {
     const sent = open({
       agent,
-      ...addressOf(place),
       headers: { connection: 'upgrade', upgrade: CHANNELS_PROTOCOL },
     });
     const late = setTimeout(() => sent.destroy(), 2 * connectMsMax);
@@ -221,7 +218,7 @@ function openChannels(
 }
 
 function exchange(
-  { agent, place, connectMsMax }: Route,
+  { agent, connectMsMax }: Route,
   channels: Channels | undefined,
   outgoing: Outgoing,
   connected: (reason: string | undefined) => void,
@@ -231,7 +228,6 @@ function exchange(
   return new Promise((resolve, reject) => {
     const sent = open({
       ...(channels === undefined ? { agent } : { createConnection: () => channels.open() }),
-      ...addressOf(place),
       method: onTheWire(request.method ?? ''),
       path: request.url,
       headers: headersOf(outgoing),
@@ -392,6 +388,14 @@ export async function relay(
   if (answer.headers['content-length'] === undefined) response.flushHeaders();
   // The active node gives up a stalled download too, but its close waits behind the data that this node does not read.
   if (answer.headers['content-type'] === 'application/gzip') response.setTimeout(FILE_SILENCE_MS_MAX);
+  if (answer.complete && !answer.destroyed) {
+    // Most answers arrive in one piece, and need no pipe.
+    const body = answer.read(answer.readableLength);
+    // This frees the connection, before the close of the response would cut it.
+    answer.read();
+    response.end(body ?? undefined);
+    return;
+  }
   await new Promise<void>((resolve) => {
     // Half an answer is none: the connection is cut, and the client sees that something is missing.
     const cut = (): void => {
