@@ -8,7 +8,6 @@ import {
 } from 'node:http';
 import { createServer as createHttps, Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import { type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Clock, Log } from '@holdfast/core/base/env';
 import { HTTP_HEAD_BYTES_MAX, HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
@@ -103,7 +102,8 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     client: proxied.client(request.socket),
     connectedMs: ageOf(socketOf(request)),
     certificates: certificates.shownBy(socketOf(request)),
-    certificateSerial: isVerified ? certificateSerial(socketOf(request)) : undefined,
+    // The handshake refused every certificate that is not of the listener's authority.
+    certificateSerial: isVerified ? certificates.serialOf(socketOf(request)) : undefined,
   });
   const firstRequests = new WeakMap<Socket, number>();
   const ageOf = (socket: Socket): number => {
@@ -195,13 +195,6 @@ function createServer(
   if (tls === undefined) return createHttp(options, onRequest);
   const handshakeTimeout = deps.handshakeMsMax ?? HANDSHAKE_MS_MAX;
   return createHttps({ ...options, ...tls, handshakeTimeout }, onRequest);
-}
-
-/** The handshake refused every certificate that is not of the listener's authority. */
-function certificateSerial(socket: object): string | undefined {
-  if (!(socket instanceof TLSSocket)) return undefined;
-  const { serialNumber }: Partial<PeerCertificate> = socket.getPeerCertificate();
-  return serialNumber === undefined ? undefined : BigInt(`0x${serialNumber}`).toString();
 }
 
 /** Ends a request whose body is not there in time. A snapshot takes as long as it is large. */

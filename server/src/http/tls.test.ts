@@ -5,7 +5,7 @@ import { Agent, type RequestOptions, request } from 'node:https';
 import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect, type TLSSocket } from 'node:tls';
+import { connect, TLSSocket } from 'node:tls';
 import { certify, chainPem } from '@holdfast/core/base/x509/testing/authority';
 import type { TlsConfig } from '../config/tls-settings.ts';
 import { ConnectionPool } from './connection-pool.ts';
@@ -135,6 +135,27 @@ test('a client certificate is asked for and checked when the listener says so', 
     assert.equal(edge.requests.at(-1)?.clientCertificateSerial, serial, method);
     assert.ok(edge.requests.at(-1)?.clientCertificates?.length, method);
   }
+});
+
+test('a client certificate is decoded once for each connection', async (t) => {
+  using files = await testCertificates();
+  await using edge = await openEdge({
+    settings: {
+      ...settings(files),
+      tls_require_and_verify_client_cert: true,
+      tls_client_ca_file: files.caFile,
+    },
+  });
+  const { cert, key } = loadTls(tlsConfig(files), Date.now()).options;
+  using client = new RawClient(edge.port, { ca: files.ca, cert, key });
+  const serial = async () => {
+    client.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
+    await client.answer();
+    return edge.requests.at(-1)?.clientCertificateSerial ?? assert.fail();
+  };
+  const first = await serial();
+  const decode = t.mock.method(TLSSocket.prototype, 'getPeerCertificate');
+  assert.deepEqual([await serial(), decode.mock.callCount()], [first, 0]);
 });
 
 /** How many certificates the handler saw of one request. */
