@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { Agent } from 'node:http';
 import { test } from 'node:test';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
@@ -63,6 +64,17 @@ test('a request arrives at the active node as if its client had come there', asy
   assert.equal(head.status, 200);
   assert.equal(head.headers.get('content-length'), String(OK.body.length));
   assert.equal(await head.text(), '');
+});
+
+test('requests in a row share one connection to the active node', async (t) => {
+  const lead: Lead = { active: undefined };
+  await using active = await openNode(lead, material);
+  await using standby = await openNode(lead, material);
+  lead.active = active;
+  const reuse = t.mock.method(Agent.prototype, 'reuseSocket');
+  for (const method of ['GET', 'DELETE', 'GET'])
+    assert.equal((await exchange(standby.edge.port, method, '/v1/a'))?.status, 200);
+  assert.equal(reuse.mock.callCount(), 2);
 });
 
 test('what this node answers itself is asked nobody else', async () => {
