@@ -141,6 +141,7 @@ test('a connection ends when it is idle or old, and with its keeper', async (t) 
   await closed(1);
   await askTogether(2);
   await Promise.all([ask(), role.end(), closed(2), closed(3)]);
+  assert.deepEqual([await ask(), await ask()], [4, 5]);
 });
 
 test('a tenant keeps at most its share, and idle connections do not keep the process alive', async (t) => {
