@@ -2,18 +2,23 @@
 
 import type { Measurement } from './measurement.ts';
 import { linkCuts, siteLosses } from './measurements/auto-failover.ts';
+import { background } from './measurements/background.ts';
 import { bulkheads } from './measurements/bulkheads.ts';
 import { catchUp } from './measurements/catch-up.ts';
 import { certificates } from './measurements/certificates.ts';
 import { drStalls } from './measurements/dr-stalls.ts';
 import { etcd } from './measurements/etcd.ts';
 import { events } from './measurements/events.ts';
+import { expiry } from './measurements/expiry.ts';
 import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
+import { fleet } from './measurements/fleet.ts';
 import { floors } from './measurements/floors.ts';
 import { handshakes } from './measurements/handshakes.ts';
+import { identities } from './measurements/identities.ts';
 import { lag } from './measurements/lag.ts';
+import { largeDr } from './measurements/large-dr.ts';
 import { largeRaft } from './measurements/large-raft.ts';
 import { launch } from './measurements/launch.ts';
 import { ledger } from './measurements/ledger.ts';
@@ -21,7 +26,6 @@ import { memory } from './measurements/memory.ts';
 import { mounts } from './measurements/mounts.ts';
 import { namespaces } from './measurements/namespaces.ts';
 import { oldFolder } from './measurements/old-folder.ts';
-import { policies } from './measurements/policies.ts';
 import { postgresql } from './measurements/postgresql.ts';
 import { idleRaft, oneNode, raft } from './measurements/raft.ts';
 import { randomReads } from './measurements/random-reads.ts';
@@ -70,13 +74,13 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     stalls,
     'dr-stalls': drStalls,
   },
+  production: { fleet, identities, expiry, background, 'large-dr': largeDr },
   scale: {
     'stored-certs': storedCertificates,
     'large-raft': largeRaft,
     recover,
     'vault-snapshot': vaultSnapshot,
     tokens,
-    policies,
     namespaces,
     secondaries,
   },

@@ -8,17 +8,18 @@ import { needBundledEtcd } from '../../tools/need.ts';
 import { chosen, measurement, type Run } from '../measurement.ts';
 import { atLeast, atMost } from '../results/figure.ts';
 import { dataSet } from '../rig/data-set.ts';
-import { type Call, reads, steadyLoad, writes } from '../rig/load.ts';
-import { poll, RaftCluster, raftOptions } from '../rig/raft.ts';
+import { reads, writes } from '../rig/load.ts';
+import { poll, RaftCluster } from '../rig/raft.ts';
 import { secretName, secretPath, VALUE } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
 import { secondsOf } from '../rig/turns.ts';
-import { nodeWithSet } from './raft.ts';
 
-const BACKUP = 'sys/replication/dr/backup';
+export const BACKUP = 'sys/replication/dr/backup';
 const LOADED = 'sys/storage/raft/snapshot-load';
 /** So few secrets soon have all their versions, and from then on every write costs the same. */
-const BUSY_SECRETS_MAX = 500;
+export const BUSY_SECRETS_MAX = 500;
+/** Of their rate, clients keep this share beside background work. */
+export const RATE_KEPT_MIN = 0.7;
 const WARM_TURNS = 2;
 const LOOK_MS = 500;
 /** Between the moment and the deletion. */
@@ -29,28 +30,24 @@ export const recover = measurement({
   sizes: { secrets: 1_000_000, connections: 32, seconds: 10, rounds: 1 },
   prepare: (run, { secrets }) => needBundledEtcd() && dataSet(run, secrets),
   async measure(run, { secrets, connections, seconds, rounds }) {
-    const busy = Math.min(secrets - 1, BUSY_SECRETS_MAX);
-    const cases = chosen(run, [
-      { name: 'reads', calls: reads(busy) },
-      { name: 'writes', calls: writes(busy) },
-    ]);
-    const cluster = await RaftCluster.around(run, await nodeWithSet(run, secrets), raftOptions(run));
+    const cases = busyClients(run, secrets);
+    const tell = ({ percent, total_bytes: bytes }: LoadedSnapshotStatus) =>
+      run.say(`loaded ${percent} % of ${Math.round(bytes / 1e6)} MB`);
+    const cluster = await RaftCluster.withSet(run, secrets);
     const server = await cluster.active();
     await backUp(run, server);
     await cluster.atRest();
-    const rateDuring = async (calls: readonly Call[], work: () => Promise<unknown>) => {
-      const stop = steadyLoad(run, server, { calls, connections, cores: run.cores.two });
-      await work();
-      return stop().finally(() => server.dropAuditLines());
-    };
     for (const { name, calls } of cases) {
-      const alone = (turns = 1) => rateDuring(calls, () => pause(turns * seconds * 1000));
+      const alone = (turns = 1) =>
+        cluster.rateDuring({ calls, connections }, () => pause(turns * seconds * 1000));
       const [tookS, during, around]: [number[], number[], number[]] = [[], [], []];
       run.say(`warming up for ${name}`);
       await alone(WARM_TURNS);
       for (let before = await alone(); during.length < rounds; ) {
         during.push(
-          await rateDuring(calls, async () => tookS.push(await loseAndRecover(run, server, secrets - 1))),
+          await cluster.rateDuring({ calls, connections }, async () =>
+            tookS.push(await loseAndRecover(server, secrets - 1, tell)),
+          ),
         );
         const after = await alone();
         around.push((before + after) / 2);
@@ -62,27 +59,47 @@ export const recover = measurement({
         unit: '/s',
         samples: during,
         beside: { name: 'no recovery', samples: around },
-        target: atLeast(0.7, 'ratio'),
+        target: atLeast(RATE_KEPT_MIN, 'ratio'),
       });
     }
   },
 });
 
-async function backUp(run: Run, { client, node }: Server): Promise<void> {
+/** They leave the last secret alone. */
+export function busyClients(run: Run, secrets: number) {
+  const busy = Math.min(secrets - 1, BUSY_SECRETS_MAX);
+  return chosen(run, [
+    { name: 'reads', calls: reads(busy) },
+    { name: 'writes', calls: writes(busy) },
+  ]);
+}
+
+/** Throws if the backup has failed. */
+export async function backupRow({ client }: Server): Promise<BackupRow> {
+  const [row] = (await client.json('GET', `${BACKUP}/status`)).data.backups;
+  assert.equal(row.last_error, '');
+  return row;
+}
+
+export async function backUp(run: Run, server: Server): Promise<void> {
+  const { client, node } = server;
   run.say('taking the full backup');
   await client.call('POST', `${BACKUP}/config/bench`, {
     path_prefix: join(node.folder, 'backup'),
     verify_interval: 0,
   });
   await poll(async () => {
-    const row: BackupRow = (await client.json('GET', `${BACKUP}/status`)).data.backups[0];
-    assert.equal(row.last_error, '');
+    const row = await backupRow(server);
     return row.last_full !== '' && row.running === null;
   });
 }
 
 /** Seconds from the request to load the moment before the deletion, until the secret was read again. */
-async function loseAndRecover(run: Run, { client }: Server, secret: number): Promise<number> {
+export async function loseAndRecover(
+  { client }: Server,
+  secret: number,
+  progress: (loaded: LoadedSnapshotStatus) => void,
+): Promise<number> {
   const time = new Date().toISOString();
   await pause(MARGIN_MS);
   await client.call('DELETE', `secret/metadata/${secretName(secret, 'folders')}`);
@@ -90,8 +107,7 @@ async function loseAndRecover(run: Run, { client }: Server, secret: number): Pro
   const seconds = await secondsOf(async () => {
     let loaded: LoadedSnapshotStatus = (await client.json('POST', `${BACKUP}/load`, { time })).data;
     id = loaded.snapshot_id;
-    while (loaded.status === 'loading') {
-      run.say(`loaded ${loaded.percent} % of ${Math.round(loaded.total_bytes / 1e6)} MB`);
+    for (progress(loaded); loaded.status === 'loading'; progress(loaded)) {
       await pause(LOOK_MS);
       loaded = (await client.json('GET', `${LOADED}/${id}`)).data;
     }

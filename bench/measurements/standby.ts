@@ -61,7 +61,6 @@ export const standby = measurement({
   },
 });
 
-async function servedByWorkers({ client }: Server): Promise<number> {
-  const metrics = String(await client.call('GET', 'sys/metrics?format=prometheus'));
-  return Number(/^vault_core_worker_served\S* (\S+)/m.exec(metrics)?.[1] ?? 0);
+function servedByWorkers(server: Server): Promise<number> {
+  return server.metric('vault_core_worker_served');
 }

@@ -30,6 +30,10 @@ export function median(values: readonly number[]): number {
   return (at((sorted.length - 1) >> 1) + at(sorted.length >> 1)) / 2;
 }
 
+export function geometricMean(values: readonly number[]): number {
+  return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length);
+}
+
 /** Round by round: a slow minute of the machine meets both sides of a ratio. */
 export function ratiosOf({ samples, beside }: Figure): readonly number[] {
   return samples.map((sample, round) => sample / (beside?.samples[round] ?? 0)).filter(Number.isFinite);

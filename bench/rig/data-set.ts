@@ -1,4 +1,4 @@
-/** Storage folders with many secrets or certificates, kept between runs. A set gets its name only when it is whole. */
+/** Storage folders with many secrets, certificates, entities or tokens, kept between runs. A set gets its name only when it is whole. */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,6 +14,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { totalmem } from 'node:os';
@@ -23,7 +24,8 @@ import type { Log } from '@holdfast/core/base/env';
 import { openEmbeddedStore } from '@holdfast/server/storage/embedded';
 import type { Run } from '../measurement.ts';
 import { issueModel, serialOf } from './certificates.ts';
-import { type Layout, secretPath } from './secrets.ts';
+import { PEOPLE_MOUNT } from './people.ts';
+import { type Layout, SECRET_BODY, secretPath } from './secrets.ts';
 import { type Keys, Server, type ServerOptions } from './server.ts';
 import { atRest } from './usage.ts';
 
@@ -35,21 +37,32 @@ export type DataSet = {
   readonly commit: string;
 };
 
-/** A set of certificates has no secrets. */
-type SetLayout = Layout | 'certificates';
+/** A set of certificates has no secrets. One of entities or tokens has the first. */
+type SetLayout = Layout | 'certificates' | 'entities' | 'tokens';
+
+export type SetOptions = ServerOptions & { readonly layout?: SetLayout };
 
 export type Filling = {
-  /** A set has no log. A backlog has a record for each secret, as requests leave them. */
+  /** A set of secrets has no log. A backlog has a record for each secret, as requests leave them. */
   readonly kind: 'set' | 'backlog';
   readonly layout: SetLayout;
   readonly count: number;
 };
 
+const DAY_MS = 86_400_000;
+/** Shorter than the life of the nodes' TLS certificates, because `expiry` sets their clocks ahead by it. */
+export const TOKEN_TTL_MS = 7 * DAY_MS;
 const SETTLE_MS_MAX = 600_000;
 
 /** Fills the set when it is missing. Each version opens it once, so that no turn pays for an upgrade or a merge of files. */
 export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'folders'): Promise<DataSet> {
   const folder = folderOf(run, secrets, layout);
+  if (
+    layout === 'tokens' &&
+    existsSync(folder) &&
+    Date.now() - statSync(folder).mtimeMs > TOKEN_TTL_MS - DAY_MS
+  )
+    rmSync(folder, { recursive: true });
   if (!existsSync(folder)) await makeSet(run, secrets, layout);
   const set: DataSet = JSON.parse(readFileSync(join(folder, 'set.json'), 'utf8'));
   if (set.commit === run.commit) return set;
@@ -61,11 +74,7 @@ export async function dataSet(run: Run, secrets: number, layout: SetLayout = 'fo
   });
   server.keys = set.keys;
   await server.open();
-  for (const n of [0, secrets - 1])
-    await server.client.call(
-      'GET',
-      layout === 'certificates' ? `ec/cert/${serialOf(n, secrets)}` : secretPath(n, layout),
-    );
+  for (const n of [0, secrets - 1]) await server.client.call('GET', probeOf(n, secrets, layout));
   await atRest(server.pid, SETTLE_MS_MAX);
   await server.node.stop();
   return describe(folder, { ...set, commit: run.commit });
@@ -76,7 +85,7 @@ export async function serverWithSet(
   run: Run,
   name: string,
   secrets: number,
-  { layout = 'folders', ...options }: ServerOptions & { readonly layout?: SetLayout } = {},
+  { layout = 'folders', ...options }: SetOptions = {},
 ): Promise<Server> {
   const { keys } = await dataSet(run, secrets, layout);
   const server = await Server.create(run, name, options);
@@ -117,9 +126,7 @@ async function convert(run: Run, dataFolder: string): Promise<void> {
 
 /** Writes new secrets into the storage of a stopped server, on two cores. Gives the bytes of a set. */
 export async function fill(run: Run, { node, keys }: Server, filling: Filling): Promise<number> {
-  run.say(
-    `writing ${filling.count.toLocaleString('en-US')} ${filling.layout === 'certificates' ? 'certificates' : 'secrets'} offline`,
-  );
+  run.say(`writing ${filling.count.toLocaleString('en-US')} ${contentOf(filling.layout)} offline`);
   const heap = [`--max-old-space-size=${Math.floor(totalmem() / 2 ** 21)}`, '--max-semi-space-size=64'];
   const program = [process.execPath, ...heap, join(import.meta.dirname, 'fill-main.ts')];
   const args = [node.dataFolder, keys.share, JSON.stringify(filling)];
@@ -137,6 +144,9 @@ async function makeSet(run: Run, secrets: number, layout: SetLayout): Promise<vo
   const options = { dataFolder: join(folder, 'data') };
   await using server = await Server.fresh({ ...run, profile: undefined }, 'set', options);
   if (layout === 'certificates') await issueModel(server);
+  if (layout === 'entities') await server.client.call('POST', `sys/auth/${PEOPLE_MOUNT}`, { type: 'jwt' });
+  if (layout === 'entities' || layout === 'tokens')
+    await server.client.call('POST', secretPath(0), SECRET_BODY);
   await server.node.stop();
   const bytes = await fill(run, server, { kind: 'set', layout, count: secrets });
   describe(folder, { keys: server.keys, bytes, commit: '' });
@@ -149,6 +159,15 @@ function describe(folder: string, set: DataSet): DataSet {
 }
 
 function folderOf(run: Run, secrets: number, layout: SetLayout): string {
-  if (layout === 'certificates') return join(run.data, `certificates-${secrets}`);
-  return join(run.data, `secrets-${secrets}${layout === 'flat' ? '-flat' : ''}`);
+  return join(run.data, `${contentOf(layout)}-${secrets}${layout === 'flat' ? '-flat' : ''}`);
+}
+
+function contentOf(layout: SetLayout): string {
+  return layout === 'folders' || layout === 'flat' ? 'secrets' : layout;
+}
+
+/** A path that can be read in the set. */
+function probeOf(n: number, count: number, layout: SetLayout): string {
+  if (layout === 'certificates') return `ec/cert/${serialOf(n, count)}`;
+  return layout === 'entities' || layout === 'tokens' ? secretPath(0) : secretPath(n, layout);
 }

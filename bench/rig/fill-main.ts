@@ -1,4 +1,4 @@
-/** Writes new KV v2 secrets or certificates into a stopped server's storage through the product's own code, and prints the bytes of a set. */
+/** Writes a data set or a backlog into a stopped server's storage through the product's own code, and prints the bytes of a set. */
 
 import { encodeDocument } from '@holdfast/core/backends/engines/document';
 import { newHistory, withNewVersion } from '@holdfast/core/backends/engines/kv-v2/history';
@@ -16,6 +16,7 @@ import { certificateModel } from './certificate-model.ts';
 import type { Filling } from './data-set.ts';
 import { env } from './env.ts';
 import { type Model, multiply } from './multiply.ts';
+import { populate } from './population.ts';
 import { secretName, secretPath, VALUE } from './secrets.ts';
 
 const RECORDS_AT_ONCE = 1024;
@@ -62,7 +63,9 @@ function progress(text: string): void {
   console.error(`         ${text}`);
 }
 
-if (kind === 'set') {
+if (layout === 'entities' || layout === 'tokens') {
+  await populate(barrier, layout, count, progress);
+} else if (kind === 'set') {
   const model = await (layout === 'certificates' ? certificateModel(barrier, count) : secretModel());
   process.stdout.write(String(await multiply(barrier, count, model, progress)));
 } else {

@@ -17,10 +17,14 @@ export type Stream = {
 const MARKS_PER_SECOND = 67;
 
 /** Each write makes a new secret. */
-export function streamOf(primary: Server, secondary: Server): Stream {
+export function streamOf(
+  primary: Server,
+  secondary: Server,
+  pathOf: (n: number) => string = secretPath,
+): Stream {
   let next = 0;
   return {
-    write: () => primary.client.call('POST', secretPath(next++), SECRET_BODY),
+    write: () => primary.client.call('POST', pathOf(next++), SECRET_BODY),
     written: () => headOf(primary),
     applied: async () => (await statusOf(secondary)).last_remote_wal,
   };

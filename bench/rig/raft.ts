@@ -5,7 +5,8 @@ import { until } from '../../tools/cluster/node.ts';
 import { joinRequest } from '../../tools/cluster/raft.ts';
 import { must, needBundledEtcd } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
-import { type Load, load, type Served } from './load.ts';
+import { type SetOptions, serverWithSet } from './data-set.ts';
+import { type Load, load, type Served, steadyLoad } from './load.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import { type Peer, Server, type ServerOptions } from './server.ts';
 import { secondsOf } from './turns.ts';
@@ -25,6 +26,7 @@ export function raftOptions(run: Run, peer?: Peer): ServerOptions {
 export class RaftCluster {
   readonly #run: Run;
   readonly servers: readonly Server[];
+  #active: Server | undefined;
 
   constructor(run: Run, servers: readonly Server[]) {
     this.#run = run;
@@ -50,11 +52,29 @@ export class RaftCluster {
     return cluster;
   }
 
+  /** Three nodes with a data set and an audit device. */
+  static async withSet(
+    run: Run,
+    count: number,
+    { layout = 'folders', ...more }: SetOptions = {},
+  ): Promise<RaftCluster> {
+    const usual = raftOptions(run);
+    const options = { ...usual, ...more, env: { ...usual.env, ...more.env } };
+    const first = await serverWithSet(run, 'node-1', count, { ...options, layout });
+    await first.open();
+    await first.audit();
+    return RaftCluster.around(run, first, options);
+  }
+
   /** Also of a DR secondary. */
   active(): Promise<Server> {
     return until('a node is active', async () => {
-      for (const server of this.servers)
-        if (server.node.running && (await ask(server, 'sys/leader'))?.is_self) return server;
+      // A paused standby node would never answer, so the last active one is asked first.
+      for (const server of new Set([this.#active, ...this.servers])) {
+        if (!server?.node.running || !(await ask(server, 'sys/leader'))?.is_self) continue;
+        this.#active = server;
+        return server;
+      }
       return undefined;
     });
   }
@@ -76,19 +96,40 @@ export class RaftCluster {
     });
   }
 
+  /** Waits until every node has applied what is committed now. */
+  async applied(): Promise<void> {
+    const committed = await committedIndex(await this.active());
+    for (const server of this.servers) await poll(() => hasApplied(server, committed));
+  }
+
+  watchCpu(): (count: number) => number {
+    return watchCpu(...this.servers.map(({ pid }) => pid));
+  }
+
+  dropAuditLines(): void {
+    for (const server of this.servers) server.dropAuditLines();
+  }
+
   async atRest(): Promise<void> {
     await Promise.all(this.servers.map(({ node: { pid } }) => pid && atRest(pid, REST_MS_MAX)));
   }
 
   /** Load on `on`, by default the active node. The CPU time is that of all nodes. */
   async load(asked: Load, on?: Server): Promise<Served> {
-    const spent = watchCpu(...this.servers.map(({ pid }) => pid));
+    const spent = this.watchCpu();
     const served = await load(this.#run, on ?? (await this.active()), {
       cores: this.#run.cores.two,
       ...asked,
     });
-    for (const server of this.servers) server.dropAuditLines();
+    this.dropAuditLines();
     return { ...served, cpuUs: spent(served.count) };
+  }
+
+  /** The requests a second of a load on the active node that lasts as long as `work`. */
+  async rateDuring(asked: Omit<Load, 'seconds'>, work: () => Promise<unknown>): Promise<number> {
+    const stop = steadyLoad(this.#run, await this.active(), { cores: this.#run.cores.two, ...asked });
+    await work();
+    return stop().finally(() => this.dropAuditLines());
   }
 
   /** Anonymous memory with that of etcd, and the size of a data directory. */

@@ -157,6 +157,12 @@ export class Server implements AsyncDisposable {
     });
   }
 
+  /** The first series of a Prometheus metric; 0 before it is reported. */
+  async metric(name: string): Promise<number> {
+    const metrics = String(await this.client.call('GET', 'sys/metrics?format=prometheus'));
+    return Number(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)`, 'm').exec(metrics)?.[1] ?? 0);
+  }
+
   /** Otherwise the kernel writes these lines to the disk during the turn of another server. */
   dropAuditLines(): void {
     if (existsSync(this.#auditFile)) truncateSync(this.#auditFile);

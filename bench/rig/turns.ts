@@ -1,13 +1,13 @@
 /** Two sides take turns as A B, B A, A B: a machine that drifts favours neither. */
 import type { Run } from '../measurement.ts';
-import type { Target } from '../results/figure.ts';
+import type { Figure, Target } from '../results/figure.ts';
 
 type Sample = Readonly<Record<string, number>>;
 
 export type Side<Taken> = { readonly name: string; readonly turn: () => Promise<Taken> };
 
 /** Reports one quantity of the samples, beside the other side's where that has it too. */
-export type Tell<Taken> = (quantity: keyof Taken, name: string, unit: string, target?: Target) => void;
+export type Tell<Taken> = (quantity: keyof Taken, name: string, unit: string, target?: Target) => Figure;
 
 export async function inTurns<Taken extends Sample>(
   run: Pick<Run, 'say' | 'report'>,
@@ -26,7 +26,9 @@ export async function inTurns<Taken extends Sample>(
   return (quantity, name, unit, target) => {
     const of = (all: readonly Partial<Taken>[]): number[] => all.flatMap((sample) => sample[quantity] ?? []);
     const beside = other && of(theirs).length > 0 ? { name: other.name, samples: of(theirs) } : undefined;
-    run.report({ name, unit, samples: of(ours), beside, target });
+    const figure = { name, unit, samples: of(ours), beside, target };
+    run.report(figure);
+    return figure;
   };
 }
 

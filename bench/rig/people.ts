@@ -1,0 +1,76 @@
+/** People who log in with a JWT, and the policies of their teams. */
+import { generateKeyPairSync, hash, sign } from 'node:crypto';
+import type { Client } from './client.ts';
+import type { Call } from './load.ts';
+import { secretPath } from './secrets.ts';
+
+export const AUDIENCE = 'bench';
+/** The JWT mount on which the entities of a data set have their aliases. */
+export const PEOPLE_MOUNT = 'people';
+export const ENTITIES_PER_POLICY = 10;
+const JWT_TTL_S = 86_400;
+
+export const teamName = (n: number): string => `team-${n}`;
+export const personName = (n: number): string => `person-${n}`;
+
+/** In a data set. The IDs are spread like random ones. */
+export function entityIdOf(n: number): string {
+  return hash('sha256', personName(n)).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
+}
+
+/** Ten rules, one of them for the secret that everybody reads. */
+export function policyOf(team: string): string {
+  return [
+    ...['data', 'metadata', 'delete', 'undelete'].map((part) => `secret/${part}/${team}/*`),
+    ...['transit/encrypt', 'transit/decrypt', 'pki/issue', 'ssh/sign'].map((path) => `${path}/${team}`),
+    `database/creds/${team}-*`,
+    secretPath(0),
+  ]
+    .map((path) => `path "${path}" {\n  capabilities = ["create", "read", "update", "list"]\n}\n`)
+    .join('');
+}
+
+export function readsWith(tokens: readonly string[]): readonly Call[] {
+  return tokens.map((token) => ({ path: secretPath(0), token }));
+}
+
+export class IdentityProvider {
+  readonly keys = generateKeyPairSync('rsa', { modulusLength: 2048 });
+
+  jwt(claims: Readonly<Record<string, unknown>>): string {
+    const iat = Math.floor(Date.now() / 1000);
+    const text = [{ alg: 'RS256' }, { aud: [AUDIENCE], iat, nbf: iat, exp: iat + JWT_TTL_S, ...claims }]
+      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+      .join('.');
+    return `${text}.${sign('sha256', Buffer.from(text), this.keys.privateKey).toString('base64url')}`;
+  }
+
+  /** Configures an enabled JWT mount to trust this provider. */
+  async configure(client: Client, mount: string, policies: readonly string[] = []): Promise<void> {
+    await client.call('POST', `auth/${mount}/config`, {
+      jwt_validation_pubkeys: [this.keys.publicKey.export({ type: 'spki', format: 'pem' })],
+    });
+    await client.call('POST', `auth/${mount}/role/staff`, {
+      role_type: 'jwt',
+      user_claim: 'sub',
+      groups_claim: 'groups',
+      bound_audiences: [AUDIENCE],
+      token_policies: policies,
+    });
+  }
+
+  login(mount: string, person: number, groups: readonly string[] = []): Call {
+    const jwt = this.jwt({ sub: personName(person), groups });
+    return { path: `auth/${mount}/login`, body: JSON.stringify({ role: 'staff', jwt }) };
+  }
+}
+
+export type Login = { readonly client_token: string; readonly entity_id: string };
+
+export async function logIn(client: Client, calls: readonly Call[]): Promise<readonly Login[]> {
+  const logins: Login[] = [];
+  await client.many(calls.length, async (n) => {
+    logins[n] = (await client.json('POST', calls[n]?.path ?? '', calls[n]?.body)).auth;
+  });
+  return logins;
+}
