@@ -61,6 +61,10 @@ import type { Parse, ReadTx, Tx } from './store.ts';
 
 /** Tries of a transaction that runs alone; only what writes past the barrier can come in between. */
 const ALONE_RETRIES_MAX = 64;
+/** A writer that reads more, such as that of a large group, takes seconds. It runs alone after its second conflict. */
+const LONG_WRITER_READS = 10_000;
+
+type Tries = { left: number };
 /** How many encryptions were made with the active key, rounded up, kept across restarts. Per cluster. */
 const ENCRYPTIONS_KEY = 'own/core/encryptions';
 const ENCRYPTIONS_STEP = 1024;
@@ -473,9 +477,11 @@ class AesGcmBarrier implements BarrierControl {
     beforeEffect?: (writes: boolean) => Promise<void> | undefined,
     passesFreeze = false,
   ): Promise<T> {
-    return this.#retry(async (pass) => {
+    return this.#retry(async (pass, tries) => {
       const pace = paceOf(this.#env);
       const attempt = await this.#run(() => this.#open(), true, work);
+      if (tries && attempt.tx.reads > LONG_WRITER_READS && attempt.tx.writes.size > 0)
+        tries.left = Math.min(tries.left, 1);
       try {
         if (attempt.tx.writes.size > 0 || attempt.tx.effects.length > 0) {
           await beforeEffect?.(attempt.tx.writes.size > 0);
@@ -563,18 +569,19 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   /** Runs `attempt` until it meets no conflict: among others first, then alone, so that it gets through. */
-  async #retry<T>(attempt: (pass: () => Promise<void>) => Promise<T>): Promise<T> {
-    const among = await this.#tries(TRANSACTION_RETRIES_MAX + 1, () => attempt(() => this.#gate.pass()));
+  async #retry<T>(attempt: (pass: () => Promise<void>, tries?: Tries) => Promise<T>): Promise<T> {
+    const tries = { left: TRANSACTION_RETRIES_MAX + 1 };
+    const among = await this.#tries(tries, () => attempt(() => this.#gate.pass(), tries));
     if (among !== undefined) return among.value;
     return this.#gate.alone(async () => {
-      const alone = await this.#tries(ALONE_RETRIES_MAX, () => attempt(async () => undefined));
+      const alone = await this.#tries({ left: ALONE_RETRIES_MAX }, () => attempt(async () => undefined));
       if (alone === undefined) throw new Fault('a transaction met conflicts even when it ran alone');
       return alone.value;
     });
   }
 
-  async #tries<T>(count: number, attempt: () => Promise<T>): Promise<{ readonly value: T } | undefined> {
-    for (let i = 0; i < count; i++) {
+  async #tries<T>(tries: Tries, attempt: () => Promise<T>): Promise<{ readonly value: T } | undefined> {
+    while (tries.left-- > 0) {
       try {
         return { value: await attempt() };
       } catch (error) {

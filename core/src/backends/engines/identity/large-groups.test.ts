@@ -184,3 +184,17 @@ test('a batch of entities is deleted although their memberships exceed one WAL e
   await a.write('identity/entity/batch-delete', { entity_ids });
   assert.deepEqual([await keys(a, entityKey('')), await keys(a, `${ROOT}entity-group/`)], [[], []]);
 });
+
+test('a writer with as many reads as a large group runs alone after two conflicts', async () => {
+  const { store } = (await new Sites().add('a')).vault.core;
+  const key = entityKey('busy');
+  const rivals: Promise<void>[] = [];
+  await store.transact(async (tx) => {
+    await tx.get(key);
+    rivals.push(store.transact(async (rival) => putJson(rival, key, rivals.length)));
+    for (let i = 0; i < 10_000; i++) await tx.get(key);
+    putJson(tx, groupKey('long'), {});
+  });
+  await Promise.all(rivals);
+  assert.equal(rivals.length, 3);
+});
