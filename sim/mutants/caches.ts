@@ -52,11 +52,11 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     profile: 'tenants',
   },
   {
-    name: 'cached-part-is-not-recorded',
+    name: 'source-is-not-recorded',
     file: 'storage/barrier/barrier-tx.ts',
-    find: 'whole?.parts.push(derived);',
-    replace: 'if (known === undefined) whole?.parts.push(derived);',
-    breaks: 'a policy change misses the sets that found the policy in the cache',
+    find: 'this.parsed(noted(key, false),',
+    replace: 'this.parsed(key,',
+    breaks: 'cached rights outlast a change of the policy or group that they were read from',
     profile: 'tenants',
   },
   {

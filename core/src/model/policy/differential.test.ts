@@ -1,11 +1,13 @@
 /** The compiled Acl against a matcher that is written for clarity only and shares no code with it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { matchesPath, moreSpecific, parsePattern } from '@holdfast/api/policy-pattern';
 import { atOnce } from '../../base/pace.ts';
 import type { Capability } from './acl.ts';
 import { aclOf, compileAcl } from './compile.ts';
+import { DENY } from './permissions.ts';
 import { parsePolicy } from './policy.ts';
-import { compileRules, joinIndexes } from './rule-index.ts';
+import { compileRules, findExact, findPattern, joinIndexes } from './rule-index.ts';
 
 type Rule = { readonly path: string; readonly capabilities: readonly Capability[] };
 
@@ -137,6 +139,25 @@ test('50,000 random questions get the answer of the slow matcher, however the ru
     }
   }
   assert.ok(granted > 5_000, `the cases must not all be refusals: ${granted}`);
+});
+
+test('an index finds the best match for every short path, also with wildcard characters in it', () => {
+  const texts = [''];
+  for (const text of texts) if (text.length < 4) texts.push(...[...'a!+*/'].map((next) => text + next));
+  for (const every of [1, 7, 31]) {
+    const some = texts.filter((_, n) => n % every === 0);
+    const rules = some.map((text) => ({ path: [{ kind: 'text', text } as const], permissions: DENY }));
+    const index = atOnce(compileRules(rules, undefined));
+    const patterns = some.map(parsePattern).sort((a, b) => moreSpecific(b, a));
+    for (const path of texts) {
+      const matching = patterns.filter((pattern) => matchesPath(pattern, path));
+      assert.deepEqual(
+        [findExact(index, path)?.pattern, findPattern(index, path)?.pattern],
+        [matching.find(({ text }) => isExact(text)), matching.find(({ text }) => !isExact(text))],
+        path,
+      );
+    }
+  }
 });
 
 test('a pattern and a path of a megabyte are answered by counting steps, not by searching', () => {
