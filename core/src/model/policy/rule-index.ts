@@ -236,8 +236,9 @@ function* mergeRuns(runs: readonly (readonly Entry[])[], work = { done: 0 }): St
   const left = yield* mergeRuns(runs.slice(0, runs.length >> 1), work);
   const right = yield* mergeRuns(runs.slice(runs.length >> 1), work);
   const merged: Entry[] = [];
-  for (let [l, r] = [0, 0]; ; ) {
-    const [a, b] = [left[l], right[r]];
+  for (let l = 0, r = 0; ; ) {
+    const a = left[l];
+    const b = right[r];
     if (a === undefined || b === undefined) return merged.concat(left.slice(l), right.slice(r));
     const isLeft = a.text <= b.text;
     merged.push(isLeft ? a : b);

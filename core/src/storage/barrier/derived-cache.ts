@@ -30,6 +30,8 @@ export class Derived {
   totalBytes = 0;
   sources: Source[] = [];
   parts: Derived[] = [];
+  /** Set when it was read from one entry and nothing else. */
+  onlyKey: string | undefined;
   /** It rests on a listing that no validation has confirmed yet: see `ReadSet`. */
   mayBeAhead = false;
   /** Set while the cache counts it. */
@@ -48,17 +50,11 @@ export class Derived {
     this.mayBeAhead ||= isFolder;
   }
 
-  /** Set when it was read from one entry and nothing else. */
-  get onlyKey(): string | undefined {
-    const [source] = this.sources;
-    return this.sources.length === 1 && this.parts.length === 0 && !source?.isFolder
-      ? source?.key
-      : undefined;
-  }
-
   finish(key: string, value: unknown, valueBytes: number): void {
     this.key = key;
     this.value = value;
+    const [first] = this.sources;
+    if (first?.isFolder === false && this.sources.length + this.parts.length === 1) this.onlyKey = first.key;
     // An array that has grown has spare room.
     this.parts = this.parts.slice();
     this.bytes = DERIVED_BYTES + 2 * key.length + valueBytes + PART_BYTES * this.parts.length;
