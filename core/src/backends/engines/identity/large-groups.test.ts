@@ -8,6 +8,7 @@ import { childNamespace } from '../../../model/namespaces/registry.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type Touched, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../../../testing/sites.ts';
@@ -58,9 +59,10 @@ test('a large group changes as a whole or not at all, and a member reads one sha
   await setMembers(a, [ann, ...IDS, ann]);
   await a.write(STAFF, { metadata: { memberEntityIds: ',"memberGroupIds":[]' } });
   assert.equal(await status(), 403);
+  // A view has no derived values, so it shows the reads of a miss.
   const touched: Touched = { read: [], written: [] };
   const { direct } = await a.vault.core.store.transact((tx) =>
-    groupsOfEntity(new TrackedTx(tx, touched), ann),
+    groupsOfEntity(viewOf(new TrackedTx(tx, touched), ''), ann),
   );
   assert.deepEqual(direct[0]?.metadata, { memberEntityIds: ',"memberGroupIds":[]' });
   assert.equal(touched.read.filter((key) => key.startsWith(GROUP_SHARDS)).length, 1);
