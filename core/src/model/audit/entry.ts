@@ -5,6 +5,7 @@
 
 import { isObject } from '@holdfast/api/values';
 import { textIn } from '../../base/bytes.ts';
+import { textsBytes } from '../../base/footprint.ts';
 import { isUuid } from '../../base/ids.ts';
 import { jsonText, quoted } from '../../base/json-text.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
@@ -37,8 +38,8 @@ export type LineStyle = LineOptions &
 
 type MountMembers = Readonly<Record<'request' | 'response', string>>;
 
-/** The members of a line that follow from the caller's token alone. */
-type TokenMembers = { readonly token: TokenEntry } & Readonly<
+/** The members of a line that follow from the caller's token and from the names of `all` its policies. */
+type TokenMembers = { readonly token: TokenEntry; readonly all: readonly string[] } & Readonly<
   Record<
     'clientId' | 'clientToken' | 'clientTokenAccessor' | 'names' | 'policies' | 'facts' | 'issueTime',
     string
@@ -46,7 +47,7 @@ type TokenMembers = { readonly token: TokenEntry } & Readonly<
 >;
 
 /** Memory of `TokenMembers` beside the texts of their token. */
-const TOKEN_OVERHEAD_BYTES = 900;
+const TOKEN_OVERHEAD_BYTES = 1400;
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -177,21 +178,26 @@ function grantingPolicy(name: string, namespace: Namespace | undefined): string 
   return `{"name":${quoted(name)},${where},"type":"acl"}`;
 }
 
-/** Three hashes and a dozen members, which are the same in every line of a token until its entry changes. */
-function tokenMembers({ token, tokenText }: Caller, record: AuditRecord, style: LineStyle): TokenMembers {
+/** Three hashes and a dozen members, which are the same in every line of a token until its entry or its rights change. */
+function tokenMembers(
+  { token, tokenText, policies: all }: Caller,
+  record: AuditRecord,
+  style: LineStyle,
+): TokenMembers {
   // The id of a service token stands for one short text. A raw line holds the text itself, which no cache is to keep.
   const kept =
     tokenText.startsWith(SERVICE_PREFIX) && !isLongToken(tokenText) && !style.raw ? style.tokens : undefined;
   const known = kept?.get(token.id);
-  if (known?.token === token) return known;
+  if (known?.token === token && known.all === all) return known;
   const shownAccessor = accessor(token.accessor, style);
   const made = {
     token,
+    all,
     clientId: member('client_id', record.clientId?.()),
     clientToken: member('client_token', secret(tokenText, style)),
     clientTokenAccessor: member('client_token_accessor', shownAccessor),
     names: [member('accessor', shownAccessor), member('display_name', token.displayName)].join(''),
-    policies: policyMembers(token.policies, token),
+    policies: policyMembers(all, token),
     facts: [
       member('metadata', token.metadata),
       member('remaining_uses', token.numUses),
@@ -201,7 +207,14 @@ function tokenMembers({ token, tokenText }: Caller, record: AuditRecord, style: 
     issueTime: member('token_issue_time', rfc3339(token.creationTime)),
   };
   // The token itself, and its texts once more in the members.
-  kept?.set(token.id, made, TOKEN_OVERHEAD_BYTES + 3 * JSON.stringify(token).length);
+  kept?.set(
+    token.id,
+    made,
+    TOKEN_OVERHEAD_BYTES +
+      3 * (made.names.length + made.policies.length + made.facts.length) +
+      token.path.length +
+      textsBytes(token.boundCidrs),
+  );
   return made;
 }
 
@@ -216,11 +229,10 @@ function policyMembers(all: readonly string[], token: TokenEntry): string {
 }
 
 function callerAuth(caller: Caller, known: TokenMembers, record: AuditRecord, now: number): string {
-  const { token, policies } = caller;
   return (
     known.clientToken +
     known.names +
-    (policies === token.policies ? known.policies : policyMembers(policies, token)) +
+    known.policies +
     externalPolicies(caller) +
     policyResults(record) +
     known.facts +
