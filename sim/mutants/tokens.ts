@@ -4,7 +4,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'revocation-does-nothing',
     file: 'model/tokens/revoke.ts',
-    find: "  await end(tx, entry, 'die', inlineRowsMax);\n  return true;",
+    find: '  await revokeEntry(tx, deps, entry, inlineRowsMax);\n  return true;',
     replace: '  void inlineRowsMax;\n  return true;',
     breaks: 'a revoked token stays valid',
   },
@@ -101,8 +101,8 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'cubbyhole-stays',
     file: 'model/tokens/revoke.ts',
-    find: 'const cubbyhole = await cleanPrefix(tx, cubbyholePrefix(id), rowsMax - children.rows);',
-    replace: `const cubbyhole = { rows: 0, done: cleanPrefix !== undefined && cubbyholePrefix(id) !== '' && rowsMax > 0 };`,
+    find: 'for (const key of cubbyhole.slice(0, room)) tx.delete(key);',
+    replace: '',
     breaks: 'the cubbyhole of a revoked token is not deleted',
     profile: 'tenants',
   },
@@ -168,7 +168,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'failed-revocation-is-done',
     file: 'model/leases/secret-revoker.ts',
-    find: 'if (!ended()) await store.transact((tx) => noteFailure(tx, deps, due, failure));\n    return;',
+    find: 'if (!ended()) await store.transact((tx) => noteFailure(tx, deps, due, failure));\n    return false;',
     replace: 'void [ended, noteFailure, failure];',
     breaks: 'a lease is deleted although its revocation failed',
     profile: 'failing-revocations',

@@ -6,7 +6,7 @@
  *   -   Work pays after each step, and holds no lock or permit. So work that hangs blocks no other.
  *   -   No pause exceeds PAUSE_MS_MAX, so no work starves.
  */
-import type { Env, Signal } from './env.ts';
+import type { Env, Signal, Timers } from './env.ts';
 import { type Pace, paceOf } from './pace.ts';
 
 export const BACKGROUND_SHARE_MAX = 0.25;
@@ -93,11 +93,17 @@ export class Throttle {
     this.#resumedAt = env.clock.monotonic();
   }
 
-  /** Await it after each step. By default, all the time since the last pause was work. Rejects when the signal is aborted. */
-  async pause(workMs?: number): Promise<void> {
+  /**
+   * Await it after each step. By default, all the time since the last pause was work. Rejects when the signal is aborted.
+   * A `sleep` that ends early forgives the rest of the pause.
+   */
+  async pause(
+    workMs?: number,
+    sleep: Timers['sleep'] = (ms, signal) => this.#env.timers.sleep(ms, signal),
+  ): Promise<void> {
     if (this.#signal?.aborted) throw this.#signal.reason;
     const ms = this.pauseMs(workMs);
-    await (ms > 0 ? this.#env.timers.sleep(ms, this.#signal) : this.#pace());
+    await (ms > 0 ? sleep(ms, this.#signal) : this.#pace());
     this.#resumedAt = this.#env.clock.monotonic();
   }
 

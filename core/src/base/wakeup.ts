@@ -32,8 +32,9 @@ export class Wakeup {
   }
 
   /** Resolves when `holds` is true, which each wake-up checks, or after `ms`. Any number of tasks may wait. */
-  async until(holds: () => boolean, ms: number): Promise<void> {
-    if (!holds() && ms > 0) await this.#wait(holds, ms);
+  async until(holds: () => boolean, ms: number, signal?: Signal): Promise<void> {
+    if (!holds() && ms > 0) await this.#wait(holds, ms, signal);
+    if (signal?.aborted) throw signal.reason;
   }
 
   async #wait(holds: () => boolean, ms: number, signal?: Signal): Promise<void> {

@@ -1,30 +1,31 @@
 /**
  * The expiry job, in bounded steps. The order of leases by their end is an index in the store, so a new primary reads
  * its first rows and scans nothing. It runs on the primary alone: followers learn the ends from the records.
+ *
+ * It finds its work outside of transactions, so that it conflicts with no login, and each scan continues where the last one ended.
  */
 
-import { REVOCATION_OF_MANY_ROWS_MAX, REVOCATION_ROWS_MAX } from '../../base/limits.ts';
-import { namespaceLabel } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
-import { getJson } from '../../storage/barrier/json-entry.ts';
-import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
+import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.ts';
+import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
-import { LEASE_EXPIRES_PREFIX, leaseExpiryKey, leaseKey, OF_TOKEN, tokenKey } from '../tokens/keys.ts';
-import { cleanRevoked, closeRevoked, revokedTokens, revokeTree } from '../tokens/revoke.ts';
-import type { TokenEntry } from '../tokens/token.ts';
+import { LEASE_EXPIRES_PREFIX, leaseExpiryKey, OF_TOKEN } from '../tokens/keys.ts';
+import { revokedTokens } from '../tokens/revoke.ts';
 import { graceEndOf } from './grace.ts';
-import type { LeaseRow } from './lease.ts';
-import { revokeLeasesOfToken } from './revoke.ts';
-import { prefixJobsPending, stepPrefixJobs } from './revoke-prefix.ts';
+import type { DueLease } from './lease.ts';
+import { prefixJobs, stepPrefixJob } from './revoke-prefix.ts';
 import type { SecretRevoker } from './secret-revoker.ts';
 import { stepTidy, tidyPending } from './tidy.ts';
+import {
+  cleanRevokedTokens,
+  EXPIRED_PER_BATCH_MAX,
+  endTokens,
+  REVOKED_PER_BATCH_MAX,
+} from './token-cleanup.ts';
 
-/** An expired token touches at most about 20 rows. */
-export const LEASES_PER_STEP_MAX: number = Math.floor(REVOCATION_ROWS_MAX / 20);
-const REVOKED_TOKENS_PER_STEP_MAX = 64;
 /** How far a step looks behind secrets whose engines do not answer. */
-const PAGES_PER_STEP_MAX = 25;
+const LEASES_PER_LOOK_MAX = 2500;
 
 /** How often the job looks when no secret is about to end. A token is dead for lookups at its end anyway. */
 export const EXPIRY_INTERVAL_MS = 1000;
@@ -43,8 +44,6 @@ export type ExpiryStep = {
   /** Until the next step. */
   readonly pauseMs: number;
 };
-
-export type DueLease = { readonly id: string; readonly expireTime: number; readonly key: string };
 
 /** What a key of the index says. */
 export function dueLeaseAt(key: string): DueLease {
@@ -73,61 +72,56 @@ export async function dueLeases(
  * Makes the job's step: cleaning behind revoked tokens, revocations of prefixes, ended leases, tidying.
  * Secrets go to the revoker, oldest first, which asks their engines.
  * Those that have to wait for it stay in the index, and the next step looks behind them. One tenant's backlog does not
- * hold up the leases that become due meanwhile.
+ * hold up the leases that become due meanwhile. A step takes up to `batches` batches of each kind of token.
  */
 export function createExpiry(
   store: Store,
   deps: TokenDeps,
   revoker: SecretRevoker,
-): () => Promise<ExpiryStep> {
+): (batches?: number) => Promise<ExpiryStep> {
   const { clock } = deps.env;
   const withGrace = createGraces(store, deps);
   const oldest: Cursor = { after: undefined };
   /** The last key that a look at the recent leases has passed. */
   let recent = '';
-  let turn = 0;
+  const clean = createCleanup(store, deps);
 
-  /** What ends within the next interval, behind the last look: at most as many tokens as a step takes, and the secrets between them. */
-  async function look(tx: ReadTx, cursor: Cursor): Promise<readonly DueLease[]> {
-    const found: DueLease[] = [];
-    for (let page = 0; page < PAGES_PER_STEP_MAX; page++) {
-      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, LEASES_PER_STEP_MAX, cursor.after);
-      found.push(...due);
-      const last = due[LEASES_PER_STEP_MAX - 1];
-      cursor.after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
-      if (cursor.after === undefined || due.some(({ id }) => OF_TOKEN.test(id))) break;
-    }
-    return found;
+  /** What ends within the next interval, behind the last look: at most `limit` tokens, and the secrets between them. */
+  async function look(tx: ReadTx, from: string | undefined, limit: number) {
+    const leases: DueLease[] = [];
+    let after = from;
+    do {
+      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, limit, after);
+      leases.push(...due);
+      const last = due[limit - 1];
+      after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
+      if (due.some(({ id }) => OF_TOKEN.test(id))) break;
+    } while (after !== undefined && leases.length < LEASES_PER_LOOK_MAX);
+    return { leases, after };
   }
 
-  return async () => {
-    const idle = await store.read(async (tx) => {
-      const due = await dueLeases(tx, clock.now() + EXPIRY_INTERVAL_MS, 1);
-      const revoked = await revokedTokens(tx, 1);
-      return (
-        due.length === 0 && revoked.length === 0 && !(await prefixJobsPending(tx)) && !(await tidyPending(tx))
-      );
-    });
-    if (idle) return { done: 0, pauseMs: EXPIRY_INTERVAL_MS };
-    turn += 1;
-    const cleaned = await store.transact((tx) => cleanStep(tx, deps, turn));
-    const first = await endDue(oldest);
+  return async (batches = 1) => {
+    const cleaned = await clean(batches);
+    const first = await endDue(oldest, batches);
     const done = cleaned + first.done;
     const pauseMs = cleaned > 0 ? 0 : first.pauseMs;
     const now = clock.now();
     const horizon = leaseExpiryKey(now - RECENT_MS, '');
     if (oldest.after === undefined || oldest.after >= horizon) return { done, pauseMs };
     const cursor: Cursor = { after: recent > horizon ? recent : horizon };
-    const second = await endDue(cursor);
+    const second = await endDue(cursor, batches);
     // A revocation is due at a time just before its commit.
     recent = cursor.after ?? leaseExpiryKey(now - EXPIRY_INTERVAL_MS, '');
     return { done: done + second.done, pauseMs: Math.min(pauseMs, second.pauseMs) };
   };
 
-  async function endDue(cursor: Cursor): Promise<ExpiryStep> {
-    const found = await withGrace(await store.read((tx) => look(tx, cursor)));
+  async function endDue(cursor: Cursor, batches: number): Promise<ExpiryStep> {
+    const limit = batches * EXPIRED_PER_BATCH_MAX;
+    const { leases, after } = await readUnvalidated(store, (tx) => look(tx, cursor.after, limit));
+    cursor.after = after;
+    const found = await withGrace(leases);
     const tokens = found.filter(({ id, expireTime }) => expireTime <= clock.now() && OF_TOKEN.test(id));
-    if (tokens.length > 0) await endTokens(store, deps, tokens);
+    await transactInBatches(store, tokens, EXPIRED_PER_BATCH_MAX, (tx, batch) => endTokens(tx, deps, batch));
     const secrets = found.filter(({ id }) => !OF_TOKEN.test(id));
     const now = clock.now();
     const begun = secrets.filter((lease) => lease.expireTime <= now && revoker.begin(lease)).length;
@@ -158,8 +152,8 @@ function createGraces(store: Store, { env }: TokenDeps) {
     const unknown = leases.filter(({ key }) => !ends.has(key));
     const pace = paceOf(env);
     // On a busy node each read waits a turn, so one lease after the other would outlast the grace.
-    for (let at = 0; at < unknown.length; at += LEASES_PER_STEP_MAX) {
-      const page = unknown.slice(at, at + LEASES_PER_STEP_MAX);
+    for (let at = 0; at < unknown.length; at += EXPIRED_PER_BATCH_MAX) {
+      const page = unknown.slice(at, at + EXPIRED_PER_BATCH_MAX);
       await store.read((tx) =>
         Promise.all(page.map(async ({ id, key }) => ends.set(key, await graceEndOf(tx, id, now)))),
       );
@@ -169,38 +163,24 @@ function createGraces(store: Store, { env }: TokenDeps) {
   };
 }
 
-async function cleanStep(tx: Tx, deps: TokenDeps, turn: number): Promise<number> {
-  let rows = 0;
-  for (const id of await revokedTokens(tx, REVOKED_TOKENS_PER_STEP_MAX)) {
-    if (rows >= REVOCATION_ROWS_MAX) return rows;
-    const step = await cleanRevoked(tx, id, REVOCATION_ROWS_MAX - rows);
-    rows += step.rows + 1;
-    if (!step.done) continue;
-    // A lease that is made due touches about five rows.
-    const leasesMax = Math.max(1, Math.floor((REVOCATION_ROWS_MAX - rows) / 5));
-    rows += 5 * (await revokeLeasesOfToken(tx, deps, id, leasesMax));
-    await closeRevoked(tx, id);
-  }
-  if (rows > 0) return rows;
-  const revoked = await stepPrefixJobs(tx, deps, turn);
-  return revoked > 0 ? revoked : stepTidy(tx, deps);
-}
-
-/** Ends tokens whose time has come. */
-export async function endTokens(store: Store, deps: TokenDeps, due: readonly DueLease[]): Promise<void> {
-  await store.transact(async (tx) => {
-    for (const lease of due) {
-      // Renewed meanwhile: its row has moved.
-      if ((await tx.get(lease.key)) === undefined) continue;
-      const row = await getJson<LeaseRow>(tx, leaseKey(lease.id));
-      const token = row?.kind === 'auth' && (await getJson<TokenEntry>(tx, tokenKey(row.tokenId)));
-      if (token && (await revokeTree(tx, deps, token.id, REVOCATION_OF_MANY_ROWS_MAX))) {
-        const labels = { namespace: namespaceLabel(token.namespace) };
-        tx.afterCommit(() => deps.env.metrics.increment('vault.expire.lease_expiration', 1, labels));
-        continue;
-      }
-      if (row !== undefined) tx.delete(leaseKey(lease.id));
-      tx.delete(lease.key);
-    }
-  });
+/** Makes the part of a step that continues revocations and tidy operations. It returns how much it did. */
+function createCleanup(store: Store, deps: TokenDeps): (batches: number) => Promise<number> {
+  let after: string | undefined;
+  let turn = 0;
+  return async (batches) => {
+    const limit = batches * REVOKED_PER_BATCH_MAX;
+    const [revoked, jobs, isTidying] = await readUnvalidated(store, (tx) =>
+      Promise.all([revokedTokens(tx, limit, after), prefixJobs(tx), tidyPending(tx)]),
+    );
+    // The end of a pass counts as work: tokens before the cursor may be unfinished.
+    let done = after === undefined ? 0 : 1;
+    after = revoked[limit - 1];
+    done += await transactInBatches(store, revoked, REVOKED_PER_BATCH_MAX, (tx, ids) =>
+      cleanRevokedTokens(tx, deps, ids),
+    );
+    // They take turns, so that a small one does not wait for the million leases of another.
+    const job = jobs[++turn % Math.max(1, jobs.length)];
+    if (job !== undefined) return done + (await stepPrefixJob(store, deps, job, batches));
+    return isTidying ? done + (await stepTidy(store, deps)) : done;
+  };
 }

@@ -83,6 +83,9 @@ export type Lease = SecretLease | AuthLease;
 /** The stored form: of a token's lease only whose it is, the token has the rest. */
 export type LeaseRow = SecretLease | { readonly kind: 'auth'; readonly tokenId: string };
 
+/** A row of the expiry index. */
+export type DueLease = { readonly id: string; readonly expireTime: number; readonly key: string };
+
 /** The lease with this id, or undefined. A secret's lease is found until it is revoked, even when overdue. */
 export async function getLease(tx: ReadTx, deps: TokenDeps, id: string): Promise<Lease | undefined> {
   const row = await getJson<LeaseRow>(tx, leaseKey(id));

@@ -354,7 +354,7 @@ test('a token that takes the place of one that was due is not ended for it', asy
     transact: async (work) => {
       transactions += 1;
       // Between the look at what is due and its end.
-      if (transactions === 2) {
+      if (transactions === 1) {
         await world.store.transact((tx) => revokeTree(tx, world.deps, due.entry.id));
         await world.create({ text: 'mine' });
       }
@@ -362,7 +362,7 @@ test('a token that takes the place of one that was due is not ended for it', asy
     },
   };
   await expireDue(overtaken, world.deps);
-  assert.equal(transactions, 2);
+  assert.equal(transactions, 1);
   assert.ok(await world.lookup('mine'));
 });
 

@@ -1,17 +1,23 @@
 /** The sizes of the mount tables, and the aliases of each auth mount, as gauges. */
 
 import { utf8 } from '../../base/bytes.ts';
-import type { Env, Signal } from '../../base/env.ts';
+import type { Signal } from '../../base/env.ts';
 import { storedKey } from '../../storage/barrier/namespace-view.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { factorKey, localKey } from '../identity/keys.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import { mountsForJob } from '../mounts/walk.ts';
 import { mountLabels } from './creation-metrics.ts';
-import { type Counted, countRows, LABEL_VALUES_MAX, type LabelledGauges, MOUNTS_PAUSE_MS } from './usage.ts';
+import {
+  type Counted,
+  countRows,
+  LABEL_VALUES_MAX,
+  type LabelledGauges,
+  MOUNTS_PAUSE_MS,
+  type UsageEnv,
+} from './usage.ts';
 
 type Reads = Pick<Store, 'read'>;
-type UsageEnv = Pick<Env, 'timers' | 'metrics' | 'clock'>;
 
 export async function gaugeMounts(
   store: Reads,

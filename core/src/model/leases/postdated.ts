@@ -3,21 +3,24 @@
  * Their times are not rewritten, because the present clock may be the wrong one.
  */
 
+import { intervalAfter } from '../../base/budget.ts';
 import type { Signal, StepBack } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
 import { nowFor } from '../../base/steady-clock.ts';
+import { readUnvalidated } from '../../storage/barrier/bulk.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
-import { type DueLease, dueLeases, endTokens, LEASES_PER_STEP_MAX } from './expiry.ts';
-import type { LeaseRow } from './lease.ts';
+import { dueLeases } from './expiry.ts';
+import type { DueLease, LeaseRow } from './lease.ts';
 import { RETRY_MS_MAX, type SecretRevoker } from './secret-revoker.ts';
+import { EXPIRED_PER_BATCH_MAX, endTokens } from './token-cleanup.ts';
 
 const PAUSE_MS_MIN = 5000;
-/** A round reads every lease, so the pause is at least this many times as long. */
-const PAUSE_FACTOR = 20;
+/** A round reads every lease, so rounds take only this share of the time. */
+const ROUND_SHARE = 0.05;
 
 /** Makes the job's step, which gives its pause. It reads nothing unless the clock has gone back and such leases are left. */
 export function createPostdatedExpiry(
@@ -34,21 +37,21 @@ export function createPostdatedExpiry(
     let areLeft = false;
     let after: string | undefined;
     do {
-      const page = await store.read(async (tx) => {
-        const leases = await dueLeases(tx, Number.POSITIVE_INFINITY, LEASES_PER_STEP_MAX, after);
+      const page = await readUnvalidated(store, async (tx) => {
+        const leases = await dueLeases(tx, Number.POSITIVE_INFINITY, EXPIRED_PER_BATCH_MAX, after);
         return Promise.all(leases.map((lease) => withBeginning(tx, lease)));
       });
       const postdated = page.filter(({ begun }) => nowFor(clock, begun) > clock.now());
       const due = postdated.filter(({ begun, expireTime }) => expireTime <= nowFor(clock, begun));
       const tokens = due.filter(({ isToken }) => isToken);
-      if (tokens.length > 0) await endTokens(store, deps, tokens);
+      if (tokens.length > 0) await store.transact((tx) => endTokens(tx, deps, tokens));
       for (const lease of due) if (!lease.isToken) revoker.begin(lease);
       areLeft ||= postdated.length > 0;
       after = page.at(-1)?.key;
       await pace();
     } while (after !== undefined && !signal.aborted);
     if (!areLeft) settled = step;
-    return Math.max(PAUSE_MS_MIN, PAUSE_FACTOR * (clock.monotonic() - started));
+    return intervalAfter(clock.monotonic() - started, ROUND_SHARE, PAUSE_MS_MIN);
   };
 }
 

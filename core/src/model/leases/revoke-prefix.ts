@@ -3,8 +3,9 @@
 import { toHex, utf8 } from '../../base/bytes.ts';
 import { REVOCATION_LEASES_INLINE_MAX, REVOKED_PREFIXES_MAX } from '../../base/limits.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
+import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { Owner } from '../tokens/owner.ts';
@@ -55,9 +56,9 @@ export async function revokePrefix(
   const folder = prefix.endsWith('/') ? prefix : `${prefix}/`;
   const limit = Math.min(leasesMax, REVOCATION_LEASES_INLINE_MAX);
   const keys = await tx.scan(LEASE_PREFIX + folder, limit);
-  const done: Revoked[] = [];
-  for (const key of keys)
-    done.push(await revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { force, owner }));
+  const done = await Promise.all(
+    keys.map((key) => revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { force, owner })),
+  );
   if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
   if (beyond) {
@@ -73,31 +74,38 @@ export async function revokePrefix(
   };
 }
 
-/** One bounded step of the revocations of prefixes that are under way; returns the leases it looked at. */
-export async function stepPrefixJobs(tx: Tx, deps: TokenDeps, turn: number): Promise<number> {
-  // They take turns, so that a small one does not wait for the million leases of another.
-  const jobs = await tx.scan(JOBS, REVOKED_PREFIXES_MAX);
-  const key = jobs[turn % Math.max(1, jobs.length)];
-  const job = key === undefined ? undefined : await getJson<PrefixJob>(tx, key);
-  if (key === undefined || job === undefined) return 0;
+/** One bounded step of the revocation that is stored at `key`; returns the leases it looked at. */
+export async function stepPrefixJob(
+  store: Store,
+  deps: TokenDeps,
+  key: string,
+  batches: number,
+): Promise<number> {
+  const job = await store.read((tx) => getJson<PrefixJob>(tx, key));
+  if (job === undefined) return 0;
+  const limit = batches * REVOCATION_LEASES_INLINE_MAX;
   const after = job.after === undefined ? undefined : LEASE_PREFIX + job.after;
-  const keys = await tx.scan(LEASE_PREFIX + job.prefix, REVOCATION_LEASES_INLINE_MAX, after);
-  for (const lease of keys) {
-    const id = lease.slice(LEASE_PREFIX.length);
-    if ((await issueTimeOf(tx, id)) <= job.before) await revokeOwned(tx, deps, id, job);
-  }
-  if (keys.length < REVOCATION_LEASES_INLINE_MAX) {
+  // A lease that this scan misses was committed after the revocation.
+  const keys = await readUnvalidated(store, (tx) => tx.scan(LEASE_PREFIX + job.prefix, limit, after));
+  const ids = keys.map((lease) => lease.slice(LEASE_PREFIX.length));
+  await transactInBatches(store, ids, REVOCATION_LEASES_INLINE_MAX, async (tx, batch) => {
+    const covered = await Promise.all(batch.map(async (id) => (await issueTimeOf(tx, id)) <= job.before));
+    await Promise.all(batch.filter((_, at) => covered[at]).map((id) => revokeOwned(tx, deps, id, job)));
+    return batch.length;
+  });
+  await store.transact(async (tx) => {
+    // Another revocation of the prefix has restarted the job.
+    if (JSON.stringify(await getJson(tx, key)) !== JSON.stringify(job)) return;
+    if (ids.length === limit) return putJson(tx, key, { ...job, after: ids.at(-1) } satisfies PrefixJob);
     tx.delete(key);
     await dropRevokedPrefix(tx, job.prefix, job.owner);
-  } else {
-    putJson(tx, key, { ...job, after: keys.at(-1)?.slice(LEASE_PREFIX.length) } satisfies PrefixJob);
-  }
-  return Math.max(1, keys.length);
+  });
+  return Math.max(1, ids.length);
 }
 
-/** Whether a revocation of a prefix is under way. */
-export async function prefixJobsPending(tx: ReadTx): Promise<boolean> {
-  return (await tx.scan(JOBS, 1)).length > 0;
+/** Returns the keys of the revocations of prefixes that are in progress. */
+export function prefixJobs(tx: ReadTx): Promise<readonly string[]> {
+  return tx.scan(JOBS, REVOKED_PREFIXES_MAX);
 }
 
 async function revokeOwned(

@@ -2,6 +2,7 @@
 
 import { REVOCATION_OF_MANY_ROWS_MAX } from '../../base/limits.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
+import { scanOnce } from '../../storage/barrier/listing.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseKey, leaseOfTokenKey } from '../tokens/keys.ts';
@@ -100,10 +101,8 @@ export async function revokeLeasesOfToken(
   leasesMax: number,
 ): Promise<number> {
   const prefix = leaseOfTokenKey(tokenId);
-  const keys = await tx.scan(prefix, leasesMax);
-  for (const key of keys) {
-    tx.delete(key);
-    await revokeLease(tx, deps, key.slice(prefix.length));
-  }
+  const keys = await scanOnce(tx, prefix, leasesMax);
+  await Promise.all(keys.map((key) => revokeLease(tx, deps, key.slice(prefix.length))));
+  for (const key of keys) tx.delete(key);
   return keys.length;
 }

@@ -4,6 +4,8 @@
  * growing pauses. After six attempts a lease is listed for operators, and the attempts go on.
  */
 
+import { backoffMs } from '@holdfast/api/retry';
+import type { Arrivals } from '../../base/backlog.ts';
 import type { Env } from '../../base/env.ts';
 import { LEASE_REVOKE_ATTEMPTS_MAX } from '../../base/limits.ts';
 import { namespaceLabel } from '../../base/namespace.ts';
@@ -12,8 +14,13 @@ import { stopwatch } from '../../base/stopwatch.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import { leaseKey } from '../tokens/keys.ts';
-import type { DueLease } from './expiry.ts';
-import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import {
+  type DueLease,
+  deleteSecretLease,
+  type LeaseRow,
+  putSecretLease,
+  type SecretLease,
+} from './lease.ts';
 import { loggedCause, revokeErrorOf } from './revoke.ts';
 
 /** First wait after a failed revocation, doubled each time (Vault: 10 s, six attempts). */
@@ -27,6 +34,8 @@ const FURTHER_MAX = 128;
 const RUNNING_OF_ROLE_MAX = 8;
 /** More than a database drops between two looks of the expiry job. */
 const WAITING_OF_ROLE_MAX = 1024;
+/** Revoked secrets whose leases are being deleted while their role goes on with the next ones. */
+const OVERLAPPED_MAX = 256;
 
 export const REMOVED_BY_FORCE = 'the engine could not revoke a secret; its lease was removed by force';
 
@@ -41,6 +50,7 @@ export interface SecretRevoker {
 export type RevokerDeps = {
   readonly env: Env;
   readonly store: Store;
+  readonly arrivals: Arrivals;
   readonly revokeSecret: RevokeSecret;
   /** The end that a former primary gave the secret, where its engine knows of one. */
   readonly promisedUntil?: (lease: SecretLease) => Promise<number | undefined>;
@@ -56,6 +66,31 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   const taken = new Set<string>();
   const roles = new Shares(ROLES_MAX);
   const further = new Shares(FURTHER_MAX);
+  let overlapped = 0;
+  let spentArrivals = 0;
+
+  /** Each new lease lets one revocation skip the wait for its commit. Otherwise more clients than tasks would outrun a role. */
+  function mayOverlap(): boolean {
+    const { count } = deps.arrivals;
+    if (spentArrivals === count || overlapped === OVERLAPPED_MAX) return false;
+    spentArrivals = Math.max(spentArrivals, count - OVERLAPPED_MAX) + 1;
+    return true;
+  }
+
+  async function revokeNext(line: Line, due: DueLease, ended: () => boolean): Promise<void> {
+    let isRevoked = false;
+    try {
+      isRevoked = await revoke(deps, due, ended);
+    } finally {
+      if (!isRevoked) taken.delete(due.id);
+    }
+    if (!isRevoked) return;
+    const commit = () =>
+      deps.store.transact((tx) => noteSuccess(tx, deps, due)).finally(() => taken.delete(due.id));
+    if (line.waiting.length === 0 || ended() || !mayOverlap()) return commit();
+    overlapped += 1;
+    deps.run(() => commit().finally(() => overlapped--));
+  }
 
   /** Goes on with the next lease at once, without the expiry job. */
   async function workOff(path: string, line: Line, ended: () => boolean): Promise<void> {
@@ -64,8 +99,7 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
       while (!ended()) {
         const due = line.waiting.shift();
         if (due === undefined) break;
-        const { id } = due;
-        await revoke(deps, due, ended).finally(() => taken.delete(id));
+        await revokeNext(line, due, ended);
       }
     } finally {
       line.running -= 1;
@@ -93,16 +127,21 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   };
 }
 
-async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): Promise<void> {
+/** Returns whether the engine has revoked the secret. Any other outcome is stored here. */
+async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): Promise<boolean> {
   const { store } = deps;
   const lease = await store.read((tx) => dueSecret(tx, due));
-  if (lease === undefined) return store.transact((tx) => dropStale(tx, due));
+  if (lease === undefined) {
+    await store.transact((tx) => dropStale(tx, due));
+    return false;
+  }
   try {
     const until = lease.revoked || lease.cancelled ? undefined : await deps.promisedUntil?.(lease);
     if (until !== undefined && until > deps.env.clock.now()) {
-      return await store.transact((tx) => keepUntil(tx, due, until));
+      await store.transact((tx) => keepUntil(tx, due, until));
+      return false;
     }
-    if (ended()) return;
+    if (ended()) return false;
     const revoked = stopwatch(deps.env, 'vault.expire.revoke');
     await deps.revokeSecret(lease);
     revoked();
@@ -112,14 +151,16 @@ async function revoke(deps: RevokerDeps, due: DueLease, ended: () => boolean): P
   } catch (failure) {
     // The next active node begins anew; this one had no full attempt.
     if (!ended()) await store.transact((tx) => noteFailure(tx, deps, due, failure));
-    return;
+    return false;
   }
-  await store.transact(async (tx) => {
-    const now = await dueSecret(tx, due);
-    if (now === undefined) return;
-    if (now.unconfirmed) lookAgain(tx, deps, now);
-    else deleteSecretLease(tx, now);
-  });
+  return true;
+}
+
+async function noteSuccess(tx: Tx, deps: RevokerDeps, due: DueLease): Promise<void> {
+  const lease = await dueSecret(tx, due);
+  if (lease === undefined) return;
+  if (lease.unconfirmed) lookAgain(tx, deps, lease);
+  else deleteSecretLease(tx, lease);
 }
 
 /**
@@ -144,9 +185,8 @@ async function keepUntil(tx: Tx, due: DueLease, expireTime: number): Promise<voi
 
 /** The lease, unless it has another end by now. */
 async function dueSecret(tx: ReadTx, due: DueLease): Promise<SecretLease | undefined> {
-  if ((await tx.get(due.key)) === undefined) return undefined;
-  const row = await getJson<LeaseRow>(tx, leaseKey(due.id));
-  return row?.kind === 'secret' ? row : undefined;
+  const [indexed, row] = await Promise.all([tx.get(due.key), getJson<LeaseRow>(tx, leaseKey(due.id))]);
+  return indexed !== undefined && row?.kind === 'secret' ? row : undefined;
 }
 
 /** A row of the index that leads to no secret. Nobody should have left one. */
@@ -168,7 +208,7 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
       {
         ...lease,
         attempts,
-        retryTime: env.clock.now() + Math.min(RETRY_FIRST_MS * 2 ** (attempts - 1), RETRY_MS_MAX),
+        retryTime: env.clock.now() + backoffMs(attempts - 1, RETRY_FIRST_MS, RETRY_MS_MAX),
         revokeError: revokeErrorOf(failure),
         ...(gaveUp && { irrevocable: true as const }),
       },

@@ -2,8 +2,10 @@
  * Tidying: index rows that point to nothing are removed. Rows are written and removed together, so there
  * should never be any; an operator may ask all the same, and the expiry job walks in bounded steps.
  */
+
+import { readUnvalidated } from '../../storage/barrier/bulk.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import {
   ACCESSOR_PREFIX,
@@ -25,17 +27,17 @@ const ROOT_ONLY =
   'No tidy operation was started: it covers the whole cluster, so it runs only in the root namespace.';
 
 const TIDY_KEY = 'local/lease/tidy';
-const ROWS_PER_STEP_MAX = 500;
+const ROWS_PER_STEP_MAX = 250;
 
 type Tidy = { readonly phase: number; readonly after: string | undefined; readonly removed: number };
 
 /** An index, and the key its row needs: absent, the row points to nothing. */
 type Phase = {
   readonly prefix: string;
-  readonly target: (tx: Tx, rest: string, key: string) => Promise<string | undefined>;
+  readonly target: (tx: ReadTx, rest: string, key: string) => Promise<string | undefined>;
 };
 
-const tokenRow = async (tx: Tx, key: string): Promise<string | undefined> => {
+const tokenRow = async (tx: ReadTx, key: string): Promise<string | undefined> => {
   const row = await getJson<{ readonly id?: string; readonly kind?: string; readonly tokenId?: string }>(
     tx,
     key,
@@ -72,29 +74,39 @@ export async function tidyPending(tx: ReadTx): Promise<boolean> {
 }
 
 /** One bounded step of the walk; returns the rows it looked at, 0 when none is asked for. */
-export async function stepTidy(tx: Tx, deps: TokenDeps): Promise<number> {
-  const tidy = await getJson<Tidy>(tx, TIDY_KEY);
+export async function stepTidy(store: Store, deps: TokenDeps): Promise<number> {
+  // While this row exists, only this job writes it.
+  const tidy = await store.read((tx) => getJson<Tidy>(tx, TIDY_KEY));
   if (tidy === undefined) return 0;
   const phase = PHASES[tidy.phase];
   if (phase === undefined) {
-    tx.delete(TIDY_KEY);
-    tx.afterCommit(() => {
-      deps.env.log.named('expiration').write('info', 'finished tidy operation', { removed: tidy.removed });
-    });
+    await store.transact(async (tx) => tx.delete(TIDY_KEY));
+    deps.env.log.named('expiration').write('info', 'finished tidy operation', { removed: tidy.removed });
     return 1;
   }
-  const keys = await tx.scan(phase.prefix, ROWS_PER_STEP_MAX, tidy.after);
-  let removed = tidy.removed;
-  for (const key of keys) {
-    const target = await phase.target(tx, key.slice(phase.prefix.length), key);
-    if (target !== undefined && (await tx.get(target)) !== undefined) continue;
-    tx.delete(key);
-    removed += 1;
-  }
-  const more = keys.length === ROWS_PER_STEP_MAX;
-  const next: Tidy = more
-    ? { phase: tidy.phase, after: keys.at(-1), removed }
-    : { phase: tidy.phase + 1, after: undefined, removed };
-  putJson(tx, TIDY_KEY, next);
+  const keys = await readUnvalidated(store, (tx) => tx.scan(phase.prefix, ROWS_PER_STEP_MAX, tidy.after));
+  const suspects = await readUnvalidated(store, (tx) => danglingAmong(tx, phase, keys));
+  await store.transact(async (tx) => {
+    const dangling = await danglingAmong(tx, phase, suspects);
+    for (const key of dangling) tx.delete(key);
+    const after = keys[ROWS_PER_STEP_MAX - 1];
+    const removed = tidy.removed + dangling.length;
+    putJson(tx, TIDY_KEY, {
+      phase: tidy.phase + (after === undefined ? 1 : 0),
+      after,
+      removed,
+    } satisfies Tidy);
+  });
   return Math.max(1, keys.length);
+}
+
+async function danglingAmong(tx: ReadTx, phase: Phase, keys: readonly string[]): Promise<readonly string[]> {
+  const exists = async (key: string | undefined) => key !== undefined && (await tx.get(key)) !== undefined;
+  const dangling = await Promise.all(
+    keys.map(
+      async (key) =>
+        !(await exists(await phase.target(tx, key.slice(phase.prefix.length), key))) && exists(key),
+    ),
+  );
+  return keys.filter((_, at) => dangling[at]);
 }

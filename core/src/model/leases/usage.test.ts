@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BackgroundBudget } from '../../base/budget.ts';
 import type { Labels } from '../../base/env.ts';
 import { USAGE_ROWS_MAX } from '../../base/limits.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';
@@ -11,7 +12,7 @@ const never: AbortSignal = new AbortController().signal;
 
 test('the gauges say how many tokens and leases there are, by TTL, policy and method', async () => {
   const world = tokenWorld();
-  const { clock, timers, metrics: none } = world.env;
+  const { clock, metrics: none } = world.env;
   for (let n = 0; n < 3; n++) await world.create({ policies: ['reader'], ttlMs: 3_600_000 });
   await world.create({ ttlMs: 0, policies: ['root'] });
   const gauges = new Map<string, number>();
@@ -21,7 +22,7 @@ test('the gauges say how many tokens and leases there are, by TTL, policy and me
       void gauges.set([name, ...Object.values(labels)].join(' '), value),
   };
   const labelled = new LabelledGauges(metrics);
-  const measure = () => gaugeUsage(world.store, { clock, timers, metrics }, never, labelled);
+  const measure = () => gaugeUsage(world.store, { ...world.env, metrics }, never, labelled);
   await measure();
   assert.deepEqual(Object.fromEntries(gauges), {
     'vault.expire.num_leases': 3,
@@ -77,25 +78,30 @@ function pretended(rows: number) {
       pauses += 1;
     },
   };
-  return { store, timers, pauses: () => pauses, read: () => read };
+  const env = {
+    timers,
+    budget: new BackgroundBudget(),
+    clock: { now: () => 0, monotonic: () => read / 100 },
+  };
+  return { store, env, pauses: () => pauses, read: () => read };
 }
 
 test('every row is counted once, with a pause after each page', async () => {
   for (const rows of [0, 1, 999, 1000, 1001, 2500]) {
-    const { store, timers, pauses, read } = pretended(rows);
-    assert.equal(await countRows(store, { timers }, 'x/', never), rows);
+    const { store, env, pauses, read } = pretended(rows);
+    assert.equal(await countRows(store, env, 'x/', never), rows);
     assert.deepEqual([read(), pauses()], [rows, Math.floor(rows / 1000)], `${rows} rows`);
   }
 });
 
 test('counting ends at its bound, however many there are', async () => {
-  const { store, timers, read } = pretended(3 * USAGE_ROWS_MAX);
-  assert.equal(await countRows(store, { timers }, 'x/', never), USAGE_ROWS_MAX);
+  const { store, env, read } = pretended(3 * USAGE_ROWS_MAX);
+  assert.equal(await countRows(store, env, 'x/', never), USAGE_ROWS_MAX);
   assert.equal(read(), USAGE_ROWS_MAX);
 });
 
 test('a page that is read again after a conflict counts once', async () => {
-  const { store, timers } = pretended(1500);
+  const { store, env } = pretended(1500);
   const twice: Pick<Store, 'read'> = { read: (work) => store.read(work).then(() => store.read(work)) };
-  assert.equal(await countRows(twice, { timers }, 'x/', never), 1500);
+  assert.equal(await countRows(twice, env, 'x/', never), 1500);
 });

@@ -1,11 +1,13 @@
 /**
- * How many tokens, leases, secrets and entities there are, for gauges. Rows are read a page at a time with a pause
- * after each, so that a cluster of any size pays the same little for it.
+ * How many tokens, leases, secrets and entities there are, for gauges. Rows are read a page at a time within the
+ * background budget, so that a cluster of any size pays the same little for it.
  */
 
+import { Throttle } from '../../base/budget.ts';
 import type { Env, Labels, Metrics, Signal } from '../../base/env.ts';
 import { USAGE_ROWS_MAX } from '../../base/limits.ts';
 import { namespaceLabel } from '../../base/namespace.ts';
+import { readUnvalidated } from '../../storage/barrier/bulk.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import { storedKey } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
@@ -20,10 +22,9 @@ import { ttlBucket } from '../tokens/ttl.ts';
 import type { LeaseRow } from './lease.ts';
 
 const PAGE_ROWS = 1000;
-const PAUSE_MS = 200;
-/** Of rows that are opened and parsed: a page of them takes some 4 ms, so counting takes a tenth of a core. */
+/** Of rows that are opened and parsed: a page of them takes some 4 ms. */
 const OPENED_PAGE_ROWS = 50;
-const OPENED_PAUSE_MS = 40;
+const COUNTING_SHARE = { busy: 0.05, idle: 0.1 };
 /** After 20 mounts. Each takes a read of the disk, and a gauge is worth a fiftieth of a core. */
 export const MOUNTS_PAUSE_MS = 1000;
 /** Most values of one label (Vault's `maximum_gauge_cardinality`); the most frequent ones are shown. */
@@ -32,7 +33,8 @@ export const LABEL_VALUES_MAX = 500;
 export type Counted = { readonly labels: Labels; readonly count: number };
 
 type Reads = Pick<Store, 'read'>;
-type Timers = Pick<Env, 'timers'>;
+type Throttled = Pick<Env, 'budget' | 'clock' | 'timers'>;
+export type UsageEnv = Throttled & Pick<Env, 'metrics'>;
 
 /**
  * What `read` makes of each page of keys below `prefix`, at most USAGE_ROWS_MAX keys. `read` may run again, so counting is
@@ -40,16 +42,17 @@ type Timers = Pick<Env, 'timers'>;
  */
 async function* eachPage<T>(
   store: Reads,
-  env: Timers,
+  env: Throttled,
   prefix: string,
   signal: Signal,
-  page: { readonly rows: number; readonly pauseMs: number },
+  pageRows: number,
   read: (tx: ReadTx, keys: readonly string[]) => Promise<T>,
 ): AsyncGenerator<T> {
+  const throttle = new Throttle(env, COUNTING_SHARE, signal);
   let after: string | undefined;
   for (let seen = 0; seen < USAGE_ROWS_MAX; ) {
-    const limit = Math.min(page.rows, USAGE_ROWS_MAX - seen);
-    const { keys, made } = await store.read(async (tx) => {
+    const limit = Math.min(pageRows, USAGE_ROWS_MAX - seen);
+    const { keys, made } = await readUnvalidated(store, async (tx) => {
       const found = await tx.scan(prefix, limit, after);
       return { keys: found, made: await read(tx, found) };
     });
@@ -57,15 +60,19 @@ async function* eachPage<T>(
     seen += keys.length;
     if (keys.length < limit) return;
     after = keys.at(-1);
-    await env.timers.sleep(page.pauseMs, signal);
+    await throttle.pause();
   }
 }
 
 /** Rows below `prefix`, at most USAGE_ROWS_MAX. Rejects when the signal is aborted. */
-export async function countRows(store: Reads, env: Timers, prefix: string, signal: Signal): Promise<number> {
-  const page = { rows: PAGE_ROWS, pauseMs: PAUSE_MS };
+export async function countRows(
+  store: Reads,
+  env: Throttled,
+  prefix: string,
+  signal: Signal,
+): Promise<number> {
   let count = 0;
-  for await (const keys of eachPage(store, env, prefix, signal, page, async (_tx, found) => found)) {
+  for await (const keys of eachPage(store, env, prefix, signal, PAGE_ROWS, async (_tx, found) => found)) {
     count += keys.length;
   }
   return count;
@@ -74,7 +81,7 @@ export async function countRows(store: Reads, env: Timers, prefix: string, signa
 /** Sets Vault's gauges of tokens, leases and entities. A gauge at USAGE_ROWS_MAX says "so many or more". */
 export async function gaugeUsage(
   store: Reads,
-  env: Pick<Env, 'timers' | 'metrics' | 'clock'>,
+  env: UsageEnv,
   signal: Signal,
   gauges: LabelledGauges,
 ): Promise<void> {
@@ -100,7 +107,7 @@ export async function gaugeUsage(
 /** Sets the gauge of secrets for the fullest key-value mounts. */
 export async function gaugeSecrets(
   store: Reads,
-  env: Pick<Env, 'timers' | 'metrics' | 'clock'>,
+  env: UsageEnv,
   signal: Signal,
   gauges: LabelledGauges,
 ): Promise<void> {
@@ -128,13 +135,12 @@ function secretsPrefix(mount: MountEntry): string {
 
 async function countLeases(
   store: Reads,
-  env: Timers,
+  env: Throttled,
   signal: Signal,
 ): Promise<{ readonly all: number; readonly irrevocable: number }> {
   let all = 0;
   let irrevocable = 0;
-  const page = { rows: OPENED_PAGE_ROWS, pauseMs: OPENED_PAUSE_MS };
-  for await (const counted of eachPage(store, env, LEASE_PREFIX, signal, page, leasesAt)) {
+  for await (const counted of eachPage(store, env, LEASE_PREFIX, signal, OPENED_PAGE_ROWS, leasesAt)) {
     all += counted.all;
     irrevocable += counted.irrevocable;
   }
@@ -143,18 +149,16 @@ async function countLeases(
 
 /** The lease of a token is never irrevocable, so only those of secrets are opened. */
 async function leasesAt(tx: ReadTx, keys: readonly string[]) {
-  let irrevocable = 0;
-  for (const key of keys.filter((one) => !OF_TOKEN.test(one))) {
-    const lease = await getJson<LeaseRow>(tx, key);
-    if (lease?.kind === 'secret' && lease.irrevocable) irrevocable += 1;
-  }
+  const rows = await Promise.all(
+    keys.filter((key) => !OF_TOKEN.test(key)).map((key) => getJson<LeaseRow>(tx, key)),
+  );
+  const irrevocable = rows.filter((lease) => lease?.kind === 'secret' && lease.irrevocable).length;
   return { all: keys.length, irrevocable };
 }
 
 async function tokensAt(tx: ReadTx, keys: readonly string[]) {
   const found: { readonly token: TokenEntry; readonly method: string }[] = [];
-  for (const key of keys) {
-    const token = await getJson<TokenEntry>(tx, key);
+  for (const token of await Promise.all(keys.map((key) => getJson<TokenEntry>(tx, key)))) {
     if (token === undefined) continue;
     found.push({ token, method: (await findMountInCluster(tx, token.mountPath))?.mount.type ?? 'token' });
   }
@@ -163,7 +167,7 @@ async function tokensAt(tx: ReadTx, keys: readonly string[]) {
 
 async function gaugeTokens(
   store: Reads,
-  env: Pick<Env, 'timers' | 'metrics' | 'clock'>,
+  env: UsageEnv,
   signal: Signal,
   gauges: LabelledGauges,
 ): Promise<void> {
@@ -171,8 +175,7 @@ async function gaugeTokens(
   const byPolicy = new Map<string, number>();
   const byMethod = new Map<string, number>();
   const byNamespace = new Map([[series('root', 'root'), 0]]);
-  const page = { rows: OPENED_PAGE_ROWS, pauseMs: OPENED_PAUSE_MS };
-  for await (const tokens of eachPage(store, env, TOKEN_PREFIX, signal, page, tokensAt)) {
+  for await (const tokens of eachPage(store, env, TOKEN_PREFIX, signal, OPENED_PAGE_ROWS, tokensAt)) {
     const now = env.clock.now();
     for (const { token, method } of tokens) {
       if (isExpired(token, now)) continue;

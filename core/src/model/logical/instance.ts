@@ -8,6 +8,7 @@
  * unless its key contains all that it was derived from; `ReadTx.parsed` is the cache that follows an entry.
  */
 
+import type { Arrivals } from '../../base/backlog.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import type { Slot } from '../../base/memory.ts';
 import type { Namespace } from '../../base/namespace.ts';
@@ -77,6 +78,7 @@ export type JobContext = {
   readonly tellWriter: (message: Json) => Promise<boolean>;
   /** When this node became active, ms since 1970. */
   readonly activeSince: number;
+  readonly arrivals: Arrivals;
   /** Like `instance.reach`, but aborted with `signal`. */
   readonly reach: Reach;
   /** Starts a task of this mount that the other mounts do not wait for. */

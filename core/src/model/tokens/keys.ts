@@ -35,6 +35,7 @@ export const LEASE_PREFIX = 'local/lease/id/';
 export const LEASE_EXPIRES_PREFIX = 'local/lease/expires/';
 export const LEASE_TOKEN_PREFIX = 'local/lease/token/';
 export const LEASE_LEFT_PREFIX = 'local/lease/left/';
+export const CUBBYHOLE_PREFIX = 'local/cubbyhole/';
 
 export function tokenKey(id: string): string {
   return TOKEN_PREFIX + id;
@@ -86,7 +87,15 @@ export function suspensionKey(mountPath: string): string {
 
 /** Prefix of a token's cubbyhole. */
 export function cubbyholePrefix(tokenId: string): string {
-  return `local/cubbyhole/${tokenId}/`;
+  return `${CUBBYHOLE_PREFIX}${tokenId}/`;
+}
+
+export function wrappedResponseKey(tokenId: string): string {
+  return `${cubbyholePrefix(tokenId)}response`;
+}
+
+export function wrapInfoKey(tokenId: string): string {
+  return `${cubbyholePrefix(tokenId)}wrapinfo`;
 }
 
 /** Id of the lease a service token lives under, in Vault's form: creation path, then "h" and the storage id. */

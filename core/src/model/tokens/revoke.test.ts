@@ -2,12 +2,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../base/bytes.ts';
 import { REVOCATION_INLINE_ROWS_MAX, REVOKED_PREFIXES_MAX, TOKEN_DEPTH_MAX } from '../../base/limits.ts';
-import { putJson } from '../../storage/barrier/json-entry.ts';
-import { cubbyholePrefix, tokenKey } from './keys.ts';
-import { listAccessors, lookupByAccessor } from './lookup.ts';
-import { cleanRevoked, closeRevoked, revokedTokens, revokeOrphan, revokeTree } from './revoke.ts';
+import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import { cubbyholePrefix, revokedKey, tokenKey } from './keys.ts';
+import { listAccessors, lookupByAccessor, type RevokedToken } from './lookup.ts';
+import { cleanRevoked, revokedTokens, revokeOrphan, revokeTree } from './revoke.ts';
 import { addRevokedPrefix, dropRevokedPrefix, revokedPrefixes } from './revoked-prefixes.ts';
 import { tokenWorld } from './testing/world.ts';
+
+async function cleanStep(tx: Tx, id: string, rowsMax: number) {
+  const note = await getJson<RevokedToken>(tx, revokedKey(id));
+  assert.ok(note);
+  const cleaned = await cleanRevoked(tx, id, note, rowsMax);
+  if (cleaned.done) tx.delete(revokedKey(id));
+  return cleaned;
+}
 
 /** Cleans in steps of `rowsMax` until nothing is left; returns the number of steps. */
 async function cleanAll(world: ReturnType<typeof tokenWorld>, rowsMax = 100): Promise<number> {
@@ -16,9 +25,8 @@ async function cleanAll(world: ReturnType<typeof tokenWorld>, rowsMax = 100): Pr
     const [id] = await world.store.read((tx) => revokedTokens(tx, 1));
     if (id === undefined) return steps;
     await world.store.transact(async (tx) => {
-      const { rows, done } = await cleanRevoked(tx, id, rowsMax);
+      const { rows } = await cleanStep(tx, id, rowsMax);
       assert.ok(rows <= rowsMax + 6, `${rows} rows in a step of ${rowsMax}`);
-      if (done) await closeRevoked(tx, id);
     });
   }
 }
@@ -92,9 +100,7 @@ test('a token whose grandparent is revoked is dead, and stays dead while the mid
     assert.equal(await world.lookup(c.text), undefined);
     const [id] = await world.store.read((tx) => revokedTokens(tx, 1));
     if (id === undefined) break;
-    await world.store.transact(async (tx) => {
-      if ((await cleanRevoked(tx, id, 1)).done) await closeRevoked(tx, id);
-    });
+    await world.store.transact((tx) => cleanStep(tx, id, 1));
   }
 });
 
@@ -195,7 +201,7 @@ test('a step says how many rows it took, so that the next ones stay within their
     for (let i = 0; i < 3; i++) tx.put(`${cubbyholePrefix(entry.id)}${i}`, utf8('x'));
   });
   await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id, 0));
-  const step = await world.store.transact((tx) => cleanRevoked(tx, entry.id, 100));
+  const step = await world.store.transact((tx) => cleanStep(tx, entry.id, 100));
   assert.deepEqual(step, { rows: 2 * 6 + 3, done: true });
 });
 

@@ -2,11 +2,15 @@
  * Revocation. The first transaction removes the token's own rows: from then on it and all below it are dead,
  * because every lookup walks up its parents. What is left (children, leases of secrets, cubbyhole) may be
  * 100 000 rows: it is noted in `local/token/revoked/<id>` and cleaned in bounded steps by the expiry job.
+ *
+ * On a busy node each read waits behind all requests, so reads run concurrently. One transaction may also revoke many trees
+ * concurrently: where they overlap, a token's rows are deleted twice.
  */
 
 import { REVOCATION_INLINE_ROWS_MAX } from '../../base/limits.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
-import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { scanOnce } from '../../storage/barrier/listing.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from './deps.ts';
 import {
@@ -20,12 +24,16 @@ import {
   REVOKED_PREFIX,
   revokedKey,
   tokenKey,
+  wrapInfoKey,
+  wrappedResponseKey,
 } from './keys.ts';
 import type { RevokedToken } from './lookup.ts';
-import type { TokenEntry } from './token.ts';
+import { isWrappingToken, type TokenEntry } from './token.ts';
 
 /** Most rows that one token's own death touches: id, accessor, parent index, lease, expiry, revoked note. */
 const ROWS_OF_A_TOKEN = 6;
+
+export type Cleaned = { readonly rows: number; readonly done: boolean };
 
 /**
  * Revokes the token and everything below it. False when there was no such token. At most about
@@ -37,16 +45,26 @@ export async function revokeTree(
   id: string,
   inlineRowsMax: number = REVOCATION_INLINE_ROWS_MAX,
 ): Promise<boolean> {
-  const entry = await getJson<TokenEntry>(tx, tokenKey(id));
+  const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined) return false;
-  timeRevocation(tx, deps, 'vault.token.revoke-tree');
-  await end(tx, entry, 'die', inlineRowsMax);
+  await revokeEntry(tx, deps, entry, inlineRowsMax);
   return true;
+}
+
+/** `revokeTree` for an entry that this transaction has read. */
+export function revokeEntry(
+  tx: Tx,
+  deps: TokenDeps,
+  entry: TokenEntry,
+  inlineRowsMax: number,
+): Promise<void> {
+  timeRevocation(tx, deps, 'vault.token.revoke-tree');
+  return end(tx, entry, 'die', inlineRowsMax);
 }
 
 /** Revokes the token alone; its children become orphans. False when there was no such token. */
 export async function revokeOrphan(tx: Tx, deps: TokenDeps, id: string): Promise<boolean> {
-  const entry = await getJson<TokenEntry>(tx, tokenKey(id));
+  const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined) return false;
   timeRevocation(tx, deps, 'vault.token.revoke');
   await end(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);
@@ -59,50 +77,33 @@ export async function revokeSpent(tx: Tx, entry: TokenEntry): Promise<void> {
 }
 
 /** Storage ids of revoked tokens that still have something to clean. */
-export async function revokedTokens(tx: ReadTx, limit: number): Promise<readonly string[]> {
-  const keys = await tx.scan(REVOKED_PREFIX, limit);
+export async function revokedTokens(tx: ReadTx, limit: number, after?: string): Promise<readonly string[]> {
+  const keys = await tx.scan(REVOKED_PREFIX, limit, after && revokedKey(after));
   return keys.map((key) => key.slice(REVOKED_PREFIX.length));
 }
 
-/**
- * One step of cleaning behind a revoked token, at most about `rowsMax` rows. `done` when nothing but leases
- * of secrets (which `leases` ends) is left; the note stays until `closeRevoked`.
- */
+/** Deletes about `rowsMax` rows of a revoked token's children and cubbyhole. `done` when only leases of secrets may be left. */
 export async function cleanRevoked(
-  tx: Tx,
-  id: string,
-  rowsMax: number,
-): Promise<{ readonly rows: number; readonly done: boolean }> {
-  const note = await getJson<RevokedToken>(tx, revokedKey(id));
-  return note === undefined ? { rows: 0, done: true } : clean(tx, id, note, rowsMax);
-}
-
-async function clean(
   tx: Tx,
   id: string,
   note: RevokedToken,
   rowsMax: number,
-): Promise<{ readonly rows: number; readonly done: boolean }> {
-  const children = await cleanChildren(tx, id, note, rowsMax);
-  if (!children.done) return children;
-  const cubbyhole = await cleanPrefix(tx, cubbyholePrefix(id), rowsMax - children.rows);
-  return { rows: children.rows + cubbyhole.rows, done: cubbyhole.done };
-}
-
-/** Drops the note of a revoked token that `cleanRevoked` has done with, unless it still has leases. */
-export async function closeRevoked(tx: Tx, id: string): Promise<boolean> {
-  if (await hasLeases(tx, id)) return false;
-  tx.delete(revokedKey(id));
-  return true;
+): Promise<Cleaned> {
+  const childrenMax = Math.max(1, Math.floor(rowsMax / ROWS_OF_A_TOKEN));
+  const [children, cubbyhole] = await Promise.all([
+    scanOnce(tx, childKey(id), childrenMax),
+    scanOnce(tx, cubbyholePrefix(id), Math.max(1, rowsMax)),
+  ]);
+  const rows = children.length === 0 ? 0 : await cleanChildren(tx, id, note, children);
+  if (children.length === childrenMax) return { rows, done: false };
+  const room = Math.max(1, rowsMax - rows);
+  for (const key of cubbyhole.slice(0, room)) tx.delete(key);
+  return { rows: rows + Math.min(room, cubbyhole.length), done: cubbyhole.length < room };
 }
 
 function timeRevocation(tx: Tx, { env }: TokenDeps, name: string): void {
   tx.afterCommit(stopwatch(env, name));
   tx.afterCommit(stopwatch(env, 'vault.expire.revoke'));
-}
-
-async function hasLeases(tx: ReadTx, id: string): Promise<boolean> {
-  return (await tx.scan(leaseOfTokenKey(id), 1)).length > 0;
 }
 
 async function end(
@@ -111,13 +112,25 @@ async function end(
   children: RevokedToken['children'],
   inlineRowsMax: number,
 ): Promise<void> {
-  deleteTokenRows(tx, entry);
   const note: RevokedToken = { children };
-  const nothingLeft =
-    inlineRowsMax > 0 &&
-    (await clean(tx, entry.id, note, inlineRowsMax)).done &&
-    !(await hasLeases(tx, entry.id));
+  const nothingLeft = inlineRowsMax > 0 && (await cleanInline(tx, entry, note, inlineRowsMax));
+  deleteTokenRows(tx, entry);
   if (!nothingLeft) putJson(tx, revokedKey(entry.id), note);
+}
+
+/** Returns whether the token leaves nothing for the expiry job. */
+async function cleanInline(tx: Tx, entry: TokenEntry, note: RevokedToken, rowsMax: number): Promise<boolean> {
+  // A wrapping token that still has its one use has made no request. So it has no child, lease or other cubbyhole entry.
+  if (entry.mountPath === '' && entry.numUses === 1 && isWrappingToken(entry)) {
+    tx.delete(wrappedResponseKey(entry.id));
+    tx.delete(wrapInfoKey(entry.id));
+    return true;
+  }
+  const [{ done }, leases] = await Promise.all([
+    cleanRevoked(tx, entry.id, note, rowsMax),
+    scanOnce(tx, leaseOfTokenKey(entry.id), 1),
+  ]);
+  return done && leases.length === 0;
 }
 
 function deleteTokenRows(tx: Tx, entry: TokenEntry): void {
@@ -130,20 +143,19 @@ function deleteTokenRows(tx: Tx, entry: TokenEntry): void {
   }
 }
 
+/** Returns the number of rows. */
 async function cleanChildren(
   tx: Tx,
   id: string,
   note: RevokedToken,
-  rowsMax: number,
-): Promise<{ readonly rows: number; readonly done: boolean }> {
-  const prefix = childKey(id);
-  const limit = Math.max(1, Math.floor(rowsMax / ROWS_OF_A_TOKEN));
-  const keys = await tx.scan(prefix, limit);
-  let rows = 0;
-  for (const key of keys) {
-    const child = await getJson<TokenEntry>(tx, tokenKey(key.slice(prefix.length)));
-    tx.delete(key);
-    rows += 2;
+  keys: readonly string[],
+): Promise<number> {
+  const children = await Promise.all(
+    keys.map((key) => getJson<TokenEntry>(tx, tokenKey(key.slice(childKey(id).length)))),
+  );
+  for (const key of keys) tx.delete(key);
+  let rows = 2 * keys.length;
+  for (const child of children) {
     if (child === undefined) continue;
     if (note.children === 'orphan') {
       putJson(tx, tokenKey(child.id), { ...child, parent: '' });
@@ -153,16 +165,5 @@ async function cleanChildren(
       rows += ROWS_OF_A_TOKEN - 2;
     }
   }
-  return { rows, done: keys.length < limit };
-}
-
-async function cleanPrefix(
-  tx: Tx,
-  prefix: string,
-  rowsMax: number,
-): Promise<{ readonly rows: number; readonly done: boolean }> {
-  const limit = Math.max(1, rowsMax);
-  const keys = await tx.scan(prefix, limit);
-  for (const key of keys) tx.delete(key);
-  return { rows: keys.length, done: keys.length < limit };
+  return rows;
 }

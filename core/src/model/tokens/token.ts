@@ -49,3 +49,9 @@ export type TokenEntry = {
   /** What the auth method needs to repeat its check at a renewal, such as the credential of the login. Secret. */
   readonly internal?: unknown;
 };
+
+export const RESPONSE_WRAPPING_POLICY = 'response-wrapping';
+
+export function isWrappingToken(entry: TokenEntry): boolean {
+  return entry.policies.length === 1 && entry.policies[0] === RESPONSE_WRAPPING_POLICY;
+}

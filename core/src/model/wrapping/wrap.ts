@@ -17,14 +17,12 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Json, WrapInfo } from '../logical/request.ts';
 import { createToken } from '../tokens/create.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
-import { cubbyholePrefix } from '../tokens/keys.ts';
+import { wrapInfoKey, wrappedResponseKey } from '../tokens/keys.ts';
 import { lookupToken } from '../tokens/lookup.ts';
 import { revokeOrphan } from '../tokens/revoke.ts';
-import type { TokenEntry } from '../tokens/token.ts';
+import { isWrappingToken, RESPONSE_WRAPPING_POLICY, type TokenEntry } from '../tokens/token.ts';
 import { isJwt } from '../tokens/token-text.ts';
 import { signWrappingJwt, verifyWrappingJwt } from './jwt.ts';
-
-export const RESPONSE_WRAPPING_POLICY = 'response-wrapping';
 
 const INVALID = 'wrapping token is not valid or does not exist';
 
@@ -83,10 +81,6 @@ export async function lookupWrapping(tx: ReadTx, deps: TokenDeps, text: string):
   return recordOf(tx, await wrappingTokenOf(tx, deps, text));
 }
 
-export function isWrappingToken(entry: TokenEntry): boolean {
-  return entry.policies.length === 1 && entry.policies[0] === RESPONSE_WRAPPING_POLICY;
-}
-
 async function wrapText(
   tx: Tx,
   deps: TokenDeps,
@@ -120,8 +114,8 @@ async function wrapText(
     creation_path: options.creationPath,
   };
   // A text inside a document, as Vault keeps it: old clients read `cubbyhole/response` with the token itself.
-  putJson(tx, `${cubbyholePrefix(entry.id)}response`, { response: answer });
-  putJson(tx, `${cubbyholePrefix(entry.id)}wrapinfo`, record);
+  putJson(tx, wrappedResponseKey(entry.id), { response: answer });
+  putJson(tx, wrapInfoKey(entry.id), record);
   const token =
     options.format === 'token'
       ? text
@@ -156,14 +150,14 @@ async function findToken(tx: ReadTx, deps: TokenDeps, text: string): Promise<Tok
 
 async function take(tx: Tx, deps: TokenDeps, entry: TokenEntry): Promise<string> {
   mustSpendHere(deps.env, 'a wrapping token', entry.creationTime);
-  const stored = await getJson<{ readonly response: string }>(tx, `${cubbyholePrefix(entry.id)}response`);
+  const stored = await getJson<{ readonly response: string }>(tx, wrappedResponseKey(entry.id));
   if (stored === undefined) throw badRequest(INVALID);
   await revokeOrphan(tx, deps, entry.id);
   return stored.response;
 }
 
 async function recordOf(tx: ReadTx, entry: TokenEntry): Promise<WrapRecord> {
-  const record = await getJson<WrapRecord>(tx, `${cubbyholePrefix(entry.id)}wrapinfo`);
+  const record = await getJson<WrapRecord>(tx, wrapInfoKey(entry.id));
   if (record === undefined) throw badRequest(INVALID);
   return record;
 }

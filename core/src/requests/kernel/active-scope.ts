@@ -3,8 +3,10 @@
  * can run there (R10).
  */
 
+import { isSecretIdExpiryKey } from '../../backends/auth/approle/secret-id.ts';
 import { endLocks } from '../../backends/auth/lockout/locks.ts';
 import { gaugeOnCallExpiry, ON_CALL_GAUGES } from '../../backends/auth/token/on-call-expiry.ts';
+import { Arrivals, Backlog } from '../../base/backlog.ts';
 import { intervalAfter } from '../../base/budget.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Jobs } from '../../base/jobs.ts';
@@ -23,6 +25,7 @@ import { parseMountPrefix } from '../../model/mounts/mount.ts';
 import { expireTombstones } from '../../model/mounts/tombstones.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { BATCH_KEYS_CHECK_MS, expireBatchKeys } from '../../model/tokens/imported/batch-keys.ts';
+import { CUBBYHOLE_PREFIX, LEASE_PREFIX } from '../../model/tokens/keys.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts';
@@ -80,8 +83,14 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   // A promoted cluster may have renewed a lease or rotated a password: a primary that is cut off must not undo that.
   const leasedJob: typeof job = (what, step, wakeup) =>
     job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeup);
+  const arrivals = new Arrivals(env.timers);
+  const unwatch = barrier.ledger.onCreate(
+    (key) => key.startsWith(LEASE_PREFIX) || key.startsWith(CUBBYHOLE_PREFIX) || isSecretIdExpiryKey(key),
+    (count) => arrivals.add(count),
+  );
   const revoker = createSecretRevoker({
     env,
+    arrivals,
     store,
     revokeSecret: (lease) => revokeSecret(deps, lease),
     promisedUntil: (lease) => promisedUntil(deps, lease),
@@ -92,7 +101,8 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
       ),
   });
   const expire = createExpiry(store, tokens, revoker);
-  leasedJob('lease expiry', async () => (await expire()).pauseMs);
+  const backlog = new Backlog(env, arrivals, scope.signal);
+  leasedJob('lease expiry', async () => (await backlog.step(expire, ({ pauseMs }) => pauseMs === 0)).pauseMs);
   leasedJob('expiry of postdated leases', createPostdatedExpiry(store, tokens, revoker));
   if (barrier.ledger.features().includes('local-imported-tokens')) {
     leasedJob('expiry of imported batch tokens', async () => {
@@ -104,7 +114,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   job('migration of cluster-local data', async (signal) =>
     (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
   );
-  const jobDeps = { ...deps, scope, activeSince: env.clock.now() };
+  const jobDeps = { ...deps, scope, arrivals, activeSince: env.clock.now() };
   for (const backend of backends) {
     for (const backendJob of backend.jobs ?? []) {
       const wakeup = new Wakeup(env.timers);
@@ -161,6 +171,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   });
   return {
     async end() {
+      unwatch();
       await scope.end();
       gauges.reset();
       env.metrics.withdraw(ON_CALL_GAUGES);

@@ -59,6 +59,11 @@ export async function scanKeys(
   return keys;
 }
 
+/** The first keys below a prefix that nobody reads again. A scan with a cursor bypasses the cache of listings. */
+export function scanOnce(tx: ReadTx, prefix: string, limit: number): Promise<readonly string[]> {
+  return tx.scan(prefix, limit, '');
+}
+
 /** Every key below `prefix` in order, read in pages of `pageKeys`. */
 export async function* eachKey(
   tx: ReadTx,

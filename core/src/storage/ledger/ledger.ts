@@ -239,6 +239,8 @@ export interface Committing {
    * record is over a limit, FencedError or Fault as the engine does.
    */
   commit(transaction: LedgerTransaction, passesFreeze?: boolean): Promise<CommitResult>;
+  /** Reports how many entries with matching keys each commit has created. Returns a function that unsubscribes. */
+  onCreate(matches: (key: Key) => boolean, listener: (count: number) => void): () => void;
   /** From now on, `clock` gives the time of each new WAL entry. */
   useClock(clock: Clock): void;
   /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */

@@ -25,7 +25,7 @@ import type { LedgerEnv } from './env.ts';
 import { Integrity } from './integrity/integrity.ts';
 import type { ChangeListener, EncodedRecord, Head } from './ledger.ts';
 import type { Tries } from './merkle/classes.ts';
-import type { IndexChange } from './merkle/index-changes.ts';
+import type { IndexChanges } from './merkle/index-changes.ts';
 import type { BackingOf, Generation, IndexStore } from './merkle/index-store.ts';
 import { LogTail } from './wal/log-tail.ts';
 
@@ -36,7 +36,7 @@ const BACKLOG_RECORDS_MIN = 128;
 export const WRITE_TEST_KEY = 'own/core/write-test';
 export const WRITE_TEST_BYTES = 4096;
 
-type IndexListener = (changes: Iterable<IndexChange>) => void;
+type IndexListener = (changes: IndexChanges) => void;
 
 type Waiter = {
   readonly index: number;

@@ -1,5 +1,6 @@
 /** Clearing away secret ids whose time is over or whose role is gone, in bounded steps. They are dead before. */
 
+import { Backlog } from '../../../base/backlog.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import { localPrefix } from '../../../model/mounts/mount.ts';
@@ -7,30 +8,51 @@ import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
 import { isDiscarded, retain, retainableOf, unlistRetained } from '../../../model/mounts/retained.ts';
 import { hasTombstone } from '../../../model/mounts/tombstones.ts';
 import { loadProgress } from '../../../replication/performance/rows.ts';
+import { readUnvalidated, transactInBatches } from '../../../storage/barrier/bulk.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { getRole, ROLES } from './role.ts';
-import { clearSecretIds, hasDeadSecretIds, removeSecretIdsOf, rolesWithSecretIds } from './secret-id.ts';
+import {
+  clearExpired,
+  clearRemovedRole,
+  expiredSecretIds,
+  hasRemovedRoles,
+  removeSecretIdsOf,
+  rolesWithSecretIds,
+} from './secret-id.ts';
 
 /** A secret id is three rows. */
-const SECRET_IDS_PER_STEP_MAX = 500;
+const SECRET_IDS_PER_BATCH_MAX = 200;
 
 export const secretIdExpiry: BackendJob = {
   what: 'secret ID cleanup',
   intervalMs: 1000,
   runs: 'everywhere',
-  async step({ mount, instance, env, signal, isWritable }) {
+  async step({ mount, instance, env, signal, arrivals, isWritable }) {
     const { store } = instance;
     // With many mounts the next round is far off, so this one clears everything that has expired by now.
     const now = env.clock.now();
-    let cleared = 0;
+    const backlog = new Backlog(env, arrivals, signal);
+    let hasCleared = false;
     for (const prefix of new Set([localPrefix(mount), ...(isWritable ? [instance.prefix] : [])])) {
-      while (!signal.aborted && (await store.read((tx) => hasDeadSecretIds(viewOf(tx, prefix), now)))) {
-        cleared += await store.transact((tx) =>
-          clearSecretIds(viewOf(tx, prefix), now, SECRET_IDS_PER_STEP_MAX),
+      let after: string | undefined;
+      const clear = async (batches: number) => {
+        const limit = batches * SECRET_IDS_PER_BATCH_MAX;
+        const [hasRoles, keys] = await readUnvalidated(store, (tx) => {
+          const ids = viewOf(tx, prefix);
+          return Promise.all([hasRemovedRoles(ids), expiredSecretIds(ids, now, limit, after)]);
+        });
+        if (hasRoles)
+          await store.transact((tx) => clearRemovedRole(viewOf(tx, prefix), SECRET_IDS_PER_BATCH_MAX));
+        await transactInBatches(store, keys, SECRET_IDS_PER_BATCH_MAX, (tx, batch) =>
+          clearExpired(viewOf(tx, prefix), batch),
         );
-      }
+        after = keys.at(-1) ?? after;
+        hasCleared ||= hasRoles || keys.length > 0;
+        return hasRoles || keys.length === limit;
+      };
+      while (!signal.aborted && (await backlog.step(clear, (isMore) => isMore)));
     }
-    return cleared > 0 ? 0 : undefined;
+    return hasCleared ? 0 : undefined;
   },
 };
 

@@ -44,6 +44,7 @@ export type FoundSecretId = { readonly hash: string; readonly secretId: SecretId
 export const SECRET_IDS = 'secret-id/';
 export const EXPIRES = 'secret-id-expires/';
 export const REMOVED_ROLES = 'removed-role/';
+const STORED_EXPIRES = new RegExp(`^(?:shared|local)/auth/[^/]+/${EXPIRES}`);
 
 /** The storage that the secret ids of `role` are in. */
 export function secretIdsOf(
@@ -166,36 +167,50 @@ export async function isClearingSecretIdsOf(ids: ReadTx, role: Pick<Role, 'uuid'
   return (await ids.get(REMOVED_ROLES + role.uuid)) !== undefined;
 }
 
-/**
- * Clears away at most `idsMax` secret ids whose role is gone or whose time is over by `now`. Returns how many rows
- * it looked at; 0 when nothing is to be done.
- */
-export async function clearSecretIds(ids: Tx, now: number, idsMax: number): Promise<number> {
-  const [removed] = await ids.scan(REMOVED_ROLES, 1);
-  if (removed !== undefined) {
-    const uuid = removed.slice(REMOVED_ROLES.length);
-    const keys = await ids.scan(idKey(uuid, ''), idsMax);
-    for (const key of keys) await removeAt(ids, uuid, key.slice(idKey(uuid, '').length));
-    if (keys.length < idsMax) ids.delete(removed);
-    return keys.length + 1;
-  }
-  let cleared = 0;
-  for (const key of await ids.scan(EXPIRES, idsMax)) {
-    const [time = '', uuid = '', hash = ''] = key.slice(EXPIRES.length).split('/');
-    if (Number(time) > now) break;
-    await removeAt(ids, uuid, hash);
-    // Its secret id went with its role.
-    ids.delete(key);
-    cleared += 1;
-  }
-  return cleared;
+export async function hasRemovedRoles(ids: ReadTx): Promise<boolean> {
+  return (await ids.scan(REMOVED_ROLES, 1)).length > 0;
 }
 
-/** Whether `clearSecretIds` has something to do. */
-export async function hasDeadSecretIds(ids: ReadTx, now: number): Promise<boolean> {
-  if ((await ids.scan(REMOVED_ROLES, 1)).length > 0) return true;
-  const [first] = await ids.scan(EXPIRES, 1);
-  return first !== undefined && Number(first.slice(EXPIRES.length).split('/')[0]) <= now;
+/** Deletes at most `idsMax` secret IDs of one deleted role. */
+export async function clearRemovedRole(ids: Tx, idsMax: number): Promise<void> {
+  const [removed] = await ids.scan(REMOVED_ROLES, 1);
+  if (removed === undefined) return;
+  const uuid = removed.slice(REMOVED_ROLES.length);
+  const keys = await ids.scan(idKey(uuid, ''), idsMax);
+  await Promise.all(keys.map((key) => removeAt(ids, uuid, key.slice(idKey(uuid, '').length))));
+  if (keys.length < idsMax) ids.delete(removed);
+}
+
+/** Returns the index rows behind `after` that are due by `now`. */
+export async function expiredSecretIds(
+  ids: ReadTx,
+  now: number,
+  limit: number,
+  after?: string,
+): Promise<readonly string[]> {
+  const isDue = (key: string) => Number(key.split('/')[1]) <= now;
+  // Usually nothing is due, and the first row shows that.
+  if (after === undefined && !(await ids.scan(EXPIRES, 1)).some(isDue)) return [];
+  return (await ids.scan(EXPIRES, limit, after)).filter(isDue);
+}
+
+/** Deletes such rows with their secret IDs, and returns their number. A custom secret ID that was registered again since stays. */
+export async function clearExpired(ids: Tx, keys: readonly string[]): Promise<number> {
+  await Promise.all(
+    keys.map(async (key) => {
+      const [, , uuid = '', hash = ''] = key.split('/');
+      const secretId = await getJson<SecretId>(ids, idKey(uuid, hash));
+      if (secretId?.expirationTime !== undefined && expiryKey(secretId.expirationTime, uuid, hash) === key)
+        removeSecretId(ids, { uuid }, { hash, secretId });
+      else ids.delete(key);
+    }),
+  );
+  return keys.length;
+}
+
+/** Whether a stored key is in the expiry index of an AppRole mount. */
+export function isSecretIdExpiryKey(key: string): boolean {
+  return STORED_EXPIRES.test(key);
 }
 
 async function removeAt(ids: Tx, uuid: string, hash: string): Promise<void> {

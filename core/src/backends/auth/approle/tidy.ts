@@ -6,7 +6,7 @@ import { route } from '../../../model/logical/context.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { localPrefix } from '../../../model/mounts/mount.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { clearSecretIds } from './secret-id.ts';
+import { clearExpired, clearRemovedRole, expiredSecretIds } from './secret-id.ts';
 
 /** What the request does itself; the job of the active node (expiry.ts) does the rest. */
 const SECRET_IDS_INLINE_MAX = 100;
@@ -14,7 +14,8 @@ const SECRET_IDS_INLINE_MAX = 100;
 export const tidyRoute = route(approleTidySecretId, {
   update: async ({ tx, view, mount, env }) => {
     for (const ids of [...((await isWritable(tx, mount)) ? [view] : []), viewOf(tx, localPrefix(mount))]) {
-      await clearSecretIds(ids, env.clock.now(), SECRET_IDS_INLINE_MAX);
+      await clearRemovedRole(ids, SECRET_IDS_INLINE_MAX);
+      await clearExpired(ids, await expiredSecretIds(ids, env.clock.now(), SECRET_IDS_INLINE_MAX));
     }
     return { status: 202, warnings: [TIDY_STARTED] };
   },

@@ -1,8 +1,8 @@
 /** Cubbyholes, and the wrapped responses in them. A folder does not name its token, so each live token leaves a row in the run's index. */
 import { sameValue, utf8 } from '../../../base/bytes.ts';
 import { cubbyholePrefix } from '../../../model/tokens/keys.ts';
-import type { TokenEntry } from '../../../model/tokens/token.ts';
-import { isWrappingToken, type WrapRecord } from '../../../model/wrapping/wrap.ts';
+import { isWrappingToken, type TokenEntry } from '../../../model/tokens/token.ts';
+import type { WrapRecord } from '../../../model/wrapping/wrap.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';

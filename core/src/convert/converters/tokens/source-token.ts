@@ -10,7 +10,7 @@ import { jsonIn } from '../../../base/json.ts';
 import { TOKEN_DEPTH_MAX } from '../../../base/limits.ts';
 import { namespaceSuffixOf, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { innerToken } from '../../../model/tokens/imported/long-token.ts';
-import { RESPONSE_WRAPPING_POLICY } from '../../../model/wrapping/wrap.ts';
+import { RESPONSE_WRAPPING_POLICY } from '../../../model/tokens/token.ts';
 import type { Item, SourceMount } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';

@@ -1,4 +1,5 @@
 /** The expiry job for unit tests: a step that also waits for the engines. */
+import { Arrivals } from '../../../base/backlog.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { TokenDeps } from '../../tokens/deps.ts';
 import { createExpiry } from '../expiry.ts';
@@ -12,7 +13,8 @@ export async function expireDue(
   const { revokeSecret = async () => undefined } = deps;
   const tasks: Promise<void>[] = [];
   const run = (task: (ended: () => boolean) => Promise<void>) => void tasks.push(task(() => false));
-  const revoker = createSecretRevoker({ env: deps.env, store, revokeSecret, run });
+  const arrivals = new Arrivals(deps.env.timers);
+  const revoker = createSecretRevoker({ env: deps.env, store, arrivals, revokeSecret, run });
   const { done } = await createExpiry(store, deps, revoker)();
   await Promise.all(tasks);
   return done;

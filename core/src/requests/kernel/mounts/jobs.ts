@@ -1,5 +1,6 @@
 /** Runs the jobs of engines and auth methods. Each job has one timer for all mounts of its type, and visits them in turn. */
 
+import type { Arrivals } from '../../../base/backlog.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import { Shares } from '../../../base/shares.ts';
@@ -32,6 +33,7 @@ export type MountJobDeps = OutsideDeps & {
   /** Of the active role. Its end waits for spawned tasks. */
   readonly scope: Pick<Scope, 'run' | 'signal'>;
   readonly activeSince: number;
+  readonly arrivals: Arrivals;
 };
 
 /** The pause of a job that has nothing to do before the next role change, ms. */
@@ -148,6 +150,7 @@ function runTask<T>(
         outside: outsideOf(deps, mount.namespace === undefined),
         signal,
         activeSince,
+        arrivals: deps.arrivals,
         reach,
         spawn: spawnUnless(signal),
         spawnRoom: () => instance.pool(SPAWNED).room(ownerOfMount(mount)),

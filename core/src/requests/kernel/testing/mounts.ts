@@ -1,5 +1,6 @@
 /** Mount instances and their jobs for tests that run no active scope. */
 
+import { Arrivals } from '../../../base/backlog.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
@@ -36,6 +37,7 @@ export async function runJobs(backend: Backend, parts: Parts): Promise<number> {
     outside,
     mounts: testMounts(parts),
     scope: { signal, run: (task: (signal: Signal) => Promise<void>) => void tasks.push(task(signal)) },
+    arrivals: new Arrivals(env.timers),
     activeSince: env.clock.now(),
     cluster: { id: () => 'test', isPartial: () => false, tellWriter: async () => false },
   };

@@ -817,6 +817,18 @@ describe('listeners', () => {
     );
   });
 
+  it('count created entries, without overwrites and deletions', async () => {
+    const { ledger } = await open();
+    const counts: number[] = [];
+    ledger.onCreate(
+      (key) => key.startsWith('local/'),
+      (count) => counts.push(count),
+    );
+    await write(ledger, { 'local/a': '1', 'local/b': '1', 'shared/c': '1' });
+    await write(ledger, { 'local/a': '2', 'local/b': undefined, 'local/c': '1' });
+    assert.deepEqual(counts, [2, 1]);
+  });
+
   it('that fail are logged and harm neither the commit nor the others', async () => {
     const { ledger, env } = await open();
     let heard = 0;

@@ -33,6 +33,15 @@ export class IndexChanges {
     this.#signs.push(sign);
   }
 
+  /** Counts the new entries whose keys match. An overwrite takes the old hash out just before, and does not count. */
+  created(matches: (key: Key) => boolean): number {
+    const keys = this.#keys;
+    let count = 0;
+    for (const [at, key] of keys.entries())
+      if (this.#signs[at] === 1 && (at === 0 || keys[at - 1] !== key) && matches(key)) count += 1;
+    return count;
+  }
+
   *[Symbol.iterator](): Generator<IndexChange> {
     for (const [at, key] of this.#keys.entries()) {
       const middle = at * ENTRY_BYTES + HASH_BYTES;

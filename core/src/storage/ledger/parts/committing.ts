@@ -17,6 +17,7 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
   return {
     commit: (transaction, passesFreeze) =>
       committer.commit(Transaction.of(transaction), undefined, passesFreeze),
+    onCreate: (matches, listener) => machine.onIndexChange((changes) => listener(changes.created(matches))),
     useClock(clock) {
       committer.clock = clock;
     },

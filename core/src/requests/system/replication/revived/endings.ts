@@ -21,8 +21,7 @@ import {
 } from '../../../../model/tokens/keys.ts';
 import { revocableToken } from '../../../../model/tokens/lookup.ts';
 import { revokeOrphan, revokeTree } from '../../../../model/tokens/revoke.ts';
-import type { TokenEntry } from '../../../../model/tokens/token.ts';
-import { isWrappingToken } from '../../../../model/wrapping/wrap.ts';
+import { isWrappingToken, type TokenEntry } from '../../../../model/tokens/token.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
