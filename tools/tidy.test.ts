@@ -11,6 +11,7 @@ import {
   leftovers,
   MODULE_STATE_ALLOWED,
   moduleState,
+  privateFormulas,
   unusedFiles,
 } from './tidy.ts';
 
@@ -24,6 +25,17 @@ test('core takes time, randomness, timers and the world as arguments', () => {
   assert.equal(coreBans(bad('core/src/x.ts', 'ledger.fetch(keys);')).length, 0);
   assert.equal(coreBans(bad('core/src/x.ts', '// Date.now() is not for us')).length, 0);
   assert.deepEqual(coreBans(code), []);
+});
+
+test('backoff and throttling have one implementation', () => {
+  for (const formula of [
+    'FIRST_MS * 2 ** retry',
+    'waitMs *= 2',
+    'Math.min(2 * pauseMs, MAX)',
+    'REST_PER_WORK',
+  ])
+    assert.equal(privateFormulas(bad('core/src/x.ts', formula)).length, 1, formula);
+  assert.deepEqual(privateFormulas(code), []);
 });
 
 test('every client connects through server/src/outside', () => {

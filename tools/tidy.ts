@@ -97,6 +97,23 @@ function declarations(code: string) {
   });
 }
 
+const FORMULAS: readonly (readonly [RegExp, string])[] = [
+  [
+    /(?:_MS\w*|Ms) \* 2 \*\* |(?:Ms|pause|delay) \*= 2\b|Math\.min\((?:\w+, )?2 \* [\w.#]*(?:pause|wait|retry|delay|backoff)/,
+    'use backoffMs or Backoff',
+  ],
+  [/\b(?:PAUSE|REST|SLEEP)_PER_WORK\b|_FACTOR \* \([\w.#]*clock\.monotonic\(\) - /, 'use base/budget.ts'],
+];
+
+/** Private backoff formulas and throttles in the product. */
+export function privateFormulas(files: readonly File[]): readonly string[] {
+  return files
+    .filter((file) => /^(?:core|server|cli)\//.test(file.path) && production(file))
+    .flatMap(({ path, text }) =>
+      FORMULAS.filter(([pattern]) => pattern.test(text)).map(([, instead]) => `${path}: ${instead}`),
+    );
+}
+
 const NAME_BANS = /(?:^|\/)(?:utils?|helpers?|common|managers?|services?|misc)(?:\.|\/|-)/;
 
 /** Names that say nothing. */
