@@ -67,3 +67,21 @@ it('answers the same for the keys of a large commit', () => {
     [true, false],
   );
 });
+
+it('gives the same answer for many ranges at once as for each', () => {
+  const bounds = ['b', 'c', 'd', 'e'];
+  const all = bounds.flatMap((from) => [...bounds, undefined].map((to) => ({ from, to })));
+  const others = Array.from({ length: 16 }, (_, n) => ({ from: `x${n}/`, to: `x${n}0`, sequence: 1 }));
+  for (const key of ['a', 'b', 'c', 'cc', 'e', 'z']) {
+    const recent = new RecentWrites();
+    recent.note(1, key);
+    for (const before of all) {
+      for (const since of all) {
+        const ranges = [...others, { ...before, sequence: 0 }, { ...since, sequence: 1 }];
+        assert.equal(recent.changedWithinAny(ranges), recent.changedWithin(before, 0));
+      }
+    }
+    recent.forgetUpTo(1);
+    assert.equal(recent.changedWithinAny(others), true);
+  }
+});

@@ -4,6 +4,7 @@
  */
 import { RECENT_WRITES_MAX } from '../../../base/limits.ts';
 import { isWithin, type Key } from '../../engine/engine.ts';
+import { compareKeys, lowerBound } from '../../engine/key-order.ts';
 
 type Written = { readonly sequence: number; readonly key: Key };
 
@@ -11,6 +12,7 @@ type Written = { readonly sequence: number; readonly key: Key };
 type Batch = { readonly sequence: number; readonly keys: readonly Key[]; set?: ReadonlySet<Key> };
 
 const BATCH_KEYS_MIN = 256;
+const UNION_RANGES_MIN = 16;
 
 /** A range that was read: `from` <= key < `to`. */
 export type ReadRange = { readonly from: Key; readonly to: Key | undefined };
@@ -100,6 +102,18 @@ export class RecentWrites {
     return false;
   }
 
+  /** `changedWithin` for each range. A batch of revocations reads hundreds, so one pass over the writes tests their union first. */
+  changedWithinAny(ranges: readonly (ReadRange & { readonly sequence: number })[]): boolean {
+    if (ranges.length >= UNION_RANGES_MIN) {
+      const oldest = ranges.reduce(
+        (least, { sequence }) => Math.min(least, sequence),
+        Number.POSITIVE_INFINITY,
+      );
+      if (!this.changedAmong(unionOf(ranges), oldest)) return false;
+    }
+    return ranges.some((range) => this.changedWithin(range, range.sequence));
+  }
+
   #forgetOldest(): void {
     const { sequence, key } = this.#writes[this.#start] as Written;
     if (this.#last.get(key) === sequence) this.#last.delete(key);
@@ -110,4 +124,19 @@ export class RecentWrites {
       this.#start = 0;
     }
   }
+}
+
+/** A key is in some range if more of them begin than end at or before it. */
+function unionOf(ranges: readonly ReadRange[]): { includes(key: Key): boolean } {
+  const filled = ranges.filter((range) => isWithin(range.from, range));
+  const starts = filled.map(({ from }) => from).sort(compareKeys);
+  const ends = filled.flatMap(({ to }) => to ?? []).sort(compareKeys);
+  return {
+    includes(key) {
+      let begun = lowerBound(starts, key);
+      while (starts[begun] === key) begun += 1;
+      const end = ends[begun - 1];
+      return begun > 0 && (end === undefined || compareKeys(key, end) < 0);
+    },
+  };
 }

@@ -133,7 +133,7 @@ export class Transaction implements LedgerTransaction {
     const { recent } = this.machine;
     for (const [key, sequence] of this.#reads) if (recent.changed(key, sequence)) return true;
     for (const { reads, sequence } of this.#sets) if (recent.changedAmong(reads, sequence)) return true;
-    return this.#ranges.some((range) => recent.changedWithin(range, range.sequence));
+    return recent.changedWithinAny(this.#ranges);
   }
 
   /** A replicated value that differs from its hash in the index is damaged, unless it was just written (R6). */
