@@ -30,7 +30,7 @@ async function lookup(call: Context<typeof tokenLookup>): Promise<Response> {
 /** Shows the caller as this request found it, also when the request spent its last use. */
 async function lookupSelf(call: Context): Promise<Response> {
   const { token, tokenText } = callerOf(call);
-  if (token.type === 'batch') return { data: await tokenJson(call, token, tokenText) };
+  if (token.type === 'batch' || token.numUses === 0) return { data: await tokenJson(call, token, tokenText) };
   const now = await lookupTokenById(call.tx, depsOf(call), token.id);
   // Vault shows -1 for a token that waits for its revocation.
   return { data: await tokenJson(call, now ?? { ...token, numUses: -1 }, tokenText) };
