@@ -41,6 +41,8 @@ type Cursor = { after: string | undefined };
 export type ExpiryStep = {
   /** How much the step did; 0 when there is nothing that it could begin. */
   readonly done: number;
+  /** Whether it wrote. A step that only looks for secrets is not throttled: they stay valid until it finds them. */
+  readonly isThrottled: boolean;
   /** Until the next step. */
   readonly pauseMs: number;
 };
@@ -104,15 +106,20 @@ export function createExpiry(
     const cleaned = await clean(batches);
     const first = await endDue(oldest, batches);
     const done = cleaned + first.done;
+    const isThrottled = cleaned > 0 || first.isThrottled;
     const pauseMs = cleaned > 0 ? 0 : first.pauseMs;
     const now = clock.now();
     const horizon = leaseExpiryKey(now - RECENT_MS, '');
-    if (oldest.after === undefined || oldest.after >= horizon) return { done, pauseMs };
+    if (oldest.after === undefined || oldest.after >= horizon) return { done, isThrottled, pauseMs };
     const cursor: Cursor = { after: recent > horizon ? recent : horizon };
     const second = await endDue(cursor, batches);
     // A revocation is due at a time just before its commit.
     recent = cursor.after ?? leaseExpiryKey(now - EXPIRY_INTERVAL_MS, '');
-    return { done: done + second.done, pauseMs: Math.min(pauseMs, second.pauseMs) };
+    return {
+      done: done + second.done,
+      isThrottled: isThrottled || second.isThrottled,
+      pauseMs: Math.min(pauseMs, second.pauseMs),
+    };
   };
 
   async function endDue(cursor: Cursor, batches: number): Promise<ExpiryStep> {
@@ -128,10 +135,11 @@ export function createExpiry(
     const done = tokens.length + begun;
     // Tokens in their grace must not make the job rest before it has seen what is due behind them.
     const goesOn = cursor.after !== undefined && (begun > 0 || secrets.length < found.length);
-    if (goesOn || done > begun) return { done, pauseMs: 0 };
+    const isThrottled = tokens.length > 0;
+    if (goesOn || isThrottled) return { done, isThrottled, pauseMs: 0 };
     const waitsMs = secrets.map(({ expireTime }) => expireTime - now).filter((ms) => ms > 0);
     const restMs = Math.ceil(found.length * PAUSE_MS_PER_LEASE);
-    return { done, pauseMs: Math.max(restMs, Math.min(EXPIRY_INTERVAL_MS, ...waitsMs)) };
+    return { done, isThrottled, pauseMs: Math.max(restMs, Math.min(EXPIRY_INTERVAL_MS, ...waitsMs)) };
   }
 }
 

@@ -102,7 +102,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   });
   const expire = createExpiry(store, tokens, revoker);
   const backlog = new Backlog(env, arrivals, scope.signal);
-  leasedJob('lease expiry', async () => (await backlog.step(expire, ({ pauseMs }) => pauseMs === 0)).pauseMs);
+  leasedJob('lease expiry', async () => (await backlog.step(expire, (step) => step.isThrottled)).pauseMs);
   leasedJob('expiry of postdated leases', createPostdatedExpiry(store, tokens, revoker));
   if (barrier.ledger.features().includes('local-imported-tokens')) {
     leasedJob('expiry of imported batch tokens', async () => {
