@@ -22,7 +22,7 @@ type RateDuring = (work: () => Promise<unknown>) => Promise<number>;
 export const background = measurement({
   about:
     'clients of three Raft nodes during a scrub, a full backup and a recovery together, and without them',
-  sizes: { secrets: 100_000, connections: 32, seconds: 8 },
+  sizes: { secrets: 200_000, connections: 32, seconds: 8 },
   prepare: (run, { secrets }) => needBundledEtcd() && dataSet(run, secrets),
   async measure(run, { secrets, connections, seconds }) {
     const cases = busyClients(run, secrets);
