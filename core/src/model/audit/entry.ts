@@ -5,7 +5,6 @@
 
 import { isObject } from '@holdfast/api/values';
 import { textIn } from '../../base/bytes.ts';
-import { textsBytes } from '../../base/footprint.ts';
 import { isUuid } from '../../base/ids.ts';
 import { jsonText, quoted } from '../../base/json-text.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
@@ -47,7 +46,7 @@ type TokenMembers = { readonly token: TokenEntry; readonly all: readonly string[
 >;
 
 /** Memory of `TokenMembers` beside the texts of their token. */
-const TOKEN_OVERHEAD_BYTES = 1400;
+const TOKEN_OVERHEAD_BYTES = 900;
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -207,14 +206,7 @@ function tokenMembers(
     issueTime: member('token_issue_time', rfc3339(token.creationTime)),
   };
   // The token itself, and its texts once more in the members.
-  kept?.set(
-    token.id,
-    made,
-    TOKEN_OVERHEAD_BYTES +
-      3 * (made.names.length + made.policies.length + made.facts.length) +
-      token.path.length +
-      textsBytes(token.boundCidrs),
-  );
+  kept?.set(token.id, made, TOKEN_OVERHEAD_BYTES + 2 * (JSON.stringify(token).length + made.policies.length));
   return made;
 }
 
