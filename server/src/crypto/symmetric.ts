@@ -92,44 +92,33 @@ export function macKey(key: Bytes): MacKey {
   return { mac: (message) => plain(createHmac('sha256', secret).update(message).digest()) };
 }
 
-/** Longer texts take `createHmac`. */
+/** Texts up to this length fit `inner`: a UTF-16 unit takes at most three bytes. */
 const SHORT_TEXT_MAX = 2048;
-const UTF8_BYTES_PER_UNIT_MAX = 3;
-/** Up to this length, as names have it, a loop copies a text faster than a call into Node.js. */
-const NAME_LENGTH_MAX = 48;
+const innerMemory = new ArrayBuffer(BLOCK_BYTES + 3 * SHORT_TEXT_MAX);
+const inner = Buffer.from(innerMemory);
+const outer = new Uint8Array(BLOCK_BYTES + HASH_BYTES);
 
 /**
  * HMAC-SHA-256 as RFC 2104 defines it, H(K ^ opad, H(K ^ ipad, text)), by two calls of the one-shot hash. `createHmac` spends
- * most of its time on its own object. No text stays in memory between calls.
+ * most of its time on its own object. Both scratch arrays hold zeros between calls.
  */
 export function textMac(salt: Bytes): (text: string) => string {
   const key = new Uint8Array(BLOCK_BYTES);
   key.set(salt.length > BLOCK_BYTES ? sha256(salt) : salt);
-  const memory = new ArrayBuffer(BLOCK_BYTES + UTF8_BYTES_PER_UNIT_MAX * SHORT_TEXT_MAX);
-  const [inner, outer] = [Buffer.from(memory), new Uint8Array(BLOCK_BYTES + HASH_BYTES)];
-  inner.set(key.map((byte) => byte ^ 0x36));
-  outer.set(key.map((byte) => byte ^ 0x5c));
-  let message = new Uint8Array(memory, 0, 0);
   return (text) => {
     if (text.length > SHORT_TEXT_MAX) return atOnce(longTextMac(key, text));
-    const length = BLOCK_BYTES + writeText(text, inner, BLOCK_BYTES);
-    if (message.length !== length) message = new Uint8Array(memory, 0, length);
+    for (let i = 0; i < BLOCK_BYTES; i++) {
+      inner[i] = (key[i] as number) ^ 0x36;
+      outer[i] = (key[i] as number) ^ 0x5c;
+    }
+    const message = new Uint8Array(innerMemory, 0, BLOCK_BYTES + inner.write(text, BLOCK_BYTES));
     const first = hash('sha256', message, 'binary');
-    message.fill(0, BLOCK_BYTES);
     for (let i = 0; i < HASH_BYTES; i++) outer[BLOCK_BYTES + i] = first.charCodeAt(i);
-    return hash('sha256', outer, 'hex');
+    const mac = hash('sha256', outer, 'hex');
+    message.fill(0);
+    outer.fill(0);
+    return mac;
   };
-}
-
-/** As UTF-8. Returns the number of bytes. */
-function writeText(text: string, target: Buffer, offset: number): number {
-  if (text.length > NAME_LENGTH_MAX) return target.write(text, offset);
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit > 0x7f) return target.write(text, offset);
-    target[offset + i] = unit;
-  }
-  return text.length;
 }
 
 /** Less than a millisecond. */
