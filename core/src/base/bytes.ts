@@ -187,7 +187,8 @@ export function fromBase64Digits(body: string): Bytes | undefined {
     return undefined;
   }
   const bytes = new Uint8Array(letters.length);
-  Buffer.from(bytes.buffer).write(letters, 'latin1');
+  if (bytes.length > small.length) Buffer.from(bytes.buffer).write(letters, 'latin1');
+  else for (let i = 0; i < bytes.length; i++) bytes[i] = letters.charCodeAt(i);
   return bytes;
 }
 

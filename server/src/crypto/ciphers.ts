@@ -1,7 +1,9 @@
 /** core's symmetric ciphers over node:crypto: small work is done in place, the rest on threads. */
 import type { Ciphers, CipherTask } from '@holdfast/core/base/ciphers';
+import { type AeadBatch, aeadBatches, isUniform } from './aead-batches.ts';
 import { cipherOperations } from './cipher-operations.ts';
 import { onThread } from './key-threads.ts';
+import { nodeLibrary } from './node-library.ts';
 import { plain } from './symmetric.ts';
 
 // After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
@@ -11,22 +13,41 @@ const crypto = process.getBuiltinModule('node:crypto');
 const TASKS_IN_PLACE_MAX = 128;
 const BYTES_IN_PLACE_MAX: number = 256 * 1024;
 
+/** Fewer tasks gain nothing from sharing a cipher context. */
+const BATCH_TASKS_MIN = 4;
+
 /** Initial value of RFC 5649. */
 const WRAP_IV: Uint8Array = Uint8Array.of(0xa6, 0x59, 0x59, 0xa6);
 const WRAP = 'id-aes256-wrap-pad';
 
 const operations = cipherOperations(crypto);
+let aeadBatch: AeadBatch | undefined;
 
 export function threadCiphers(run: typeof onThread = onThread): Ciphers {
   return {
     ...directCiphers(),
-    run: async (tasks) => (isSmall(tasks) ? operations.ciphers(tasks) : run('ciphers', [tasks])),
+    run: async (tasks) => (isSmall(tasks) ? inPlace(tasks) : run('ciphers', [tasks])),
   };
 }
 
 /** For tests and the simulation: every call is answered before anything else happens. */
 export function directCiphers(): Ciphers {
   return { run: async (tasks) => operations.ciphers(tasks), wrapKey, unwrapKey };
+}
+
+function inPlace(tasks: readonly CipherTask[]): (Uint8Array | undefined)[] {
+  if (tasks.length < BATCH_TASKS_MIN || !isUniform(tasks)) return operations.ciphers(tasks);
+  aeadBatch ??= loadBatches();
+  return aeadBatch(tasks);
+}
+
+function loadBatches(): AeadBatch {
+  try {
+    return aeadBatches(nodeLibrary(import.meta.url));
+  } catch {
+    // An upgrade may have removed koffi's files below a running server. node:crypto gives the same results.
+    return operations.ciphers;
+  }
 }
 
 function isSmall(tasks: readonly CipherTask[]): boolean {

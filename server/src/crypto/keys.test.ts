@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import * as crypto from 'node:crypto';
 import { describe, test } from 'node:test';
-import { utf8 } from '@holdfast/core/base/bytes';
+import { toBase64, utf8 } from '@holdfast/core/base/bytes';
 import type { HashAlgorithm, Keys, KeyType, SignatureScheme } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { onThread } from './key-threads.ts';
 import { directKeys, threadKeys } from './keys.ts';
 import { threadsOf } from './node-crypto.ts';
 
@@ -219,11 +220,47 @@ describe('forms', () => {
 });
 
 describe('threads', () => {
+  test('only slow operations wait for a thread, and a source is parsed once for all of them', async () => {
+    const sent: unknown[] = [];
+    const keys = threadKeys((name, input, asker) => {
+      sent.push(input[0]);
+      return onThread(name, input as never, asker) as never;
+    });
+    const ecdsa = { kind: 'ecdsa', hash: 'sha2-256', form: 'jws' } as const;
+    const pss = { kind: 'rsa-pss', hash: 'sha2-256', saltLength: 'auto' } as const;
+    for (const [type, scheme, message, jobs, parsed] of [
+      ['ed25519', { kind: 'ed25519' }, MESSAGE, 0, 0],
+      ['ed25519', { kind: 'ed25519' }, new Uint8Array(100_000), 5, 2],
+      ['ecdsa-p256', ecdsa, MESSAGE, 0, 0],
+      ['ecdsa-p256', { ...ecdsa, prehashed: true }, hashed('sha2-256'), 0, 0],
+      ['ecdsa-p384', ecdsa, MESSAGE, 5, 2],
+      ['ecdsa-p384', { ...ecdsa, prehashed: true }, hashed('sha2-256'), 5, 2],
+      ['rsa-2048', pss, MESSAGE, 2, 1],
+    ] as const) {
+      const { privateKey, publicKey } = await pair(direct, type);
+      const stored = { privateKey: toBase64(privateKey), publicKey: toBase64(publicKey) };
+      sent.length = 0;
+      const good = await keys.sign(stored, scheme, message);
+      const other = await keys.sign(stored, scheme, message.with(0, 1));
+      const verdicts = [good, other, good.subarray(1)].map((one) =>
+        keys.verify(stored, scheme, message, one),
+      );
+      assert.deepEqual(await Promise.all(verdicts), [true, false, false], type);
+      assert.deepEqual([sent.length, new Set(sent).size], [jobs, parsed], type);
+      assert.equal(await direct.verify(publicKey, scheme, message, good), true, type);
+      if (type !== 'rsa-2048') continue;
+      await assert.rejects(keys.sign(stored, { ...pss, saltLength: 300 }, message), { status: 400 });
+      await assert.rejects(keys.sign(stored, ecdsa, message), /another kind/);
+      const oaep = { hash: 'sha2-256' } as const;
+      assert.deepEqual(await keys.decrypt(stored, oaep, await keys.encrypt(stored, oaep, message)), message);
+    }
+  });
+
   test('eight RSA-4096 keys are made while the main thread goes on, and a signature passes them', async () => {
     const keys = threadKeys();
     // Two at once start both threads: a lucky key could be quicker than the start of the second.
     const [{ privateKey, publicKey }] = await Promise.all([
-      pair(keys, 'ecdsa-p256'),
+      pair(keys, 'ecdsa-p384'),
       keys.generate('ed25519', ASKER),
     ]);
     const events: string[] = [];

@@ -4,13 +4,13 @@ import type { KeyObject } from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
 import { type Bytes, EMPTY, fromBase64 } from '@holdfast/core/base/bytes';
 import type { Asker } from '@holdfast/core/base/crypto';
-import type { CertificateFacts, Jwk, Key, KeyKind, Keys, SignatureScheme } from '@holdfast/core/base/keys';
+import type { CertificateFacts, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { withCrtExponents } from './crt-exponents.ts';
 import type { GivenKey, KeyOperations } from './key-operations.ts';
 import { keyOf, onThread } from './key-threads.ts';
 import { localKeys } from './local-keys.ts';
-import { isBrief, isQuick, isUsualPublicKey, quickPair } from './quick-keys.ts';
+import { isQuick, isUsualPublicKey, quickPair } from './quick-keys.ts';
 import { plain } from './symmetric.ts';
 
 // After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
@@ -74,8 +74,7 @@ const publicOf = parser('publicKey', (key) =>
 );
 
 function keysBy(run: Run): Keys {
-  const runFor = (key: GivenKey, scheme: SignatureScheme, message: Bytes): Run =>
-    isQuick(key) && isBrief(key, scheme, message) ? inPlace : run;
+  const runFor = (key: GivenKey, message: Bytes): Run => (isQuick(key, message) ? inPlace : run);
   return {
     read,
     readJwk,
@@ -86,15 +85,15 @@ function keysBy(run: Run): Keys {
     generatePair: async (type, asker) => quickPair(type) ?? run('generate', [type], asker),
     async sign(source, scheme, message) {
       const { key, asker } = privateOf(source);
-      return fitted(await runFor(key, scheme, message)('sign', [key, scheme, message], asker));
+      return fitted(await runFor(key, message)('sign', [key, scheme, message], asker));
     },
     verify(source, scheme, message, signature) {
       const { key, asker } = publicOf(source);
-      return runFor(key, scheme, message)('verify', [key, scheme, message, signature], asker);
+      return runFor(key, message)('verify', [key, scheme, message, signature], asker);
     },
     async encrypt(source, padding, message) {
       const { key, asker } = publicOf(source);
-      return fitted(await (isQuick(key) ? inPlace : run)('encrypt', [key, padding, message], asker));
+      return fitted(await runFor(key, message)('encrypt', [key, padding, message], asker));
     },
     async decrypt(source, padding, ciphertext) {
       const { key, asker } = privateOf(source);

@@ -17,7 +17,7 @@ export function onPool(name: string, input: readonly unknown[]): Promise<unknown
   if (name !== 'sign' && name !== 'verify') return undefined;
   // The parameters of both operations begin alike.
   const [key, scheme, message, signature] = input as [GivenKey, SignatureScheme, Uint8Array, Uint8Array];
-  const found = isBrief(key, scheme, message) ? localKeys.argumentsOf(key, scheme) : undefined;
+  const found = isBrief(key, message) ? localKeys.argumentsOf(key, scheme) : undefined;
   if (found === undefined) return undefined;
   const [algorithm, options] = found;
   const running = new Promise((resolve, reject) => {

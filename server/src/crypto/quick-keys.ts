@@ -4,7 +4,7 @@
  */
 import { createECDH, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { type Bytes, concat } from '@holdfast/core/base/bytes';
-import type { KeyPair, KeyType, SignatureScheme } from '@holdfast/core/base/keys';
+import type { KeyPair, KeyType } from '@holdfast/core/base/keys';
 import type { GivenKey } from './key-operations.ts';
 import { plain } from './symmetric.ts';
 
@@ -46,18 +46,16 @@ export function isUsualPublicKey(der: Bytes): boolean {
   return USUAL_PUBLIC_BYTES.includes(der.length);
 }
 
-export function isQuick(key: GivenKey): boolean {
-  if (key instanceof Uint8Array) return false;
+export function isQuick(key: GivenKey, message: Bytes): boolean {
+  if (key instanceof Uint8Array || message.length > MESSAGE_BYTES_MAX) return false;
   const { asymmetricKeyType: kind } = key;
   if (kind === 'rsa') return key.type === 'public' && isUsualRsa(key);
   return kind === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1';
 }
 
-/** Whether node:crypto signs or verifies this by itself, in a few milliseconds at most. */
-export function isBrief(key: GivenKey, scheme: SignatureScheme, message: Bytes): key is KeyObject {
+/** Whether signing or verifying takes a few milliseconds at most. */
+export function isBrief(key: GivenKey, message: Bytes): key is KeyObject {
   if (key instanceof Uint8Array || message.length > MESSAGE_BYTES_MAX) return false;
-  if (scheme.kind === 'ed25519') return true;
-  if (scheme.prehashed || scheme.hash === 'none') return false;
   return key.asymmetricKeyDetails?.namedCurve !== undefined || isUsualRsa(key);
 }
 

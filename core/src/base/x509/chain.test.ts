@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../bytes.ts';
 import { element, SEQUENCE } from '../der.ts';
+import type { Libraries } from '../libraries.ts';
+import { RecentlyUsed } from '../recently-used.ts';
 import { testEnv } from '../testing/env.ts';
 import { type Certificate, extensionText, readCertificate } from './certificate.ts';
 import { clientChains } from './chain.ts';
@@ -262,4 +264,38 @@ test('a signature with SHA-1 counts only on a trust anchor', async () => {
     String(await way(await certify('CN=x', { issuer: root, hash: 'SHA-1' }), [], [root])),
     /too weak/,
   );
+});
+
+test('a remembered path gives the verdicts of OpenSSL: not beyond any validity period, nor for other bytes', async () => {
+  const start = env.clock.now();
+  const root = await certify('CN=Root', { authority: {} });
+  const middle = await certify('CN=Middle', { issuer: root, authority: {}, until: start + 60_000 });
+  const holder = await certify('CN=leaf', { issuer: middle });
+  const forged = { ...holder, der: holder.der.with(-1, (holder.der.at(-1) ?? 0) ^ 1) };
+  const { notBefore, notAfter } = read(middle);
+  const valid = new RecentlyUsed<number>(10_000);
+  for (const [leaf, trusted, time, chains, validations] of [
+    [holder, [root], start, 1, 1],
+    [holder, [root], notAfter - 1, 1, 0],
+    [holder, [root], notAfter + 1000, 0, 1],
+    [holder, [root], notBefore - 1000, 0, 1],
+    [holder, [], start, 0, 0],
+    [forged, [root], start, 0, 1],
+    [forged, [root], start, 0, 1],
+  ] as const) {
+    let count = 0;
+    const validatePath: Libraries['validatePath'] = (...input) => {
+      count += 1;
+      return env.libraries.validatePath(...input);
+    };
+    const then = {
+      ...env,
+      clock: { ...env.clock, now: () => time },
+      libraries: { ...env.libraries, validatePath },
+    };
+    const pool = { others: [read(middle)], trusted: trusted.map(read) };
+    const found = await clientChains(then, read(leaf), pool, valid);
+    assert.deepEqual([found.chains.length, count], [chains, validations]);
+    assert.deepEqual(found, await clientChains(then, read(leaf), pool));
+  }
 });

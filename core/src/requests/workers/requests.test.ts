@@ -1,5 +1,6 @@
 /** Requests through several workers behave as on one thread. */
 import assert from 'node:assert/strict';
+import { verify } from 'node:crypto';
 import { test } from 'node:test';
 import { untilIdle } from '../../base/testing/env.ts';
 import { termOf } from '../../storage/barrier/envelope.ts';
@@ -267,4 +268,45 @@ test('the requests of workers are listed and counted as in flight', async () => 
   assert.equal(sites.env.metrics.value('vault.core.in_flight_requests'), 2);
   written.resolve();
   await read;
+});
+
+test('a worker signs by itself, and never with a transit key that was replaced, trimmed or deleted', async () => {
+  const { site, one } = await servedSite();
+  await site.write('sys/mounts/transit', { type: 'transit' });
+  const input = 'aGk=';
+  const sign = () => one.send('update', 'transit/sign/k', { input, key_version: 1 });
+  const isValid = async (signature: string) =>
+    (await one.send('update', 'transit/verify/k', { input, signature })).at('data.valid');
+  await site.write('transit/keys/k', { type: 'ed25519' });
+  await site.write('transit/keys/k/config', { deletion_allowed: true });
+  const first = (await sign()).text('data.signature');
+  assert.deepEqual([(await sign()).text('data.signature'), await isValid(first)], [first, true]);
+  await site.send('delete', 'transit/keys/k');
+  assert.equal((await sign()).status, 400);
+  await site.write('transit/keys/k', { type: 'ed25519' });
+  const second = (await sign()).text('data.signature');
+  assert.deepEqual([await isValid(first), await isValid(second)], [false, true]);
+  await site.write('transit/keys/k/rotate');
+  await site.write('transit/keys/k/config', { min_decryption_version: 2, min_encryption_version: 2 });
+  await site.write('transit/keys/k/trim', { min_available_version: 2 });
+  assert.deepEqual([(await sign()).status, await isValid(second)], [500, undefined]);
+});
+
+test('a worker signs SSH certificates with the current CA', async () => {
+  const { site, one } = await servedSite();
+  await site.write('sys/mounts/ssh', { type: 'ssh' });
+  await site.write('ssh/roles/r', { key_type: 'ca', allow_user_certificates: true, allowed_users: '*' });
+  const blobOf = (line: string) => Buffer.from(line.split(/\s/)[1] ?? '', 'base64');
+  for (let round = 0; round < 2; round++) {
+    const ca = (await site.write('ssh/config/ca', { key_type: 'ed25519' })).text('data.public_key');
+    const sign = () => one.send('update', 'ssh/sign/r', { public_key: ca, valid_principals: 'a' });
+    await sign();
+    const certificate = blobOf((await sign()).text('data.signed_key'));
+    const x = blobOf(ca).subarray(-32).toString('base64url');
+    const key = { key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' } as const;
+    // The last field has three lengths, "ssh-ed25519" and 64 bytes.
+    assert.ok(verify(null, certificate.subarray(0, -87), key, certificate.subarray(-64)));
+    await site.send('delete', 'ssh/config/ca');
+    assert.equal((await sign()).status, 400);
+  }
 });

@@ -20,9 +20,13 @@ export function refuseUnsupportedFields(
     const values =
       inner === undefined
         ? [body[outer], ...(query[outer] ?? [])]
-        : [fields[outer]].flat().map((item) => (item as Json | null | undefined)?.[inner]);
+        : itemsOf(fields[outer]).map((item) => (item as Json | null | undefined)?.[inner]);
     if (values.some((value) => isSetIn(row, value))) throw unsupported(name, row);
   }
+}
+
+function itemsOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [value];
 }
 
 function refusedAt(endpoint: Endpoint): readonly Refused[] {
