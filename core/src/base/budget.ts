@@ -9,7 +9,7 @@
 import type { Env, Signal, Timers } from './env.ts';
 import { type Pace, paceOf } from './pace.ts';
 
-export const BACKGROUND_SHARE_MAX = 0.25;
+export const BACKGROUND_SHARE_MAX = 0.2;
 /** A request counts for its duration, within these bounds. So 500 requests a second are always full load. */
 const REQUEST_MS_MIN = 2;
 const REQUEST_MS_MAX = 100;
@@ -32,11 +32,12 @@ export const TIME_SHARES: Readonly<
   Record<'backup' | 'recovery' | 'events' | 'scrub' | 'awaitedScrub', TimeShare>
 > = {
   backup: { busy: 1 / 12 },
-  recovery: { busy: 1 / 4 },
-  events: { busy: 1 / 4 },
+  recovery: { busy: 1 / 5 },
+  events: { busy: 1 / 5 },
   // Nobody waits for a routine scrub, so it does not make an idle node busy.
   scrub: { busy: 1 / 20, idle: 1 / 20 },
-  awaitedScrub: { busy: 1 / 4 },
+  // All Raft nodes check at once, and a follower does not see the readers of a node on the same host.
+  awaitedScrub: { busy: 1 / 5, idle: 1 / 2 },
 };
 
 /** Each node has one, in `Env`. All times are monotonic. */

@@ -16,7 +16,7 @@ import type { EntryTest } from './before-deletion.ts';
 import type { Rows } from './rows.ts';
 
 /** About how fast a slow core loads a backup. `npm run bench -- recover` shows the effect on clients. */
-const BYTES_PER_MS = 74_000;
+const BYTES_PER_MS = 92_500;
 /** Besides its bytes, a message that has to be decoded costs as much as this many. */
 const DECODING_BYTES = 1000;
 /** Others run while a piece is awaited. Under load, a further turn for each piece would keep the load below its share. */

@@ -20,7 +20,7 @@ const ROUNDS_MAX = 8;
 const SEARCH_PAUSE_MS_MIN = 30_000;
 const SEARCH_PAUSE_MS_MAX = 3_600_000;
 /** The other Raft nodes throttle their scrubs. They get this long, and this many times what this node's check took. */
-const MEMBERS_WAIT = { ms: 15_000, factor: 6 } as const;
+const MEMBERS_WAIT = { ms: 15_000, factor: 8 } as const;
 const NAMED_ENTRIES_MAX = 100;
 
 export class MerkleChecker {
