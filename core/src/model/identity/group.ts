@@ -80,8 +80,12 @@ export type Sharding = {
   readonly isUnbounded?: boolean;
 };
 
-/** Room in a WAL entry for what a request writes beside memberships: the group, its name, a token's use. */
-const OTHER_WRITES_MAX = 8;
+/** The entries of a group and of its name. */
+const GROUP_WRITES = 2;
+/** Room in a WAL entry for what a request writes beside the group, such as a token's use or a wrapped response. */
+const OTHER_WRITES_MAX = 32;
+/** Room for the move into shards: those, the first rows to be removed, and the other writes. */
+const SHARDING_WRITES_MAX = 800;
 /** Each sharded group costs every entity a read, so one that shrinks to this size gets rows again. */
 const UNSHARDED_MEMBERS_MAX = 1000;
 
@@ -214,7 +218,8 @@ export async function saveGroup(
   const nameKey = groupNameKey(group.name);
   const owner = await getJson<string>(tx, nameKey);
   if (owner !== undefined && owner !== group.id) throw badRequest('group name is already in use');
-  if (before !== undefined && groupNameKey(before.name) !== nameKey) tx.delete(groupNameKey(before.name));
+  const isRenamed = before !== undefined && groupNameKey(before.name) !== nameKey;
+  if (isRenamed) tx.delete(groupNameKey(before.name));
   if (owner === undefined) putJson(tx, nameKey, group.id);
 
   await moveAlias(tx, group, before);
@@ -227,7 +232,7 @@ export async function saveGroup(
     memberGroupIds: groups.after,
     modifyIndex: (before?.modifyIndex ?? 0) + 1,
   };
-  const room = RECORD_OPS_MAX - OTHER_WRITES_MAX - rowsOf(groups) - foreignRows;
+  const room = RECORD_OPS_MAX - GROUP_WRITES - Number(isRenamed) - rowsOf(groups) - foreignRows;
   const store = (await isSharded(tx, group.id)) ? storeSharded : storeUnsharded;
   await store(tx, saved, { entities, room, pace, sharding });
 }
@@ -449,17 +454,18 @@ function rowsOf({ joined, left }: Change): number {
   return joined.length + left.length;
 }
 
-/** The feature starts only with a write that has no room otherwise. */
-async function storeUnsharded(
-  tx: Tx,
-  group: Group,
-  { entities, room, pace, sharding }: Storing,
-): Promise<void> {
-  const isLarge =
-    (rowsOf(entities) > Math.max(0, room) && !sharding?.isUnbounded) ||
-    (entities.after.length > RECORD_OPS_MAX && (await tx.get(featureKey('large-groups'))) !== undefined);
-  if (sharding === undefined) putJson(tx, groupKey(group.id), group);
-  else if (isLarge || !putIfItFits(tx, group)) {
+/** The feature starts only with a write that cannot fit otherwise, so none that 0.3.0 accepts needs the version gate. */
+async function needsShards(tx: ReadTx, { entities, room, sharding }: Storing): Promise<boolean> {
+  const spare = sharding?.isUnbounded ? Number.POSITIVE_INFINITY : Math.max(0, room) - rowsOf(entities);
+  if (spare < 0) return true;
+  const isLarge = spare < OTHER_WRITES_MAX || entities.after.length > RECORD_OPS_MAX;
+  return isLarge && room >= SHARDING_WRITES_MAX && (await tx.get(featureKey('large-groups'))) !== undefined;
+}
+
+async function storeUnsharded(tx: Tx, group: Group, storing: Storing): Promise<void> {
+  const { entities, pace, sharding } = storing;
+  if (sharding === undefined || group.type === 'external') putJson(tx, groupKey(group.id), group);
+  else if ((await needsShards(tx, storing)) || !putIfItFits(tx, group)) {
     putWithoutEntities(tx, group);
     await sharding.useFeature('large-groups');
     await forgetMembers(tx, group.id, entities.before);

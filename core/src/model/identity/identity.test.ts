@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GROUPS_OF_ENTITY_MAX } from '../../base/limits.ts';
+import { GROUPS_OF_ENTITY_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
+import { UNPACED } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import { checkEntrySize } from '../../storage/barrier/barrier-tx.ts';
+import { jsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
+import type { Tx } from '../../storage/barrier/store.ts';
+import { viewOf } from '../../storage/barrier/view.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import { featureKey } from '../../storage/ledger/features.ts';
 import {
   deleteEntity,
   type Entity,
@@ -27,6 +33,7 @@ import {
   saveGroup,
 } from './group.ts';
 import { entityOfLogin, keepGroups } from './login.ts';
+import { isSharded } from './member-shards.ts';
 import { entityForAlias } from './testing/login.ts';
 
 const refused = (status: number, message: RegExp) => (error: unknown) =>
@@ -392,4 +399,29 @@ test('a login that runs again leaves the metadata of a concurrent one, unless it
   assert.equal(await login('3'), '3');
   assert.equal(await login('2', attempts), '3');
   assert.equal(await login('2', attempts, ['ops']), '2');
+});
+
+const SHARDING = { useFeature: async () => undefined };
+
+test('an external group just above the entry size is refused, since shards would hide its members', async () => {
+  const { store, env } = world();
+  const group = { ...newGroup(env, 'g'), type: 'external' } as const;
+  const saved = store.transact((tx) => {
+    const put: Tx['put'] = (key, value) => checkEntrySize(key, value, jsonEntry(group).length - 1);
+    return saveGroup({ ...viewOf(tx, ''), put }, group, undefined, UNPACED, SHARDING);
+  });
+  await assert.rejects(saved, refused(413, /larger/));
+});
+
+test('a large group keeps its rows while its member groups leave no room for shards', async () => {
+  const { store, env } = world();
+  const ids = Array.from({ length: RECORD_OPS_MAX + 1 }, (_, i) => `m${i}`);
+  const group = { ...newGroup(env, 'g'), memberEntityIds: ids };
+  await store.transact(async (tx) => {
+    putJson(tx, featureKey('large-groups'), {});
+    await saveGroup(tx, group, { ...group, memberGroupIds: ids.slice(0, 3500) }, UNPACED, SHARDING);
+    assert.equal(await isSharded(tx, group.id), false);
+    await saveGroup(tx, group, group, UNPACED, SHARDING);
+    assert.equal(await isSharded(tx, group.id), true);
+  });
 });

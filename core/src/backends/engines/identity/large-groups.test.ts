@@ -109,6 +109,20 @@ test('a group that grew in steps keeps the format of 0.3.0 until a write needs s
   assert.deepEqual([await groupsOf(a, 'e4000'), await groupsOf(a, 'e4001')], [[], [id]]);
 });
 
+test('a write that fits one WAL entry does not start the feature', async () => {
+  const a = await new Sites().add('a');
+  const isInUse = async () => (await a.read('sys/features')).at('data.in_use.large-groups') !== undefined;
+  await addEntities(a);
+  const id = (await setMembers(a, IDS.slice(0, 4094))).text('data.id');
+  await a.write('identity/group', { id, name: 'other', member_entity_ids: ['e0'] });
+  assert.equal(await isInUse(), false);
+  await a.write('identity/group', { id, name: 'staff', member_entity_ids: IDS.slice(0, 4095) });
+  assert.equal(await isInUse(), true);
+  // From then on, a write leaves room for the use of its token.
+  const token = (await a.write('auth/token/create', { num_uses: 5 })).text('auth.client_token');
+  await a.write('identity/group', { member_entity_ids: IDS.slice(0, 4094) }, token);
+});
+
 test('lost writes to large groups are put back, and never as a part of the members', async () => {
   const { sites, a, b } = await Sites.pair();
   await addEntities(a);

@@ -152,7 +152,7 @@ export class Committer {
     }
     assert(!transaction.writes.has(EPOCHS_KEY), 'only openEpoch writes the history of epochs');
     if (transaction.conflicts()) throw new Conflict('something that was read has changed');
-    assertSize(writes);
+    assertSize(writes, own.length);
     if (replicated.length > 0 || epoch !== undefined) {
       if (this.#frozen !== undefined && !passesFreeze) throw this.#frozen;
       if (machine.content.repairing) throw new Refusal(503, 'the data of this cluster is being synchronized');
@@ -222,8 +222,10 @@ function bytesMaxOf(writes: readonly (readonly [string, Op['value']])[]): number
   return writes.reduce((sum, [key, value]) => sum + opBytesMax({ key, value }), 0);
 }
 
-function assertSize(writes: readonly (readonly [string, Op['value']])[]): void {
-  if (writes.length > RECORD_OPS_MAX) throw new Refusal(413, 'the request writes too many entries');
+/** Own entries count separately: they are in no WAL entry, and the barrier adds its count of encryptions to some commits. */
+function assertSize(writes: readonly (readonly [string, Op['value']])[], own: number): void {
+  if (Math.max(own, writes.length - own) > RECORD_OPS_MAX)
+    throw new Refusal(413, 'the request writes too many entries');
   if (bytesMaxOf(writes) > RECORD_BYTES_MAX) throw new Refusal(413, 'the request writes too many bytes');
 }
 
