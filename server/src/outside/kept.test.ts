@@ -166,3 +166,11 @@ test('a TLS context is kept until its keeper ends', async () => {
   await role.end();
   assert.notEqual(await context(), await context());
 });
+
+test('a request with an invalid header leaves no connection behind', async (t) => {
+  const { ask, closed, role } = await service(t);
+  await ask();
+  await assert.rejects(ask({ headers: { authorization: 'Bearer pasted\n' } }), /Invalid character/);
+  await role.end();
+  await closed(0);
+});

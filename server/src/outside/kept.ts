@@ -83,7 +83,7 @@ export function overKeptConnection(
       attempt(new Connection(route, keeper));
     };
     const attempt = (connection: Connection) => {
-      const request = send(connection.take());
+      const request = connection.carry(send);
       requests.push(request);
       const silence = setTimeout(() => {
         // Otherwise a slow server would get every request twice.
@@ -136,10 +136,11 @@ class Connection {
     this.#agent.on('free', (socket: Socket) => this.#keep(socket));
   }
 
-  take(): Agent {
+  /** If `send` throws, as it does for an invalid header, the connection stays idle. */
+  carry(send: (agent: Agent) => ClientRequest): ClientRequest {
+    const request = send(this.#agent);
     this.#leaveIdle?.();
-    this.#leaveIdle = undefined;
-    return this.#agent;
+    return request;
   }
 
   /** It ends with its request. */
@@ -148,7 +149,8 @@ class Connection {
   }
 
   close(): void {
-    this.take().destroy();
+    this.#leaveIdle?.();
+    this.#agent.destroy();
   }
 
   #keep(socket: Socket): void {
@@ -165,6 +167,7 @@ class Connection {
     socket.on('close', close);
     idle.set(this.#route, [...(idle.get(this.#route) ?? []), this]);
     this.#leaveIdle = () => {
+      this.#leaveIdle = undefined;
       release();
       clearTimeout(timer);
       socket.off('close', close);
