@@ -46,7 +46,9 @@ export async function withScratch<T>(
     if (copy === undefined) await pause(used / ROW_BYTES_PER_MS);
   });
   try {
-    const opened = await openLedger(engine, await engine.acquire(), isolation.env);
+    // Replayed WAL entries would count as client load, and a restore test would throttle itself.
+    const { budget: _ofNode, ...ledgerEnv } = isolation.env;
+    const opened = await openLedger(engine, await engine.acquire(), ledgerEnv);
     ledger = opened;
     const staged = await opened.stage();
     const open = async () => {

@@ -206,7 +206,10 @@ test('a proof names a damaged file, a restore of it changes nothing, and a new f
   await a.task('run');
   await put(a, 1);
   const { root } = a.ledger.head();
+  const noted = t.mock.method(a.vault.core.env.budget, 'noteRequests');
   const good = await a.task('verify');
+  const writes = noted.mock.calls.filter(({ arguments: [, , requestMs] }) => requestMs === undefined);
+  assert.equal(writes.length, 0, 'replayed WAL entries are no client load');
   assert.partialDeepStrictEqual(good.proof, { passed: true, root, expected_root: root, files: 2 });
   const [name = ''] = world.files('.inc');
   const bytes = readFileSync(join(world.folder, name));
