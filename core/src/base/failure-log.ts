@@ -1,4 +1,4 @@
-/** Logs a failure that repeats: when its reason changes, and otherwise once a minute. */
+/** Logs a failure that repeats: when its message or reason changes, and otherwise once a minute. */
 import { messageOf } from '@holdfast/api/values';
 import { AssertionError } from './assert.ts';
 import type { Clock, Log, LogLevel } from './env.ts';
@@ -10,7 +10,9 @@ export class FailureLog {
   readonly #log: Log;
   readonly #quietMs: number;
   #failingSince: number | undefined;
-  #logged: { readonly level: LogLevel; readonly reason: string; readonly at: number } | undefined;
+  #logged:
+    | { readonly level: LogLevel; readonly message: string; readonly reason: string; readonly at: number }
+    | undefined;
 
   /** A start or an election causes brief failures. Those of the first `quietMs` are debug lines, and later lines are at least that far apart. */
   constructor(clock: Clock, log: Log, quietMs = 0) {
@@ -31,8 +33,8 @@ export class FailureLog {
     const isBug = [AssertionError, TypeError, RangeError].some((kind) => error instanceof kind);
     const reason = isBug ? String(error) : messageOf(error);
     const gapMs = reason === last?.reason ? REPEAT_MS : level === 'debug' ? 0 : this.#quietMs;
-    if (level === last?.level && at - last.at < gapMs) return;
-    this.#logged = { level, reason, at };
+    if (level === last?.level && message === last.message && at - last.at < gapMs) return;
+    this.#logged = { level, message, reason, at };
     this.#log.write(level, message, { reason });
   }
 

@@ -54,6 +54,13 @@ test('a lasting failure is logged after the quiet time, and then once a minute',
   assert.deepEqual(levels(), ['debug', 'error', 'error']);
 });
 
+test('failures with one reason are each logged if their messages differ', async () => {
+  const { jobs, job, levels } = setUp(fail);
+  for (const what of ['one', 'other']) jobs.once({ ...job, failure: ['error', `could not store ${what}`] });
+  await untilIdle();
+  assert.deepEqual(levels(), ['error', 'error']);
+});
+
 test('a job that meets the sealed barrier of a restore logs no error', async () => {
   const { jobs, job, levels } = setUp(() => Promise.reject(new Refusal(503, 'Vault is sealed')));
   jobs.once(job);
