@@ -1,6 +1,6 @@
 /** Turns consecutive commits of the log into one commit of a member's store. */
 
-import { paceOf } from '../../base/pace.ts';
+import type { Pace } from '../../base/pace.ts';
 import { applyCommit, type Change } from '../../storage/ledger/apply/apply-commit.ts';
 import { assertSupported } from '../../storage/ledger/features.ts';
 import { walEntryIn } from '../../storage/ledger/wal/record.ts';
@@ -22,15 +22,11 @@ export function batchLength(commits: readonly Commit[], isRepairing: boolean): n
 }
 
 /** A store that ends with another Merkle root than the writer's is marked as damaged. Only for work that runs in `exclusive`. */
-export async function applyBatch(local: LocalStore, batch: readonly Commit[]): Promise<void> {
+export async function applyBatch(local: LocalStore, batch: readonly Commit[], pace: Pace): Promise<void> {
   const { machine } = local;
   const { command, oldest, repairing, root } = batch.at(-1) as Commit;
   const draft = machine.draft();
-  const check = await applyCommit(
-    draft,
-    { batches: [changesOf(batch)], expected: { root } },
-    paceOf(machine.env),
-  );
+  const check = await applyCommit(draft, { batches: [changesOf(batch)], expected: { root } }, pace);
   machine.env.budget?.noteRequests(machine.env.clock.monotonic(), draft.records.length);
   if (check !== 'unknown') draft.set({ damaged: check === 'differs' });
   const settled = command.kind === 'write' ? command.settled : undefined;

@@ -3,8 +3,9 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { mapInTurns, paceOf } from '../../base/pace.ts';
+import { mapInTurns, type Pace, paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
+import { Spread } from '../../base/spread.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
 import { sweepLog } from '../../storage/ledger/copy/repair.ts';
 import type { EngineLedger } from '../../storage/ledger/engine-ledger.ts';
@@ -15,6 +16,10 @@ import type { CommitLog, LogConsistency, LogPage } from './commit-log.ts';
 import type { LocalStore } from './local-store.ts';
 
 const READ_BYTES: number = 1024 * 1024;
+/** A routine read of the log spreads its work over half of the time until the next, unless it finds more WAL entries than this. */
+const SPREAD_MS_MAX = 125;
+const SPREAD_RECORDS_MAX = 128;
+const SPREAD_PAUSE_MS = 6;
 
 /** A page that is read while the one before it is applied. Undefined after a failure, which the next read reports. */
 type Ahead = { readonly from: number; readonly page: Promise<LogPage | undefined> };
@@ -32,8 +37,11 @@ export class Follower {
   readonly #ledger: () => EngineLedger<IndexPages>;
   /** A read that waits for a quorum holds up no local one. */
   readonly #reads = { latest: new Mutex(), local: new Mutex() };
+  readonly #spread = new Spread();
   /** Whether the last commit of the store is known to be one of this log. */
   #isAnchored = false;
+  /** Monotonic ms. */
+  #spreadUntil = 0;
   #gap: string | undefined;
   #failure: string | undefined;
 
@@ -66,6 +74,16 @@ export class Follower {
 
   /** Applies what the log had at the call. False when a gap is in the way, or this node writes. */
   follow(consistency: LogConsistency): Promise<boolean> {
+    return this.#spread.hurry(this.#follow(consistency));
+  }
+
+  /** A local `follow` that nobody waits for. */
+  followInBackground(): Promise<boolean> {
+    this.#spreadUntil = this.#local.machine.env.clock.monotonic() + SPREAD_MS_MAX;
+    return this.#follow('local');
+  }
+
+  #follow(consistency: LogConsistency): Promise<boolean> {
     return this.#reads[consistency].run(async () => {
       const local = this.#local;
       let ahead: Ahead | undefined;
@@ -133,6 +151,7 @@ export class Follower {
     const local = this.#local;
     const { machine } = local;
     const count = commits.reduce((sum, { records }) => sum + records.length, 0);
+    const hasTime = () => count < SPREAD_RECORDS_MAX && machine.env.clock.monotonic() < this.#spreadUntil;
     return machine.applying(count, async () => {
       for (;;) {
         const at = commits.findIndex(({ previous }) => previous.sequence === local.position.sequence);
@@ -141,8 +160,9 @@ export class Follower {
         const batch = rest.slice(0, batchLength(rest, machine.content.repairing));
         if (batch.some(({ previous }, i) => previous.hash !== (batch[i - 1] ?? local.position).hash))
           return this.#stop(GAPS.forked);
+        const pace = this.#spread.pace(machine.env, SPREAD_PAUSE_MS, hasTime);
         try {
-          if (batch[0]?.command.kind !== 'swap') await this.#write(batch);
+          if (batch[0]?.command.kind !== 'swap') await this.#write(batch, pace);
           else if (!(await this.#swap(batch[0]))) return this.#stop(GAPS.swapped);
         } catch (error) {
           this.#failure = messageOf(error);
@@ -153,10 +173,10 @@ export class Follower {
     });
   }
 
-  async #write(batch: readonly Commit[]): Promise<void> {
+  async #write(batch: readonly Commit[], pace: Pace): Promise<void> {
     const { machine } = this.#local;
     const { oldest, repairing } = machine.content;
-    await applyBatch(this.#local, batch);
+    await applyBatch(this.#local, batch, pace);
     let hasStaleRows = machine.content.oldest !== oldest || machine.content.repairing !== repairing;
     while (hasStaleRows) hasStaleRows = await sweepLog(machine);
   }

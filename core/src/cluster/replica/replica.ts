@@ -269,7 +269,8 @@ export class Replica implements ReplicaService {
   async #follow({ follower }: Parts, signal: Signal): Promise<void> {
     this.#readAt = this.#deps.env.clock.monotonic();
     const isSteady = this.#hasCaughtUp && follower.isAnchored && follower.gap === undefined;
-    if (!(await orAborted(follower.follow(isSteady ? 'local' : 'latest'), signal))) return;
+    if (!(await orAborted(isSteady ? follower.followInBackground() : follower.follow('latest'), signal)))
+      return;
     this.#hasCaughtUp = true;
     this.#caughtUp.resolve();
   }

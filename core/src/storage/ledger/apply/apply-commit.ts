@@ -36,8 +36,8 @@ export type IncomingCommit = {
 
 export type RootCheck = 'matches' | 'differs' | 'unknown';
 
-/** Writes of one step: about half a millisecond. */
-const STEP_WRITES = 32;
+/** Writes of one step: up to a millisecond, when each reads a page of the index. */
+const STEP_WRITES = 8;
 
 /** Puts the changes into `draft`, and compares its Merkle root. Throws Divergence when a WAL entry does not continue it. */
 export async function applyCommit(

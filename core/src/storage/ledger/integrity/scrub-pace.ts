@@ -10,8 +10,8 @@ export const FIRST_SCRUB_MS = 10_000;
 const LONG_RUN_SHARE = 1 / 1000;
 const PAUSE_MS_MIN: number = 5 * 60 * 1000;
 export const PAUSE_MS_MAX: number = 24 * 60 * 60 * 1000;
-/** The length of a step. */
-const WORK_MS = 20;
+/** The length of a step. Each commit that falls into one is slower. */
+const WORK_MS = 2;
 export const SLEEP_MS_MAX = 1000;
 /** With more entries than this it sleeps first, so that a new secondary connects and catches up before. */
 const SMALL_ENTRIES_MAX = 2000;

@@ -25,6 +25,7 @@ const RETRY_MS = 10_000;
 const BACKLOG_QUIET_MS = 1000;
 /** Longest wait of one batch for a checkpoint, ms. The heartbeats of a primary may be queued behind it. */
 const THROTTLE_MS_MAX = 250;
+const SPREAD_PAUSE_MS = 6;
 
 export class Checkpointer {
   readonly #machine: StateMachine<IndexPages>;
@@ -52,7 +53,7 @@ export class Checkpointer {
     if (this.#running !== undefined || !(rebuilds || this.#isDue(pages)) || Number.isFinite(this.#deadline))
       return;
     if (env.clock.monotonic() < this.#retryAt) return;
-    this.#running = (rebuilds ? this.rebuild('only-if-intact') : this.write())
+    this.#running = (rebuilds ? this.rebuild('only-if-intact') : this.#writeSpread(pages))
       .catch((error: unknown) => this.#failed(pages, error, rebuilds))
       .then(() => {
         this.#running = undefined;
@@ -130,7 +131,7 @@ export class Checkpointer {
   /** After DamagedPage, for writes that must not wait for an operator. Resolves when the pages are whole. */
   async repairPages(): Promise<void> {
     this.review();
-    await this.#running;
+    await this.#hurried();
     if (this.#damaged?.pages === this.#machine.index.pages) await this.rebuild('despite-damage');
   }
 
@@ -139,7 +140,7 @@ export class Checkpointer {
     const { index, env } = this.#machine;
     this.#deadline = env.clock.monotonic() + (checkpoint ? CLOSING_MS_MAX : 0);
     await this.#scope.end();
-    await this.#running;
+    await this.#hurried();
     const { pages } = index;
     if (!checkpoint || pages.changes < CLOSING_CHANGES_MIN || this.#machine.failure) return;
     await this.write().catch((error: unknown) => this.#failed(pages, error, false));
@@ -169,6 +170,17 @@ export class Checkpointer {
     );
   }
 
+  #hurried(): Promise<void> | undefined {
+    return this.#running && this.#machine.index.pages.spread.hurry(this.#running);
+  }
+
+  async #writeSpread(pages: PagedIndex): Promise<void> {
+    const { env } = this.#machine;
+    const hasTime = () => pages.hasSlack && (env.budget?.load(env.clock.monotonic()) ?? 0) > 0;
+    const pace = pages.spread.pace(env, SPREAD_PAUSE_MS, hasTime);
+    await pages.inBackground(() => this.writeInTurn(pages, async () => undefined, pace));
+  }
+
   async #write(pages: PagedIndex): Promise<void> {
     await this.writeInTurn(pages, async () => undefined);
   }
@@ -177,9 +189,10 @@ export class Checkpointer {
   async writeInTurn<T>(
     pages: PagedIndex,
     work: () => Promise<T>,
+    spread?: Pace,
   ): Promise<{ atCut: T; classes: PagedClasses }> {
     const machine = this.#machine;
-    const pace = this.#paceFor(pages);
+    const pace = this.#paceFor(pages, spread);
     await pace();
     const [atCut, checkpoint] = await machine.exclusive(
       async () => [await work(), pages.beginCheckpoint(this.#triesOf(pages))] as const,
@@ -204,9 +217,8 @@ export class Checkpointer {
     return content;
   }
 
-  #paceFor(pages: PagedIndex): Pace {
+  #paceFor(pages: PagedIndex, pace: Pace = paceOf(this.#machine.env)): Pace {
     const { env } = this.#machine;
-    const pace = paceOf(env);
     return async () => {
       if (pages.isClosed || env.clock.monotonic() >= this.#deadline) throw new Fault('the ledger is closed');
       await pace();

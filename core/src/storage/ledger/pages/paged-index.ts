@@ -1,6 +1,7 @@
 import { type Bytes, text, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
 import type { Pace } from '../../../base/pace.ts';
+import { Spread } from '../../../base/spread.ts';
 import { type Key, NoRoom, type Write } from '../../engine/engine.ts';
 import type { GenerationFolder, WalPosition } from '../../engine/volume.ts';
 import type { LedgerEnv } from '../env.ts';
@@ -14,7 +15,7 @@ import type { KeySource, PageKeys } from './page-keys.ts';
 import { keptKeys, listedKeys } from './page-keys.ts';
 import { type PagedClass, type PageFile, type PageWork, PageWriter } from './page-writer.ts';
 import { DamagedPage, Pages } from './pages.ts';
-import { CHANGES_MAX } from './schedule.ts';
+import { CHANGES_MAX, SLACK_CHANGES } from './schedule.ts';
 import { Marks, type SharedIndex, sharedClass } from './shared-index.ts';
 
 export type PagedClasses = Readonly<Record<ReplicatedClass, PagedClass>>;
@@ -33,6 +34,8 @@ const PAGE_FILE = /^pages-[a-z]+-(\d+)$/;
 export class PagedIndex {
   /** Told when a page turns out to be damaged. */
   onDamage: (() => void) | undefined;
+  /** Of the work `inBackground`. */
+  readonly spread: Spread = new Spread();
   readonly #turns = new Mutex();
   readonly #folder: GenerationFolder;
   readonly #env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>;
@@ -84,12 +87,22 @@ export class PagedIndex {
     return this.#nextMarks !== undefined && this.#changes - this.#changesBefore >= CHANGES_MAX;
   }
 
+  /** The checkpoint under way may take its time. */
+  get hasSlack(): boolean {
+    return this.#changes < CHANGES_MAX + SLACK_CHANGES && !this.isOverdue;
+  }
+
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
   /** One checkpoint, rebuild or export at a time. The files of one that fails are removed. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
+    return this.spread.hurry(this.inBackground(work));
+  }
+
+  /** The same for work that nobody waits for. */
+  inBackground<T>(work: () => Promise<T>): Promise<T> {
     return this.#turns.run(() => work().finally(() => this.#removeUnused()));
   }
 
@@ -252,7 +265,7 @@ export class PagedIndex {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#marks?.supersede();
-    await this.#turns.idle();
+    await this.spread.hurry(this.#turns.idle());
     await this.#closeFiles();
   }
 

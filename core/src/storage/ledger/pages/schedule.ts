@@ -5,6 +5,8 @@ import { Directory } from './directory.ts';
 
 /** Each takes up to 3 kB of memory until the checkpoint, and some 20 µs of a start after a crash. */
 export const CHANGES_MAX = 16_384;
+/** A checkpoint is spread over so many further changes. All nodes of a replication set may write theirs at the same time. */
+export const SLACK_CHANGES: number = CHANGES_MAX / 8;
 
 /** A backlog changes the same pages again and again, so its checkpoint waits for either of these bounds. */
 const BACKLOG_CHANGES_MAX: number = 8 * CHANGES_MAX;

@@ -1,0 +1,44 @@
+/**
+ * Spreads a burst of work over the time that it has, unless somebody waits for it.
+ *
+ * A Raft commit passes through the main threads of two nodes several times. Beside a burst it waits for a turn each time, and
+ * for a core on a small host. Unlike a `Throttle`, this takes nothing from the node's budget: the work has a deadline.
+ */
+import { type Pace, paceOf } from './pace.ts';
+import { createScope, type Scope, ScopeEnded } from './scope.ts';
+
+const WORK_MS = 1;
+
+/** For one piece of work at a time. */
+export class Spread {
+  #waiters = 0;
+  #pause: Scope | undefined;
+
+  /** Pauses after each millisecond of work, while `hasTime`. */
+  pace(env: Parameters<typeof paceOf>[0], pauseMs: number, hasTime: () => boolean): Pace {
+    const { clock, timers } = env;
+    const hurried = paceOf(env);
+    let resumed = clock.monotonic();
+    return async () => {
+      if (this.#waiters > 0 || !hasTime()) return hurried();
+      if (clock.monotonic() - resumed < WORK_MS) return;
+      this.#pause = createScope();
+      await timers?.sleep?.(pauseMs, this.#pause.signal).catch((error: unknown) => {
+        if (!(error instanceof ScopeEnded)) throw error;
+      });
+      this.#pause = undefined;
+      resumed = clock.monotonic();
+    };
+  }
+
+  /** The work makes no pause until `result`, which may depend on it, has settled. */
+  hurry<T>(result: Promise<T>): Promise<T> {
+    const settled = () => {
+      this.#waiters -= 1;
+    };
+    this.#waiters += 1;
+    void this.#pause?.end();
+    result.then(settled, settled);
+    return result;
+  }
+}
