@@ -17,6 +17,8 @@ const BYTES_MAX: number = 2 * 1024 * 1024;
 /** In memory, besides the characters. */
 const KEY_BYTES = 56;
 const SPAN_BYTES = 400;
+/** Adding or dropping a span moves those behind it. */
+const SPANS_MAX = 1024;
 
 export class KnownSpans {
   readonly #bytesMax: number;
@@ -57,7 +59,7 @@ export class KnownSpans {
       if (span === undefined || !isOrdered(span)) return undefined;
       if (!this.#reads.has(batches)) return span;
       const keys = [...span.keys];
-      const fresh = { ...span, keys, keyBytes: bytesOfKeys(keys) };
+      const fresh = { from: span.from, to: span.to, keys, keyBytes: bytesOfKeys(keys) };
       for (const batch of batches)
         for (const write of batch) if (isWithin(write.key, fresh)) apply(fresh, write);
       this.#add(fresh);
@@ -104,7 +106,7 @@ export class KnownSpans {
 
   #bound(grown: Kept): void {
     while (2 * grown.keyBytes > this.#bytesMax) this.#cut(grown, Math.floor(0.75 * grown.keys.length));
-    if (this.#bytes <= this.#bytesMax) return;
+    if (this.#fits()) return;
     for (const span of this.#used) {
       if (span.keys.length === 0) this.#remove(this.#indexOf(span.from));
       else {
@@ -113,8 +115,12 @@ export class KnownSpans {
         this.#used.delete(span);
         this.#used.add(span);
       }
-      if (this.#bytes <= this.#bytesMax) return;
+      if (this.#fits()) return;
     }
+  }
+
+  #fits(): boolean {
+    return this.#bytes <= this.#bytesMax && this.#spans.length <= SPANS_MAX;
   }
 
   /** Leaves it fewer keys than it has. */

@@ -19,7 +19,7 @@ const STEPS_OF_A_LONG_RANGE = 4;
 /** Less is not worth another trip to the thread pool. */
 const LEFT_BYTES_MAX: number = 8 * 1024;
 /** A range with fewer keys takes one trip to the thread pool. */
-const PROBE_KEYS = 8;
+const PROBE_KEYS = 4;
 
 type Row = readonly [string, Uint8Array | undefined];
 
