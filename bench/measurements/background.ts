@@ -44,7 +44,7 @@ export const background = measurement({
         scrub.from <= from && to <= scrub.to && Object.values(percents).every((one) => one > 0);
       assert(overlaps || run.tiny, `the three did not all run under ${name}: raise --secrets`);
       // An idle request worker may have stopped meanwhile.
-      await alone(0.5);
+      await alone();
       run.report({
         name: `${name} meanwhile`,
         unit: '/s',

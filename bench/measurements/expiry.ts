@@ -88,7 +88,7 @@ export const expiry = measurement({
     await cluster.atRest();
     for (const { name, calls, before, during } of loads) {
       // An idle request worker may have stopped meanwhile.
-      await alone(calls, 0.5);
+      await alone(calls);
       run.report({
         name: `${name} meanwhile`,
         unit: '/s',
