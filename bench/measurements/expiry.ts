@@ -18,7 +18,7 @@ const PRELOAD = join(import.meta.dirname, '../rig/clock-preload.ts');
 const EARLY = { from: 0.05, to: 0.25 };
 const LATE = { from: 0.75, to: 0.95 };
 /** A turn of the clients ends early when this share has expired in it. */
-const TURN_SHARE_MAX = 0.2;
+const TURN_SHARE_MAX = 0.1;
 /** A constant cost, within the noise of compactions. */
 const COST_RATIO_MAX = 1.3;
 const WARM_TURNS = 2;
@@ -58,11 +58,16 @@ export const expiry = measurement({
     };
     const early = await costOf(EARLY);
     for (const load of loads) {
-      load.during = await cluster.rateDuring({ ...load, connections }, async () => {
-        const end = (await removedOn(server)) + TURN_SHARE_MAX * tokens;
-        const { perSecond } = await watch(run, cluster, server, end, seconds);
-        run.report({ name: `tokens removed, under ${load.name}`, unit: '/s', samples: [perSecond] });
-      });
+      let perSecond = 0;
+      const turn = () =>
+        cluster.rateDuring({ ...load, connections }, async () => {
+          const end = (await removedOn(server)) + TURN_SHARE_MAX * tokens;
+          ({ perSecond } = await watch(run, cluster, server, end, seconds));
+        });
+      // Like each turn of the other side, it follows one that does not count.
+      await turn();
+      load.during = await turn();
+      run.report({ name: `tokens removed, under ${load.name}`, unit: '/s', samples: [perSecond] });
     }
     const late = await costOf(LATE);
     assert(late.perSecond > 0 || run.tiny, 'the expiry ended before it could be timed: raise --tokens');
