@@ -199,3 +199,14 @@ it("keeps a quarter for the system's entries against any number of tenants", () 
   fill(5000, (n) => `logical/${n}`);
   assert.equal(system(), 250);
 });
+
+it('counts the memory of parsed keys', () => {
+  for (const keys of [0, 1]) {
+    const cache = new EntryCache(3600);
+    cache.enable(true);
+    for (const key of ['a', 'b']) cache.set(key, utf8(key));
+    const parse = Object.assign((bytes: Bytes) => text(bytes), { keysIn: () => keys });
+    cache.parsed('b', cache.get('b') ?? assert.fail(), parse);
+    assert.equal(cache.get('a') === undefined, keys > 0);
+  }
+});

@@ -24,6 +24,9 @@ import type { Parse, ParsedForm } from './store.ts';
 const ENTRY_OVERHEAD_BYTES = 400;
 /** Memory of a parsed document for each byte of its JSON, about. */
 const PARSED_BYTES_PER_BYTE = 2;
+/** An estimate of what OpenSSL holds for a key in use. RSA adds numbers in proportion to the size of the key. */
+const KEY_BYTES = 3072;
+const KEY_BYTES_PER_BYTE = 4;
 
 /** Until this part of it is used, the cache takes every entry that is read. */
 const OPEN_PART = 1 / 2;
@@ -199,7 +202,10 @@ export class EntryCache {
     cached.parsed = parsed;
     cached.parse = parse;
     const entry = this.#entries.get(key);
-    if (entry) this.#resize(entry, cost(key, value) + PARSED_BYTES_PER_BYTE * (value?.length ?? 0));
+    if (entry === undefined || value === undefined) return;
+    const keys = parse.keysIn?.(value) ?? 0;
+    const perByte = PARSED_BYTES_PER_BYTE + (keys > 0 ? KEY_BYTES_PER_BYTE : 0);
+    this.#resize(entry, cost(key, value) + perByte * value.length + KEY_BYTES * keys);
   }
 
   /** An entry above the bound is not kept, and pushes out no other. */

@@ -25,6 +25,15 @@ export function getFrozenJson<T>(tx: ReadTx, key: string): Promise<T | undefined
   return tx.parsed(key, parseFrozen<T>);
 }
 
+/** The same for a document whose `privateKey` and `publicKey` fields stay parsed with it. */
+export function getFrozenKeys<T>(tx: ReadTx, key: string): Promise<T | undefined> {
+  return tx.parsed<T>(key, parseKeys);
+}
+
+const parseKeys = Object.assign(<T>(bytes: Bytes) => parseFrozen<T>(bytes), {
+  keysIn: (bytes: Bytes) => text(bytes).match(/"(?:private|public)Key":"/g)?.length ?? 0,
+});
+
 /** Stores `document` at `key`. Give a newer format only while the document uses something that the older ones would ignore. */
 export function putJson(tx: Tx, key: string, document: unknown, format: DocumentFormat = 2): void {
   tx.put(key, jsonEntry(document, format));

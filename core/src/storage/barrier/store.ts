@@ -11,7 +11,11 @@ import type { Namespace } from '../../base/namespace.ts';
 import type { Position } from '../ledger/ledger.ts';
 
 /** Makes a value of the bytes of an entry, and of nothing else. It leaves the bytes as they are. */
-export type Parse<T> = (bytes: Bytes) => T;
+export type Parse<T> = {
+  (bytes: Bytes): T;
+  /** How many asymmetric keys may stay parsed with the value (base/keys.ts). The cache counts their memory. */
+  readonly keysIn?: (bytes: Bytes) => number;
+};
 
 /** `build` gives what `parse` would make of a written value, at less cost. It is called after the commit, or never. */
 export type ParsedForm<T = unknown> = { readonly parse: Parse<T>; readonly build: () => T };

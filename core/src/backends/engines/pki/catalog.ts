@@ -153,16 +153,20 @@ function gone(): never {
 }
 
 export async function issuerCertificate(view: ReadTx, { id }: Issuer): Promise<Certificate> {
-  return (await view.parsed(`issuer/${id}`, readCertificate)) ?? gone();
+  return (await view.parsed(`issuer/${id}`, parseIssuer)) ?? gone();
 }
+
+const parseIssuer = Object.assign((bytes: Bytes) => readCertificate(bytes), { keysIn: () => 1 });
 
 function parseKey(bytes: Bytes): KeyPair {
   const [publicKey = EMPTY, privateKey = EMPTY] = partsOf(bytes).map(({ whole }) => whole);
   return { publicKey, privateKey };
 }
 
+const parsePair = Object.assign(parseKey, { keysIn: () => 2 });
+
 export async function pairOf(view: ReadTx, { id }: NamedKey): Promise<KeyPair> {
-  return (await view.parsed(`key/${id}`, parseKey)) ?? gone();
+  return (await view.parsed(`key/${id}`, parsePair)) ?? gone();
 }
 
 export async function signOf({ view, env }: ReadPlace, key: NamedKey): Promise<Sign> {

@@ -3,7 +3,7 @@
 import { lowerUuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenKeys, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
 export type Issuer = {
@@ -26,7 +26,7 @@ export const KEY = 'issuers';
 const ISSUERS_MAX = 100;
 
 export async function getIssuers(view: ReadTx): Promise<Issuers> {
-  return (await getFrozenJson<Issuers>(view, KEY)) ?? NO_ISSUERS;
+  return (await getFrozenKeys<Issuers>(view, KEY)) ?? NO_ISSUERS;
 }
 
 export function putIssuers(view: Tx, issuers: Issuers): void {

@@ -8,7 +8,7 @@ import type { Env } from '../../../base/env.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
 import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, getFrozenKeys, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { userError } from './failure.ts';
 import type { KeyType } from './key-type.ts';
@@ -138,7 +138,7 @@ export function putVersion(view: Tx, name: string, number: number, version: KeyV
 export async function getVersions(view: ReadTx, name: string, numbers: Iterable<number>): Promise<Versions> {
   const found = new Map<number, KeyVersion>();
   for (const number of new Set(numbers)) {
-    const version = await getFrozenJson<KeyVersion>(view, versionPrefix(name) + number);
+    const version = await getFrozenKeys<KeyVersion>(view, versionPrefix(name) + number);
     if (version !== undefined) found.set(number, version);
   }
   return found;

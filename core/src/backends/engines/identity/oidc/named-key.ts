@@ -15,7 +15,7 @@ import { uuid } from '../../../../base/ids.ts';
 import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import type { World } from '../../../../model/logical/reach.ts';
-import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { getFrozenKeys, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 
 export type Algorithm = 'RS256' | 'RS384' | 'RS512' | 'ES256' | 'ES384' | 'ES512' | 'EdDSA';
@@ -74,7 +74,7 @@ const DEFAULT_KEY: NamedKey = {
 
 /** The key called `name`, or undefined. `default` is there from the beginning. */
 export async function getNamedKey(tx: ReadTx, name: string): Promise<NamedKey | undefined> {
-  const stored = await getFrozenJson<NamedKey>(tx, `${KEYS}${name}`);
+  const stored = await getFrozenKeys<NamedKey>(tx, `${KEYS}${name}`);
   return stored ?? (name === DEFAULT_KEY_NAME ? DEFAULT_KEY : undefined);
 }
 
