@@ -188,3 +188,16 @@ test('a role revokes 8 secrets during one commit, and one more for each new leas
   await Promise.all(tasks);
   assert.deepEqual([revoked, world.rows(LEASE_PREFIX), world.rows(LEASE_EXPIRES_PREFIX)], [40, [], []]);
 });
+
+test('the revocation of a prefix is throttled only if no secret can be waiting for it', async () => {
+  for (const [prefix, secrets] of [
+    ['auth/', 0],
+    ['auth/', 1],
+    ['database/', 1],
+  ] as const) {
+    const world = tokenWorld();
+    for (let n = 0; n < 3; n++) await furnish(world, (await world.create()).entry, secrets);
+    await world.store.transact((tx) => revokePrefix(tx, world.deps, prefix, { force: false, leasesMax: 1 }));
+    assert.equal((await busy(world).step()).isThrottled, secrets === 0, prefix);
+  }
+});

@@ -10,11 +10,11 @@ import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.t
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
-import { LEASE_EXPIRES_PREFIX, leaseExpiryKey, OF_TOKEN } from '../tokens/keys.ts';
+import { LEASE_EXPIRES_PREFIX, LEASE_TOKEN_PREFIX, leaseExpiryKey, OF_TOKEN } from '../tokens/keys.ts';
 import { revokedTokens } from '../tokens/revoke.ts';
 import { graceEndOf } from './grace.ts';
 import type { DueLease } from './lease.ts';
-import { prefixJobs, stepPrefixJob } from './revoke-prefix.ts';
+import { coversEngines, prefixJobs, stepPrefixJob } from './revoke-prefix.ts';
 import type { SecretRevoker } from './secret-revoker.ts';
 import { stepTidy, tidyPending } from './tidy.ts';
 import {
@@ -41,7 +41,7 @@ type Cursor = { after: string | undefined };
 export type ExpiryStep = {
   /** How much the step did; 0 when there is nothing that it could begin. */
   readonly done: number;
-  /** Whether it wrote. A step that only looks for secrets is not throttled: they stay valid until it finds them. */
+  /** False if it only looked for secrets, or continued a revocation that may cover some: they stay valid until it reaches them. */
   readonly isThrottled: boolean;
   /** Until the next step. */
   readonly pauseMs: number;
@@ -103,10 +103,10 @@ export function createExpiry(
   }
 
   return async (batches = 1) => {
-    const cleaned = await clean(batches);
+    const { cleaned, isUrgent } = await clean(batches);
     const first = await endDue(oldest, batches);
     const done = cleaned + first.done;
-    const isThrottled = cleaned > 0 || first.isThrottled;
+    const isThrottled = !isUrgent && (cleaned > 0 || first.isThrottled);
     const pauseMs = cleaned > 0 ? 0 : first.pauseMs;
     const now = clock.now();
     const horizon = leaseExpiryKey(now - RECENT_MS, '');
@@ -117,7 +117,7 @@ export function createExpiry(
     recent = cursor.after ?? leaseExpiryKey(now - EXPIRY_INTERVAL_MS, '');
     return {
       done: done + second.done,
-      isThrottled: isThrottled || second.isThrottled,
+      isThrottled: isThrottled || (!isUrgent && second.isThrottled),
       pauseMs: Math.min(pauseMs, second.pauseMs),
     };
   };
@@ -171,8 +171,11 @@ function createGraces(store: Store, { env }: TokenDeps) {
   };
 }
 
-/** Makes the part of a step that continues revocations and tidy operations. It returns how much it did. */
-function createCleanup(store: Store, deps: TokenDeps): (batches: number) => Promise<number> {
+/** Makes the part of a step that continues revocations and tidy operations. It returns how much it did, and whether secrets may wait for it. */
+function createCleanup(
+  store: Store,
+  deps: TokenDeps,
+): (batches: number) => Promise<{ cleaned: number; isUrgent: boolean }> {
   let after: string | undefined;
   let turn = 0;
   return async (batches) => {
@@ -180,6 +183,12 @@ function createCleanup(store: Store, deps: TokenDeps): (batches: number) => Prom
     const [revoked, jobs, isTidying] = await readUnvalidated(store, (tx) =>
       Promise.all([revokedTokens(tx, limit, after), prefixJobs(tx), tidyPending(tx)]),
     );
+    const isUrgent =
+      revoked.length + jobs.length > 0 &&
+      (await readUnvalidated(
+        store,
+        async (tx) => (await tx.scan(LEASE_TOKEN_PREFIX, 1)).length > 0 || coversEngines(tx, jobs),
+      ));
     // The end of a pass counts as work: tokens before the cursor may be unfinished.
     let done = after === undefined ? 0 : 1;
     after = revoked[limit - 1];
@@ -188,7 +197,8 @@ function createCleanup(store: Store, deps: TokenDeps): (batches: number) => Prom
     );
     // They take turns, so that a small one does not wait for the million leases of another.
     const job = jobs[++turn % Math.max(1, jobs.length)];
-    if (job !== undefined) return done + (await stepPrefixJob(store, deps, job, batches));
-    return isTidying ? done + (await stepTidy(store, deps)) : done;
+    if (job !== undefined) done += await stepPrefixJob(store, deps, job, batches);
+    else if (isTidying) done += await stepTidy(store, deps);
+    return { cleaned: done, isUrgent };
   };
 }

@@ -108,6 +108,12 @@ export function prefixJobs(tx: ReadTx): Promise<readonly string[]> {
   return tx.scan(JOBS, REVOKED_PREFIXES_MAX);
 }
 
+/** Whether one of the revocations at `keys` covers more than the tokens of auth methods. */
+export async function coversEngines(tx: ReadTx, keys: readonly string[]): Promise<boolean> {
+  const jobs = await Promise.all(keys.map((key) => getJson<PrefixJob>(tx, key)));
+  return jobs.some((job) => job !== undefined && !`/${job.prefix}`.includes('/auth/'));
+}
+
 async function revokeOwned(
   tx: Tx,
   deps: TokenDeps,
