@@ -9,16 +9,18 @@ export class FailureLog {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #quietMs: number;
+  readonly #field: string;
   #failingSince: number | undefined;
   #logged:
     | { readonly level: LogLevel; readonly message: string; readonly reason: string; readonly at: number }
     | undefined;
 
   /** A start or an election causes brief failures. Those of the first `quietMs` are debug lines, and later lines are at least that far apart. */
-  constructor(clock: Clock, log: Log, quietMs = 0) {
+  constructor(clock: Clock, log: Log, quietMs = 0, field: 'reason' | 'error' = 'reason') {
     this.#clock = clock;
     this.#log = log;
     this.#quietMs = quietMs;
+    this.#field = field;
   }
 
   /** Why the last attempt failed. Undefined after a success. */
@@ -35,7 +37,7 @@ export class FailureLog {
     const gapMs = reason === last?.reason ? REPEAT_MS : level === 'debug' ? 0 : this.#quietMs;
     if (level === last?.level && message === last.message && at - last.at < gapMs) return;
     this.#logged = { level, message, reason, at };
-    this.#log.write(level, message, { reason });
+    this.#log.write(level, message, { [this.#field]: reason });
   }
 
   /** Logs `message` if the operator was told of the failure. */

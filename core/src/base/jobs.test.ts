@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Jobs } from './jobs.ts';
+import { Jobs, trackerOf } from './jobs.ts';
 import { Fault, Refusal } from './refusal.ts';
 import { createScope } from './scope.ts';
 import { testEnv, untilIdle } from './testing/env.ts';
@@ -101,4 +101,18 @@ test('a pause leaves no listener or timer behind, however it ends', async () => 
   await Promise.all([wakeup.sleep(10, signal), clock.advance(10)]);
   await Promise.all([wakeup.sleep(10, signal), wakeup.wake()]);
   assert.deepEqual([listeners, clock.sleeping()], [0, 0]);
+});
+
+test('a tracked job is listed from its first run until its signal is aborted', async () => {
+  const [env, scope] = [testEnv(), createScope()];
+  const track = trackerOf(env, 'sweep', scope.signal);
+  const failures = () => [...env.jobs].map((job) => job.failures);
+  assert.deepEqual(failures(), []);
+  await assert.rejects(track(() => Promise.reject(new Error('failed'))));
+  assert.deepEqual(failures(), [1]);
+  await track(async () => undefined);
+  assert.deepEqual(failures(), [0]);
+  await scope.end();
+  await track(async () => undefined);
+  assert.deepEqual(failures(), []);
 });

@@ -37,6 +37,7 @@ type State = JobStatus & { readonly log: FailureLog; dueAt: number };
 
 export class Jobs {
   readonly #env: JobsEnv;
+  readonly #logField: 'reason' | 'error';
   readonly #states = new Map<string, State>();
   readonly #wakeups = new Set<Wakeup>();
   #scope: Scope | undefined;
@@ -44,6 +45,8 @@ export class Jobs {
   /** Without `scope`, jobs run between `start` and `stop`. */
   constructor(env: JobsEnv, subsystem?: string, scope?: Scope) {
     this.#env = subsystem === undefined ? env : { ...env, log: env.log.named(subsystem) };
+    // Log queries depend on the field that each subsystem was released with.
+    this.#logField = subsystem === 'replication' ? 'error' : 'reason';
     this.#scope = scope;
   }
 
@@ -109,7 +112,7 @@ export class Jobs {
   track<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
     const signal = this.#scope?.signal;
     if (signal === undefined || signal.aborted) return work();
-    return this.#record(this.#states.get(name) ?? this.#register({ name }, signal), work);
+    return record(this.#env.clock, this.#states.get(name) ?? this.#register({ name }, signal), work);
   }
 
   #spawn(job: Job, task: (state: State, signal: Signal) => Promise<void>): void {
@@ -129,7 +132,7 @@ export class Jobs {
       running: 0,
       failures: 0,
       dueAt: clock.monotonic(),
-      log: new FailureLog(clock, log, quietMs),
+      log: new FailureLog(clock, log, quietMs, this.#logField),
     };
     this.#states.set(name, state);
     jobs.add(state);
@@ -144,7 +147,9 @@ export class Jobs {
   /** Resolves with undefined after a failure. */
   async #attempt<Result>(job: Job<Result>, state: State, signal: Signal): Promise<Result | undefined> {
     try {
-      return await this.#record(state, () => job.run(signal));
+      const result = await record(this.#env.clock, state, () => job.run(signal));
+      state.log.succeeded();
+      return result;
     } catch (error) {
       if (signal.aborted && error instanceof ScopeEnded) throw error;
       const line = typeof job.failure === 'function' ? job.failure(error) : job.failure;
@@ -153,22 +158,43 @@ export class Jobs {
       return undefined;
     }
   }
+}
 
-  async #record<Result>(state: State, work: () => Promise<Result>): Promise<Result> {
-    state.running += 1;
-    try {
-      const result = await work();
-      state.failures = 0;
-      state.lastSuccess = this.#env.clock.now();
-      state.log.succeeded();
-      return result;
-    } catch (error) {
-      state.failures += 1;
-      state.lastError = { time: this.#env.clock.now(), error };
-      throw error;
-    } finally {
-      state.running -= 1;
+export type Tracker = <Result>(work: () => Promise<Result>) => Promise<Result>;
+
+/** `Jobs.track` for one job whose owner has only a signal. The job is listed from its first run until `signal` is aborted. */
+export function trackerOf(
+  { clock, jobs }: Pick<Env, 'clock'> & Partial<Pick<Env, 'jobs'>>,
+  name: string,
+  signal: Signal,
+): Tracker {
+  const status: JobStatus = { name, running: 0, failures: 0 };
+  return (work) => {
+    if (!signal.aborted && jobs?.has(status) === false) {
+      jobs.add(status);
+      signal.addEventListener('abort', () => jobs.delete(status), { once: true });
     }
+    return record(clock, status, work);
+  };
+}
+
+async function record<Result>(
+  clock: Env['clock'],
+  status: JobStatus,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  status.running += 1;
+  try {
+    const result = await work();
+    status.failures = 0;
+    status.lastSuccess = clock.now();
+    return result;
+  } catch (error) {
+    status.failures += 1;
+    status.lastError = { time: clock.now(), error };
+    throw error;
+  } finally {
+    status.running -= 1;
   }
 }
 

@@ -5,28 +5,26 @@
  * for a core on a small host. Unlike a `Throttle`, this takes nothing from the node's budget: the work has a deadline.
  */
 import { type Pace, paceOf } from './pace.ts';
-import { createScope, type Scope, ScopeEnded } from './scope.ts';
+import { Wakeup } from './wakeup.ts';
 
 const WORK_MS = 1;
 
 /** For one piece of work at a time. */
 export class Spread {
   #waiters = 0;
-  #pause: Scope | undefined;
+  #wakeup: Wakeup | undefined;
 
   /** Pauses after each millisecond of work, while `hasTime`. */
   pace(env: Parameters<typeof paceOf>[0], pauseMs: number, hasTime: () => boolean): Pace {
     const { clock, timers } = env;
     const hurried = paceOf(env);
+    const wakeup = new Wakeup({ sleep: (ms, signal) => timers?.sleep?.(ms, signal) ?? Promise.resolve() });
     let resumed = clock.monotonic();
     return async () => {
       if (this.#waiters > 0 || !hasTime()) return hurried();
       if (clock.monotonic() - resumed < WORK_MS) return;
-      this.#pause = createScope();
-      await timers?.sleep?.(pauseMs, this.#pause.signal).catch((error: unknown) => {
-        if (!(error instanceof ScopeEnded)) throw error;
-      });
-      this.#pause = undefined;
+      this.#wakeup = wakeup;
+      await wakeup.until(() => this.#waiters > 0, pauseMs);
       resumed = clock.monotonic();
     };
   }
@@ -37,7 +35,7 @@ export class Spread {
       this.#waiters -= 1;
     };
     this.#waiters += 1;
-    void this.#pause?.end();
+    this.#wakeup?.wake();
     result.then(settled, settled);
     return result;
   }

@@ -6,11 +6,11 @@ import { createScope, orAborted } from './scope.ts';
 export const FOREVER: number = Number.POSITIVE_INFINITY;
 
 export class Wakeup {
-  readonly #timers: Timers;
+  readonly #timers: Pick<Timers, 'sleep'>;
   readonly #waiters = new Set<() => void>();
   #isPending = false;
 
-  constructor(timers: Timers) {
+  constructor(timers: Pick<Timers, 'sleep'>) {
     this.#timers = timers;
   }
 

@@ -24,7 +24,9 @@ export class MemberData {
   async open(pause: RequestPause, signal: Signal): Promise<Pick<ClusterNodeDeps, 'storage' | 'leaser'>> {
     const { env, host, store, member } = this.#deps;
     if ((await store.kind()) === 'member-without-data') {
-      const rows = await retried(env, NO_QUORUM_YET, signal, () => member.oldRows());
+      const rows = await retried(env, 'read the Raft storage format', NO_QUORUM_YET, signal, () =>
+        member.oldRows(),
+      );
       if (rows !== undefined) {
         const { Upgrade } = await host.loadUpgrade();
         this.#upgrade = new Upgrade(
@@ -43,10 +45,18 @@ export class MemberData {
     const { env, host, member } = this.#deps;
     await this.#upgrade?.run(node);
     const replica = this.#replica;
-    if (replica === undefined || !(await retried(env, NO_QUORUM_YET, signal, () => member.oldRows()))) return;
+    if (
+      replica === undefined ||
+      !(await retried(env, 'read the Raft storage format', NO_QUORUM_YET, signal, () => member.oldRows()))
+    )
+      return;
     const { cleanUp } = await host.loadUpgrade();
-    await retried(env, 'could not delete the data of the earlier format; retrying', signal, () =>
-      cleanUp({ env, member, replica, node }, signal),
+    await retried(
+      env,
+      'delete the old Raft data',
+      'could not delete the data of the earlier format; retrying',
+      signal,
+      () => cleanUp({ env, member, replica, node }, signal),
     );
   }
 

@@ -1,6 +1,7 @@
 /** What a member of a Raft cluster does in the background. Each task retries until its signal is aborted. */
 import type { Env, Signal } from '../../base/env.ts';
 import { FailureLog } from '../../base/failure-log.ts';
+import { trackerOf } from '../../base/jobs.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { SEAL_RETRY_MS } from '../../storage/seal/seal-checks.ts';
@@ -33,9 +34,12 @@ export async function openMemberNode(
   const info = { id: member.cluster.nodeId, hostname: host.hostname, apiAddress, clusterAddress, version };
   const vault = { ...deps.vault, raft: member.cluster, standIn: undefined };
   const problem = new FailureLog(env.clock, env.log.named('raft'));
+  const track = trackerOf(env, 'open the Raft data', signal);
   for (const since = env.clock.monotonic(); ; await env.timers.sleep(OPEN_RETRY_MS, signal)) {
     try {
-      return await host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal });
+      return await track(() =>
+        host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal }),
+      );
     } catch (error) {
       if (signal.aborted) throw signal.reason;
       if (env.clock.monotonic() - since >= CONNECTING_MS)
@@ -51,7 +55,7 @@ export async function showProgress(
   signal: Signal,
 ): Promise<void> {
   for (; ; await env.timers.sleep(PROGRESS_MS, signal)) {
-    await retried(env, NO_QUORUM_YET, signal, () =>
+    await retried(env, 'confirm the Raft quorum', NO_QUORUM_YET, signal, () =>
       member.confirmQuorum().catch((error: unknown) => {
         local.loading(undefined);
         throw error;
@@ -86,10 +90,13 @@ export async function keepSealEntries(
   signal: Signal,
 ): Promise<void> {
   const problem = new FailureLog(env.clock, env.log.named('raft'));
+  const track = trackerOf(env, 'copy the seal entries', signal);
   for (; ; await env.timers.sleep(SEAL_ENTRIES_MS, signal)) {
     try {
-      const entries = await orAborted(readSealEntries(ledger()), signal);
-      if (entries !== undefined) await store.saveSealEntries(entries);
+      await track(async () => {
+        const entries = await orAborted(readSealEntries(ledger()), signal);
+        if (entries !== undefined) await store.saveSealEntries(entries);
+      });
     } catch (error) {
       if (!signal.aborted)
         problem.failed('debug', 'could not refresh the local copy of the seal entries', error);

@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../../base/assert.ts';
+import { type Tracker, trackerOf } from '../../base/jobs.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
@@ -30,6 +31,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   readonly #upkeep: Upkeep<Index>;
   /** Owns the work that no caller waits for. */
   readonly #scope = createScope();
+  readonly #trackSweep: Tracker;
   /** Every ledger that it has staged, and those that are neither adopted nor discarded. */
   readonly #staged = new WeakMap<Ledger, EngineLedger<Index>>();
   readonly #pending = new Set<Ledger>();
@@ -46,6 +48,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     this.#machine = machine;
     this.#generations = generations;
     this.#upkeep = upkeep;
+    this.#trackSweep = trackerOf(machine.env, 'sweep the storage', this.#scope.signal);
     this.parts = {
       ...reading({ machine, log, indexRepair, follow: () => this.follow() }),
       ...committing({ machine, upkeep, compact: () => this.compact() }),
@@ -100,12 +103,18 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     await commit();
     this.#machine.replace(next);
     const deleted = this.#generations.release({ content, index }).then(() => this.#sweepAll());
-    void this.#inBackground(deleted, SWEEP_FAILED);
+    void this.#inBackground(
+      this.#trackSweep(() => deleted),
+      SWEEP_FAILED,
+    );
   }
 
   /** Deletes, in the background, rows that nothing refers to any more. */
   sweep(): void {
-    void this.#inBackground(this.#sweepAll(), SWEEP_FAILED);
+    void this.#inBackground(
+      this.#trackSweep(() => this.#sweepAll()),
+      SWEEP_FAILED,
+    );
   }
 
   async close({ checkpoint = true } = {}): Promise<void> {

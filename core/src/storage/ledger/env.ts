@@ -11,6 +11,7 @@ export type LedgerEnv = {
   /** For turns between the steps of a large record. An offline tool holds up nobody, and needs none. */
   readonly timers?: Partial<Timers>;
   readonly budget?: Env['budget'];
+  readonly jobs?: Env['jobs'];
   readonly entryBytesMax?: number;
   readonly checkWrite?: Env['checkWrite'];
 };

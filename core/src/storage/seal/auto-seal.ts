@@ -5,6 +5,7 @@
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, equalConstantTime, wipe } from '../../base/bytes.ts';
 import type { Log } from '../../base/env.ts';
+import { type Tracker, trackerOf } from '../../base/jobs.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { FOREVER, Wakeup } from '../../base/wakeup.ts';
@@ -27,6 +28,7 @@ const FIRST_CHECK_WAIT_MS = 1000;
 export class AutoSeal {
   readonly #deps: AutoSealDeps;
   readonly #log: Log;
+  readonly #track: Tracker;
   readonly rewrapper: Rewrapper;
   readonly #wakeup: Wakeup;
   /** When the node may next unseal by itself, on the monotonic clock. */
@@ -38,6 +40,7 @@ export class AutoSeal {
 
   constructor(deps: AutoSealDeps) {
     this.#deps = deps;
+    this.#track = trackerOf(deps.env, 'auto seal', deps.signal);
     this.#wakeup = new Wakeup(deps.env.timers);
     this.rewrapper = new Rewrapper(deps);
     this.#log = deps.env.log.named('core');
@@ -72,6 +75,7 @@ export class AutoSeal {
       const entries = await this.#deps.readEntries();
       if (opener.plan(entries).kind === 'shamir') {
         this.#report(entries);
+        if (this.#logged !== '') this.#noteOutcome('');
         return 'shamir';
       }
       const tried = entries !== undefined && (await this.#unseal(entries, now));
@@ -80,10 +84,10 @@ export class AutoSeal {
       if (signal.aborted) return undefined;
       const stored = await this.#deps.readEntries();
       this.#report(stored);
-      this.#logProblem(failure || this.#problem(stored));
+      this.#noteOutcome(failure || this.#problem(stored));
       return opener.plan(entries).kind;
     } catch (error) {
-      if (!signal.aborted) this.#logProblem(messageOf(error));
+      if (!signal.aborted) this.#noteOutcome(messageOf(error));
       return undefined;
     }
   }
@@ -166,7 +170,11 @@ export class AutoSeal {
     return entries && opener.settings().strictRecovery && !entries.config.strict ? SEAL_TEXT.notStrict : '';
   }
 
-  #logProblem(reason: string): void {
+  #noteOutcome(reason: string): void {
+    // The reason may quote a key service, so the job status refers to the log.
+    this.#track(async () => {
+      if (reason !== '') throw new Error(reason);
+    }).catch(() => undefined);
     if (reason !== '' && reason !== this.#logged) {
       const message = this.#deps.isSealed() ? 'this node stays sealed' : 'the seal needs attention';
       this.#log.write('warn', message, { reason });

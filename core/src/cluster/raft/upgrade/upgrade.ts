@@ -11,6 +11,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Log, Signal } from '../../../base/env.ts';
 import { FailureLog } from '../../../base/failure-log.ts';
+import { trackerOf } from '../../../base/jobs.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { FencingToken, RowEngine } from '../../../storage/engine/engine.ts';
@@ -137,11 +138,13 @@ export class Upgrade implements ClusterStorage {
   async run(node: ClusterNode): Promise<void> {
     const waiting = new FailureLog(this.#deps.env.clock, this.#deps.env.log.named('raft'));
     await Promise.all([
-      this.#repeat(GATE_MS, () => this.#review(node, waiting)),
-      this.#repeat(FOLLOW_MS, async () =>
+      this.#repeat('review the Raft conversion', GATE_MS, () => this.#review(node, waiting)),
+      this.#repeat('prepare the Raft conversion', FOLLOW_MS, async () =>
         this.#gate.kind === 'closed' ? undefined : this.#preparation.advance(),
       ),
-      this.#repeat(FOLLOW_MS, () => this.#noticeFreeze()).then(() => this.#switchOver(node)),
+      this.#repeat('await the Raft conversion', FOLLOW_MS, () => this.#noticeFreeze()).then(() =>
+        this.#switchOver(node),
+      ),
     ]);
   }
 
@@ -156,18 +159,21 @@ export class Upgrade implements ClusterStorage {
   }
 
   /** Until the rows are frozen. The node reports a missing quorum elsewhere. */
-  async #repeat(ms: number, work: () => Promise<void>): Promise<void> {
+  async #repeat(name: string, ms: number, work: () => Promise<void>): Promise<void> {
     const { env } = this.#deps;
     const problem = new FailureLog(env.clock, env.log.named('raft'));
+    const scope = createScope(this.#signal);
+    const track = trackerOf(env, name, scope.signal);
     while (this.#replica === undefined) {
       await orAborted(
-        work().catch((error: unknown) =>
+        track(work).catch((error: unknown) =>
           problem.failed('debug', 'a step of the conversion failed; retrying', error),
         ),
         this.#signal,
       );
       if (this.#replica === undefined) await env.timers.sleep(ms, this.#signal);
     }
+    void scope.end();
   }
 
   async #review(node: ClusterNode, waiting: FailureLog): Promise<void> {
@@ -228,6 +234,7 @@ export class Upgrade implements ClusterStorage {
     const { env, rows, store, member, startReplica } = this.#deps;
     const generation = await retried(
       env,
+      'finish the Raft conversion',
       'could not finish the conversion of the Raft storage; retrying',
       this.#signal,
       async () => {

@@ -85,7 +85,7 @@ export class Scrubber {
     const isReplacing = () => state.role() === 'bootstrapping';
     const isUrgent = () => !isReplacing() && (integrity.isNew || this.#isAwaited());
     // A restore or an outage of the storage ends a scan once.
-    const failures = new FailureLog(deps.env.clock, log, RETRY_MS + 2 * SLEEP_MS_MAX);
+    const failures = new FailureLog(deps.env.clock, log, RETRY_MS + 2 * SLEEP_MS_MAX, 'error');
     for (;;) {
       await this.#waiters.until(() => signal.aborted || isUrgent(), RETRY_MS);
       if (signal.aborted) return;
