@@ -7,7 +7,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../base/assert.ts';
-import { Throttle, TIME_SHARES } from '../base/budget.ts';
+import { backupThrottle } from '../base/budget.ts';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { mapInTurns, paceOf } from '../base/pace.ts';
@@ -165,7 +165,7 @@ export class Archiver {
   /** Takes a full backup. The caller has looked at the destination. */
   async full(progress: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
-    const throttle = new Throttle(env, TIME_SHARES.backup, this.#signal);
+    const throttle = backupThrottle(env, barrier.ledger, this.#signal);
     let end: Promise<Omit<FileFacts, 'lineage'>> | undefined;
     const archive = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged(share, workMs) {

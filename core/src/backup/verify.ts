@@ -1,7 +1,7 @@
 /** The proof of a backup: a real restore of the destination's files into a scratch server. */
 import type { BackupProof } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
-import { Throttle, TIME_SHARES } from '../base/budget.ts';
+import { backupThrottle } from '../base/budget.ts';
 import { wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
@@ -40,7 +40,7 @@ export async function prove(
   archiver: Archiver,
   { moment, signal, progress, onRead }: RestoreTest,
 ): Promise<{ readonly proof: BackupProof; readonly isDamaged: boolean }> {
-  const { env } = deps;
+  const { env, barrier } = deps;
   const begun = env.clock.monotonic();
   let found = { restored_to: '', files: 0, index: 0, entries: 0, root: '', expected_root: '' };
   const outcome = (passed: boolean, error: string): BackupProof => {
@@ -51,7 +51,7 @@ export async function prove(
     const plan = await planOfProof(archiver, moment);
     found = { ...found, restored_to: rfc3339(plan.restoredTo), files: 1 + plan.increments.length };
     const source = { destination: await archiver.destination(), plan, onRead };
-    const throttle = new Throttle(env, TIME_SHARES.backup, signal);
+    const throttle = backupThrottle(env, barrier.ledger, signal);
     const pause = (workMs: number) => throttle.pause(workMs);
     await withScratch(deps, { bytes: plan.bytes, signal, pause }, async ({ ledger, open }) => {
       const { taken } = await fill(deps, source, ledger, (bytes) =>

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKGROUND_SHARE_MAX, BackgroundBudget, Throttle, type TimeShare } from './budget.ts';
+import {
+  BACKGROUND_SHARE_MAX,
+  BackgroundBudget,
+  backupThrottle,
+  Throttle,
+  type TimeShare,
+} from './budget.ts';
 import { testEnv } from './testing/env.ts';
 
 type Work = TimeShare & { readonly stepMs?: number; readonly waitMs?: number; readonly hangs?: true };
@@ -58,4 +64,20 @@ test('a few slow requests are full load too, and the load ends soon after them',
   const budget = new BackgroundBudget();
   for (let now = 0; now <= 5000; now += 50) budget.noteRequests(now, 1, 100);
   assert.deepEqual([budget.load(5000), budget.load(7500)], [1, 0]);
+});
+
+test('a guaranteed share is not scaled down', () => {
+  assert.deepEqual(percentages(5000, { busy: 0.2, isGuaranteed: true }, { busy: 0.2 }), [20, 10]);
+});
+
+test('a backup yields to writers, and not to readers', async () => {
+  const env = testEnv();
+  const head = { index: 0 };
+  const throttle = backupThrottle(env, { head: () => head });
+  await env.clock.advance(100);
+  env.budget.noteRequests(env.clock.monotonic(), 5000);
+  assert.equal(throttle.pauseMs(), 0);
+  head.index += 25;
+  await env.clock.advance(100);
+  assert.equal(throttle.pauseMs(), 550);
 });

@@ -2,11 +2,11 @@
  * The time that a node gives to background work (docs/decisions/0130-background-work.md).
  *
  * Invariants
- *   -   Under full client load, all throttled work together gets BACKGROUND_SHARE_MAX of the time.
+ *   -   Under full client load, all throttled work together gets BACKGROUND_SHARE_MAX of the time, apart from guaranteed shares.
  *   -   Work pays after each step, and holds no lock or permit. So work that hangs blocks no other.
  *   -   No pause exceeds PAUSE_MS_MAX, so no work starves.
  */
-import type { Env, Signal, Timers } from './env.ts';
+import type { Clock, Env, Signal, Timers } from './env.ts';
 import { type Pace, paceOf } from './pace.ts';
 
 export const BACKGROUND_SHARE_MAX = 0.2;
@@ -24,20 +24,30 @@ const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 1000;
 /** Work that takes no step for this long after its pause has ended or hangs, and its share goes to the others. */
 const CLAIM_MS = 500;
+/** The write rate is measured over at least this time, which is longer than a slow sync of the disk. */
+const WRITES_WINDOW_MS = 100;
 
 /** The largest fraction of the time that some work takes under full load, and on an idle node (by default all of it). */
-export type TimeShare = { readonly busy: number; readonly idle?: number };
+export type TimeShare = {
+  readonly busy: number;
+  readonly idle?: number;
+  /** For work that a client may wait for. Its share is never scaled down. */
+  readonly isGuaranteed?: true;
+  /** Up to this much time spent waiting is saved up against later pauses. */
+  readonly creditMs?: number;
+};
 
 export const TIME_SHARES: Readonly<
-  Record<'backup' | 'recovery' | 'events' | 'scrub' | 'awaitedScrub', TimeShare>
+  Record<'backup' | 'snapshotLoad' | 'recovery' | 'events' | 'scrub' | 'awaitedScrub', TimeShare>
 > = {
-  backup: { busy: 1 / 12 },
-  recovery: { busy: 1 / 5 },
-  events: { busy: 1 / 5 },
+  backup: { busy: 1 / 12, isGuaranteed: true },
+  snapshotLoad: { busy: 1 / 5, isGuaranteed: true, creditMs: 1000 },
+  recovery: { busy: 2 / 7, isGuaranteed: true },
+  events: { busy: 1 / 4, isGuaranteed: true },
   // Nobody waits for a routine scrub, so it does not make an idle node busy.
   scrub: { busy: 1 / 20, idle: 1 / 20 },
   // All Raft nodes check at once, and a follower does not see the readers of a node on the same host.
-  awaitedScrub: { busy: 1 / 5, idle: 1 / 2 },
+  awaitedScrub: { busy: 1 / 2, idle: 1 / 2, isGuaranteed: true },
 };
 
 /** Each node has one, in `Env`. All times are monotonic. */
@@ -60,14 +70,20 @@ export class BackgroundBudget {
   }
 
   /** Returns the pause that `workMs` costs. Shares that exceed the budget together are scaled down alike. */
-  charge(owner: Throttle, now: number, { busy, idle = 1 }: TimeShare, workMs: number): number {
+  charge(
+    owner: Throttle,
+    now: number,
+    { busy, idle = 1, isGuaranteed }: TimeShare,
+    workMs: number,
+    load: number = this.load(now),
+  ): number {
     let claimed = busy;
     for (const [other, { share, until }] of this.#claims) {
       if (until < now || other === owner) this.#claims.delete(other);
       else claimed += share;
     }
-    const granted = busy * Math.min(1, BACKGROUND_SHARE_MAX / claimed);
-    const pauseMs = workMs * Math.max(1 / idle - 1, this.load(now) * (1 / granted - 1));
+    const granted = isGuaranteed ? busy : busy * Math.min(1, BACKGROUND_SHARE_MAX / claimed);
+    const pauseMs = workMs * Math.max(1 / idle - 1, load * (1 / granted - 1));
     this.#claims.set(owner, { share: busy, until: now + Math.min(pauseMs, PAUSE_MS_MAX) + CLAIM_MS });
     return pauseMs;
   }
@@ -77,20 +93,66 @@ export class BackgroundBudget {
   }
 }
 
+type Wal = { head(): { readonly index: number } };
+
+/** The load of writers alone, for work that must not take longer because clients read. */
+export class WriteLoad {
+  readonly #clock: Clock;
+  readonly #wal: Wal;
+  readonly #fullPerSecond: number;
+  #since: number;
+  #index: number;
+  #load = 0;
+
+  constructor(clock: Clock, wal: Wal, fullPerSecond: number = 1000 / REQUEST_MS_MIN) {
+    this.#clock = clock;
+    this.#wal = wal;
+    this.#fullPerSecond = fullPerSecond;
+    this.#since = clock.monotonic();
+    this.#index = wal.head().index;
+  }
+
+  /** Excludes one commit of the throttled work itself. */
+  countOwn(): void {
+    this.#index += 1;
+  }
+
+  /** From 0 (idle) to 1. */
+  current(): number {
+    const now = this.#clock.monotonic();
+    if (now - this.#since < WRITES_WINDOW_MS) return this.#load;
+    const { index } = this.#wal.head();
+    const perSecond = (1000 * Math.max(0, index - this.#index)) / (now - this.#since);
+    this.#load = Math.min(1, perSecond / this.#fullPerSecond);
+    this.#since = now;
+    this.#index = index;
+    return this.#load;
+  }
+}
+
 /** Keeps one piece of long work within the node's budget. */
 export class Throttle {
   share: TimeShare;
   readonly #env: Pick<Env, 'budget' | 'clock' | 'timers'>;
   readonly #signal: Signal | undefined;
   readonly #pace: Pace;
+  readonly #writes: WriteLoad | undefined;
   #resumedAt: number;
-  #owedMs = 0;
+  #owedMs: number;
 
-  constructor(env: Pick<Env, 'budget' | 'clock' | 'timers'>, share: TimeShare, signal?: Signal) {
+  /** With `writes`, the work yields only to writers. */
+  constructor(
+    env: Pick<Env, 'budget' | 'clock' | 'timers'>,
+    share: TimeShare,
+    signal?: Signal,
+    writes?: WriteLoad,
+  ) {
     this.share = share;
     this.#env = env;
     this.#signal = signal;
     this.#pace = paceOf(env);
+    this.#writes = writes;
+    this.#owedMs = -(share.creditMs ?? 0);
     this.#resumedAt = env.clock.monotonic();
   }
 
@@ -113,13 +175,22 @@ export class Throttle {
     const now = this.#env.clock.monotonic();
     const elapsedMs = Math.max(0, now - this.#resumedAt);
     const workedMs = Math.min(workMs, elapsedMs);
-    const costMs = this.#env.budget.charge(this, now, this.share, workedMs);
-    this.#owedMs = Math.max(0, this.#owedMs + costMs - (elapsedMs - workedMs));
+    const costMs = this.#env.budget.charge(this, now, this.share, workedMs, this.#writes?.current());
+    this.#owedMs = Math.max(-(this.share.creditMs ?? 0), this.#owedMs + costMs - (elapsedMs - workedMs));
     const ms = this.#owedMs < PAUSE_MS_MIN ? 0 : Math.min(this.#owedMs, PAUSE_MS_MAX);
     if (ms > 0) this.#owedMs = 0;
     this.#resumedAt = now + ms;
     return ms;
   }
+}
+
+/** A scheduled backup or restore test is as fast as a manual one, which may be queued behind it. */
+export function backupThrottle(
+  env: Pick<Env, 'budget' | 'clock' | 'timers'>,
+  wal: Wal,
+  signal?: Signal,
+): Throttle {
+  return new Throttle(env, TIME_SHARES.backup, signal, new WriteLoad(env.clock, wal));
 }
 
 /** Returns the interval after a periodic pass that took `workMs`, so that such passes take about `share` of the time. */

@@ -1,7 +1,7 @@
 /** One drill: copy the standby, promote the copy, check it, throw it away. The standby itself is only read. */
 import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
-import { Throttle, TIME_SHARES } from '../../base/budget.ts';
+import { backupThrottle } from '../../base/budget.ts';
 import { utf8 } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
@@ -158,7 +158,7 @@ export class Drill {
 
   async #copyInto(ledger: Ledger): Promise<void> {
     const { env, barrier } = this.#deps;
-    const throttle = new Throttle(env, TIME_SHARES.backup, this.#scope.signal);
+    const throttle = backupThrottle(env, barrier.ledger, this.#scope.signal);
     const { state } = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged: (share, workMs) => {
         this.share = share;

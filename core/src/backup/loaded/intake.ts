@@ -40,7 +40,7 @@ export class Intake {
     this.#rows = rows;
     this.#signal = signal;
     this.#pace = paceOf(env);
-    this.#throttle = new Throttle(env, TIME_SHARES.recovery);
+    this.#throttle = new Throttle(env, TIME_SHARES.snapshotLoad);
     this.ledger = ledgerOver(rows, () => {
       assert(this.#head !== undefined, 'the full backup has been read');
       return this.#head;

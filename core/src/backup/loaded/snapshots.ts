@@ -8,6 +8,7 @@ import { messageOf } from '@holdfast/api/values';
 import { wipe } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
+import { type Tracker, trackerOf } from '../../base/jobs.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import { rfc3339 } from '../../base/time.ts';
@@ -31,6 +32,8 @@ export type LoadedSnapshot = {
   readonly store: Pick<Store, 'read'>;
   /** The ciphertext. */
   readonly rows: Pick<Rows, 'get' | 'range'>;
+  /** The job status of the recoveries from it. */
+  readonly track: Tracker;
 };
 
 type State =
@@ -184,7 +187,8 @@ export class LoadedSnapshots {
     try {
       await store.unseal(rootKey).finally(() => wipe(rootKey));
       const time = source.time ?? intake.ledger.head().time;
-      settle({ kind: 'ready', snapshot: { id, time, ...intake.position, signal, store, rows } });
+      const track = trackerOf(env, 'recovery', signal);
+      settle({ kind: 'ready', snapshot: { id, time, ...intake.position, signal, store, rows, track } });
       await env.timers.sleep(LIFE_MS, signal).catch(() => undefined);
       void this.#end(load);
     } finally {

@@ -220,6 +220,7 @@ export function itemTask(order: ItemOrder, isDifferent = false): Task {
         if (seen !== undefined && seen !== digest)
           return { result: 'conflict', reason: 'it was written after the dry run' };
         await plan.apply();
+        tx.afterCommit(() => run.writes.countOwn());
         return { result: here === undefined ? 'create' : 'update', remarks };
       };
       if (!run.isDry) return core.store.transact(work);

@@ -1,7 +1,7 @@
 /** A recovery or its dry run. It runs on the active node beyond its request, and ends with its snapshot or its caller's token. */
 
 import type { Recovery } from '@holdfast/api/recovery';
-import { Throttle, TIME_SHARES } from '../../../base/budget.ts';
+import { Throttle, TIME_SHARES, WriteLoad } from '../../../base/budget.ts';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
@@ -22,6 +22,9 @@ export type Origin = Pick<Context, 'request' | 'mount'>;
 
 /** Secrets whose transactions share a commit. Other items may share an entry, and go one by one. */
 const TOGETHER = 32;
+
+/** Few writes count as full load, because the recovery's own commits hold their rate down. */
+const CONTENDED_WRITES_PER_SECOND = 10;
 
 export class RecoveryJob {
   readonly id: string;
@@ -82,7 +85,8 @@ export class RecoveryJob {
         const plan = given ?? (await planRecovery(comparison, this));
         this.#report = new Report(this.namespace, plan.leftOut);
         this.#progress.total = plan.total;
-        await this.#perform(comparison, plan);
+        const perform = () => this.#perform(comparison, plan);
+        await (this.order.dry_run ? perform() : snapshot.track(perform));
         this.#progress.total = this.#progress.done;
         if (this.order.dry_run) this.plan = { ...plan, total: this.#progress.total };
       });
@@ -107,6 +111,7 @@ export class RecoveryJob {
   async #perform(comparison: Comparison, { tasks, isWhole }: Planned): Promise<void> {
     const { core } = comparison;
     const { guard } = core.replication;
+    const writes = new WriteLoad(core.env.clock, core.barrier.ledger, CONTENDED_WRITES_PER_SECOND);
     const run: Run = {
       ...comparison,
       isDry: this.order.dry_run,
@@ -114,7 +119,8 @@ export class RecoveryJob {
       caller: this.caller,
       request: this.#origin.request,
       planned: new Set(tasks.filter(({ kind }) => kind !== 'secret').map(({ to }) => to)),
-      throttle: new Throttle(core.env, TIME_SHARES.recovery),
+      throttle: new Throttle(core.env, TIME_SHARES.recovery, undefined, writes),
+      writes,
       history: new LaterWrites(comparison, new Set(tasks.flatMap(({ follows }) => follows))),
       note: (path, text) => this.#report.note(path, text),
       advance: (entries) => {
@@ -130,15 +136,15 @@ export class RecoveryJob {
       const permits = await Permits.renewed(core, this.caller);
       await run.pace();
       if (!run.isDry) await guard.admit(demands);
-      const begun = core.env.clock.monotonic();
       if (!run.isDry) await Promise.all(batch.map((task) => this.#audit(task)));
+      const begun = core.env.clock.monotonic();
       const attempts = batch.map(async (task) =>
         this.#count(task, await attempt(run, permits, task, isWhole && at === 0), run),
       );
       await Promise.allSettled(attempts);
       await Promise.all(attempts);
       // A mount or a namespace pauses between its own steps.
-      if (!isWhole && at + batch.length < tasks.length)
+      if (!run.isDry && !isWhole && at + batch.length < tasks.length)
         await run.throttle.pause(core.env.clock.monotonic() - begun);
       if (!run.isDry) await guard.confirm(demands);
       at += batch.length;

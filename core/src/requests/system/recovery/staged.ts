@@ -33,6 +33,7 @@ export async function stage(
   const write: StagedWrite = async (work) => {
     await run.pace();
     await guard.admit(demands);
+    run.writes.countOwn();
     return core.store.transact(async (tx) => {
       if ((await layoutOf(tx)) !== layout)
         throw new Refusal(409, 'performance replication was enabled during the recovery; try again');
@@ -74,7 +75,7 @@ export async function* pagesOf(run: Run, view: ReadTx, prefix = ''): AsyncGenera
 
 /** `begin` gives the function that stores one key in a transaction. */
 export async function copyKeys(
-  { core: { env }, throttle }: Run,
+  { core: { env }, throttle, writes }: Run,
   write: StagedWrite,
   keys: readonly string[],
   begin: (tx: Tx) => Promise<(key: string) => Promise<void>>,
@@ -98,13 +99,14 @@ export async function copyKeys(
   for (let at = 0; at < keys.length; at += WRITES_MAX) open.push(keys.slice(at, at + WRITES_MAX));
   while (open.length > 0) {
     // A client's write waits for the commit before it, so commits are small under load.
-    const isBusy = env.budget.load(env.clock.monotonic()) > 0;
+    const isBusy = writes.current() > 0;
+    const begun = env.clock.monotonic();
     const lanes = open
       .splice(0, isBusy ? 1 : PAGE_KEYS_MAX / WRITES_MAX)
       .map((some) => write((tx) => step(tx, some)));
     // No write may follow the start of the purge.
     await Promise.allSettled(lanes);
     open.unshift(...(await Promise.all(lanes)).filter((left) => left.length > 0));
-    await throttle.pause();
+    await throttle.pause(env.clock.monotonic() - begun);
   }
 }

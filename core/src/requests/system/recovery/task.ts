@@ -1,7 +1,7 @@
 /** One step of a recovery: an item, a mount, or a namespace without its mounts. A dry run makes the list that the recovery runs. */
 
 import type { RecoveryItem } from '@holdfast/api/recovery';
-import type { Throttle } from '../../../base/budget.ts';
+import type { Throttle, WriteLoad } from '../../../base/budget.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Remark } from '../../../model/logical/recovery.ts';
@@ -20,6 +20,7 @@ export type Run = Comparison & {
   /** The paths that its tasks write, but for secrets. */
   readonly planned: ReadonlySet<string>;
   readonly throttle: Throttle;
+  readonly writes: WriteLoad;
   readonly history: LaterWrites;
   /** `path` counts from the root namespace. */
   readonly note: (path: string, text: string) => void;

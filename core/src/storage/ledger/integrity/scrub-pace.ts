@@ -12,6 +12,8 @@ const PAUSE_MS_MIN: number = 5 * 60 * 1000;
 export const PAUSE_MS_MAX: number = 24 * 60 * 60 * 1000;
 /** The length of a step. Each commit that falls into one is slower. */
 const WORK_MS = 2;
+/** On a busy node each step waits for a turn, so short steps would not reach the guaranteed share. */
+const AWAITED_WORK_MS = 20;
 export const SLEEP_MS_MAX = 1000;
 /** With more entries than this it sleeps first, so that a new secondary connects and catches up before. */
 const SMALL_ENTRIES_MAX = 2000;
@@ -35,7 +37,8 @@ export function scrubPace(
     async step(checked, total) {
       if (signal.aborted) throw signal.reason;
       const now = clock.monotonic();
-      if (woken !== undefined && now - woken < WORK_MS) return;
+      if (woken !== undefined && now - woken < (throttle.share.isGuaranteed ? AWAITED_WORK_MS : WORK_MS))
+        return;
       if (now - logged >= PROGRESS_LOG_MS) {
         logged = now;
         log.write('info', 'scrubbing the stored data', { checked, total });
