@@ -83,9 +83,9 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return undefined;
   const caller = await callerOf(tx, pass.core.memory, entry, token, paceOf(pass.core.env));
   const loaded = clock.monotonic();
-  // Policies are loaded together, so one sample gives the mean time of each.
+  // Policies are loaded together, so each gets an equal share of the time.
   const { length } = caller.policies;
-  if (length > 0) metrics.sample('vault.policy.get_policy', (loaded - found) / length);
+  for (let i = 0; i < length; i++) metrics.sample('vault.policy.get_policy', (loaded - found) / length);
   metrics.sample('vault.core.fetch_acl_and_token', loaded - begun);
   return caller;
 }
