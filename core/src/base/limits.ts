@@ -199,7 +199,7 @@ export const REVOCATION_OF_MANY_ROWS_MAX = 8;
 export const REVOCATION_LEASES_INLINE_MAX = 100;
 /** Most revocations of prefixes that may be under way at a time: every token lookup reads their list. */
 export const REVOKED_PREFIXES_MAX = 128;
-/** Memory of an audit device for what its lines say of tokens: 900 of them. */
+/** Memory of an audit device for what its lines say of tokens: some 3,000 of them. */
 export const AUDIT_TOKENS_BYTES_MAX: number = 6 * 1024 * 1024;
 /** Memory for the plaintext entries that a barrier keeps: 12,000 secrets of 300 bytes with their histories. */
 export const BARRIER_CACHE_BYTES_MAX: number = 24 * 1024 * 1024;

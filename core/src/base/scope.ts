@@ -97,3 +97,9 @@ export async function withDeadline<T>(
     void waiting.end();
   }
 }
+
+/** Like `Promise.all`, but it rejects only after every task has ended. */
+export async function allEnded<T>(tasks: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(tasks);
+  return await Promise.all(tasks);
+}

@@ -154,7 +154,7 @@ class LevelEngine implements StorageEngine {
   readonly #flushes = new Mutex();
   /** Why writing has stopped for now. */
   #stopped: string | undefined;
-  /** When the folder was last opened again, and the pause before the next time; monotonic ms. */
+  /** When the folder was last opened again, in monotonic ms, and how often since the last successful write. */
   #renewed = Number.NEGATIVE_INFINITY;
   #retries = 0;
   /**

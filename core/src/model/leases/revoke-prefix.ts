@@ -1,6 +1,7 @@
 /** Ending all leases below a prefix: a first part at once, the rest by the expiry job. */
 
 import { toHex, utf8 } from '../../base/bytes.ts';
+import { sameJson } from '../../base/json.ts';
 import { REVOCATION_LEASES_INLINE_MAX, REVOKED_PREFIXES_MAX } from '../../base/limits.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
 import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.ts';
@@ -95,7 +96,7 @@ export async function stepPrefixJob(
   });
   await store.transact(async (tx) => {
     // Another revocation of the prefix has restarted the job.
-    if (JSON.stringify(await getJson(tx, key)) !== JSON.stringify(job)) return;
+    if (!sameJson(await getJson(tx, key), job)) return;
     if (ids.length === limit) return putJson(tx, key, { ...job, after: ids.at(-1) } satisfies PrefixJob);
     tx.delete(key);
     await dropRevokedPrefix(tx, job.prefix, job.owner);

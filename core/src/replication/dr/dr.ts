@@ -19,7 +19,11 @@ import { StrandedTally } from './stranded/tally.ts';
 import { AutoFailover } from './witness/auto-failover.ts';
 import { defaultSettings } from './witness/settings.ts';
 
-export type Dr = DrParts & { readonly roles: DrRoleMachine; readonly observer: ObserverSlot };
+export type Dr = DrParts & {
+  readonly roles: DrRoleMachine;
+  readonly observer: ObserverSlot;
+  readonly report: WriteGuardDeps['report'];
+};
 
 /** Attach an observer before the first start. */
 export function createDr(deps: ReplicationDeps): Dr {
@@ -74,5 +78,5 @@ export function createDr(deps: ReplicationDeps): Dr {
     source: new SourceLink(deps, store, observer),
   };
   const roles: DrRoleMachine = new DrRoleMachine(parts);
-  return { ...parts, state: roles, roles };
+  return { ...parts, state: roles, roles, report };
 }

@@ -219,7 +219,7 @@ class WorkerTransaction implements LedgerTransaction {
     for (const [key, sequence] of this.#reads) if (ledger.recent.changed(key, sequence)) return true;
     for (const { reads, sequence } of this.#sets)
       if (ledger.recent.changedAmong(reads, sequence)) return true;
-    return this.#ranges.some((range) => ledger.recent.changedWithin(range, range.sequence));
+    return ledger.recent.changedWithinAny(this.#ranges);
   }
 }
 

@@ -1,4 +1,5 @@
 /** How a background job works through many entries beside busy clients. */
+import { allEnded } from '../../base/scope.ts';
 import type { ReadTx, Store, Tx } from './store.ts';
 
 /**
@@ -23,6 +24,5 @@ export async function transactInBatches<T>(
   const running: Promise<number>[] = [];
   for (let at = 0; at < items.length; at += size)
     running.push(store.transact((tx) => work(tx, items.slice(at, at + size))));
-  await Promise.allSettled(running);
-  return (await Promise.all(running)).reduce((sum, count) => sum + count, 0);
+  return (await allEnded(running)).reduce((sum, count) => sum + count, 0);
 }

@@ -34,16 +34,11 @@ export function revokeSecondary(dr: Dr, options: Options): Promise<Response> {
     });
     if (known?.usedBy !== undefined) dr.observer.secondaryRevoked(known.usedBy);
     dr.log.write('info', 'revoked a secondary', { secondary: options.id });
-    if (isAtRisk) report(dr, 'revocation-unconfirmed', 'error', TEXT.revocationUnconfirmed(options.id));
+    if (isAtRisk) dr.report('revocation-unconfirmed', 'error', TEXT.revocationUnconfirmed(options.id));
     if (isAbsentPrimary(dr, known?.usedBy))
-      report(dr, 'former-primary-revoked', 'warn', TEXT.formerPrimaryRevoked(options.id));
+      dr.report('former-primary-revoked', 'warn', TEXT.formerPrimaryRevoked(options.id));
     return NO_CONTENT;
   });
-}
-
-function report({ log, observer }: Dr, kind: string, level: 'warn' | 'error', text: string): void {
-  log.write(level, text);
-  observer.event(kind, level, text);
 }
 
 function isAbsentPrimary({ state }: Dr, clusterId: string | undefined): boolean {

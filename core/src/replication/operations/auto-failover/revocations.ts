@@ -44,8 +44,7 @@ export async function applyRevocations(dr: Dr, pins: readonly string[], from: Co
       },
     });
     const text = `Revoked the inherited DR secondary "${id}", because the former primary had revoked it. It may have replicated from this cluster since the failover.`;
-    dr.log.write('warn', text);
-    dr.observer.event('revocation-applied', 'warn', text);
+    dr.report('revocation-applied', 'warn', text);
   }
 }
 

@@ -5,7 +5,7 @@ import { Throttle, TIME_SHARES, WriteLoad } from '../../../base/budget.ts';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
-import { createScope } from '../../../base/scope.ts';
+import { allEnded, createScope } from '../../../base/scope.ts';
 import type { Caller, Context } from '../../../model/logical/context.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import type { Core } from '../../kernel/core.ts';
@@ -141,8 +141,7 @@ export class RecoveryJob {
       const attempts = batch.map(async (task) =>
         this.#count(task, await attempt(run, permits, task, isWhole && at === 0), run),
       );
-      await Promise.allSettled(attempts);
-      await Promise.all(attempts);
+      await allEnded(attempts);
       // A mount or a namespace pauses between its own steps.
       if (!run.isDry && !isWhole && at + batch.length < tasks.length)
         await run.throttle.pause(core.env.clock.monotonic() - begun);

@@ -1,6 +1,7 @@
 /** Fills the storage of mounts that are not in the table yet, in bounded transactions (model/mounts/staging.ts). */
 
 import { Refusal } from '../../../base/refusal.ts';
+import { allEnded } from '../../../base/scope.ts';
 import { layoutOf } from '../../../model/mounts/layout.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { beginStaging, endStaging, STAGED } from '../../../model/mounts/staging.ts';
@@ -105,8 +106,7 @@ export async function copyKeys(
       .splice(0, isBusy ? 1 : PAGE_KEYS_MAX / WRITES_MAX)
       .map((some) => write((tx) => step(tx, some)));
     // No write may follow the start of the purge.
-    await Promise.allSettled(lanes);
-    open.unshift(...(await Promise.all(lanes)).filter((left) => left.length > 0));
+    open.unshift(...(await allEnded(lanes)).filter((left) => left.length > 0));
     await throttle.pause(env.clock.monotonic() - begun);
   }
 }
