@@ -35,6 +35,8 @@ export type TimeShare = {
   readonly isGuaranteed?: true;
   /** Up to this much time spent waiting is saved up against later pauses. */
   readonly creditMs?: number;
+  /** Under load, each step is followed by at least this pause, so that no client waits behind two. */
+  readonly gapMs?: number;
 };
 
 export const TIME_SHARES: Readonly<
@@ -42,7 +44,7 @@ export const TIME_SHARES: Readonly<
 > = {
   backup: { busy: 1 / 12, isGuaranteed: true },
   snapshotLoad: { busy: 1 / 5, isGuaranteed: true, creditMs: 1000 },
-  recovery: { busy: 2 / 7, isGuaranteed: true },
+  recovery: { busy: 2 / 7, isGuaranteed: true, gapMs: 2 },
   events: { busy: 1 / 4, isGuaranteed: true },
   // Nobody waits for a routine scrub, so it does not make an idle node busy.
   scrub: { busy: 1 / 20, idle: 1 / 20 },
@@ -102,9 +104,11 @@ export class WriteLoad {
   readonly #fullPerSecond: number;
   #since: number;
   #index: number;
-  #load = 0;
+  #load: number;
 
-  constructor(clock: Clock, wal: Wal, fullPerSecond: number = 1000 / REQUEST_MS_MIN) {
+  /** `assumed` is the load until the first measurement. */
+  constructor(clock: Clock, wal: Wal, fullPerSecond: number = 1000 / REQUEST_MS_MIN, assumed = 0) {
+    this.#load = assumed;
     this.#clock = clock;
     this.#wal = wal;
     this.#fullPerSecond = fullPerSecond;
@@ -175,9 +179,12 @@ export class Throttle {
     const now = this.#env.clock.monotonic();
     const elapsedMs = Math.max(0, now - this.#resumedAt);
     const workedMs = Math.min(workMs, elapsedMs);
-    const costMs = this.#env.budget.charge(this, now, this.share, workedMs, this.#writes?.current());
+    const load = this.#writes?.current() ?? this.#env.budget.load(now);
+    const costMs = this.#env.budget.charge(this, now, this.share, workedMs, load);
     this.#owedMs = Math.max(-(this.share.creditMs ?? 0), this.#owedMs + costMs - (elapsedMs - workedMs));
-    const ms = this.#owedMs < PAUSE_MS_MIN ? 0 : Math.min(this.#owedMs, PAUSE_MS_MAX);
+    const gapMs = load > 0 ? (this.share.gapMs ?? 0) : 0;
+    const isDue = gapMs > 0 || this.#owedMs >= PAUSE_MS_MIN;
+    const ms = isDue ? Math.min(Math.max(this.#owedMs, gapMs), PAUSE_MS_MAX) : 0;
     if (ms > 0) this.#owedMs = 0;
     this.#resumedAt = now + ms;
     return ms;

@@ -111,7 +111,8 @@ export class RecoveryJob {
   async #perform(comparison: Comparison, { tasks, isWhole }: Planned): Promise<void> {
     const { core } = comparison;
     const { guard } = core.replication;
-    const writes = new WriteLoad(core.env.clock, core.barrier.ledger, CONTENDED_WRITES_PER_SECOND);
+    // The first steps assume that clients write.
+    const writes = new WriteLoad(core.env.clock, core.barrier.ledger, CONTENDED_WRITES_PER_SECOND, 1);
     const run: Run = {
       ...comparison,
       isDry: this.order.dry_run,
