@@ -6,9 +6,9 @@ import {
   type CatalogEntry,
   notRegistered,
   type PluginId,
-  pinnedVersion,
   resolvePlugin,
   WAS_BUILT_IN,
+  withPin,
 } from '../../model/mounts/external-plugins.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
 import type { Attempt } from './item/attempt.ts';
@@ -28,8 +28,7 @@ export async function whyNotRunnable(
   // A binary is installed without any change of the source.
   inputs?.addUntracked();
   const entry = await resolvePlugin(tx, id);
-  if (entry === undefined)
-    return unregistered({ ...id, version: (await pinnedVersion(tx, id)) ?? id.version });
+  if (entry === undefined) return unregistered(await withPin(tx, id));
   return whyNotInstalled({ inputs }, target, entry);
 }
 

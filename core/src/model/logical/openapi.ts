@@ -181,7 +181,6 @@ function requestSchema(endpoint: Endpoint): Schema {
   };
 }
 
-/** A template as OpenAPI writes it: greedy parameters look like the others. */
 function fieldsOf(value: unknown): Json {
   return isObject(value) ? value : {};
 }
@@ -200,6 +199,7 @@ function mountParameter(name: string): Json {
   return parameter(name, { type: 'string', description: 'Path that the backend was mounted at' }, 'path');
 }
 
+/** A template as OpenAPI writes it: greedy parameters look like the others. */
 function shownPath(mount: DocumentedMount, endpoint: Pick<Endpoint, 'path'>): string {
   const table = mount.prefix.startsWith('auth/') ? 'auth/' : '';
   const prefix = mount.parameter === undefined ? mount.prefix : `${table}{${mount.parameter}}/`;

@@ -10,8 +10,8 @@ import type { Crypto } from '../../base/crypto.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { notRegistered, type PluginId, pinnedVersion, resolvePlugin } from './external-plugins.ts';
-import type { MountEntry } from './mount.ts';
+import { notRegistered, type PluginId, resolvePlugin, withPin } from './external-plugins.ts';
+import { type MountEntry, publicType } from './mount.ts';
 
 /** `path` counts from the root namespace, as it was on the source. */
 export type ClosedItem = { readonly path: string; readonly reason: string };
@@ -28,14 +28,14 @@ const ID_BYTES = 16;
 const DELETE_KEYS_MAX = 500;
 
 /** As clients know it. Terraform would replace a mount whose type has changed. */
-export function shownType({ type, typeAlias, plugin }: MountEntry): string {
-  return typeAlias ?? plugin?.name ?? type;
+export function shownType(mount: MountEntry): string {
+  return mount.typeAlias ?? publicType(mount);
 }
 
 /** Undefined unless a mount or database connection with this plugin waits for its registration. */
 export async function whyUnregistered(tx: ReadTx, id: PluginId | undefined): Promise<string | undefined> {
   if (id === undefined || (await resolvePlugin(tx, id)) !== undefined) return undefined;
-  return notRegistered({ ...id, version: (await pinnedVersion(tx, id)) ?? id.version });
+  return notRegistered(await withPin(tx, id));
 }
 
 export async function hasClosedItem(tx: ReadTx, crypto: Crypto, path: string): Promise<boolean> {

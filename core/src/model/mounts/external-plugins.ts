@@ -63,20 +63,26 @@ export async function catalogEntry(tx: ReadTx, id: PluginId): Promise<CatalogEnt
   return getFrozenJson<CatalogEntry>(tx, entryKey({ ...id, version }));
 }
 
+/** `id` with the pinned version in place of its own, if there is a pin. */
+export async function withPin(tx: ReadTx, id: PluginId): Promise<PluginId> {
+  return { ...id, version: (await pinnedVersion(tx, id)) ?? id.version };
+}
+
 /**
  * What runs an existing mount or database connection. A pin overrides its version. One that was built into Vault has a `+builtin`
  * version, and takes the unversioned entry or else the lowest version, so that registering a newer one upgrades nothing.
  */
 export async function resolvePlugin(tx: ReadTx, id: PluginId): Promise<CatalogEntry | undefined> {
-  const version = (await pinnedVersion(tx, id)) ?? id.version;
-  if (!isBuiltinVersion(version)) return catalogEntry(tx, { ...id, version });
+  const wanted = await withPin(tx, id);
+  if (!isBuiltinVersion(wanted.version)) return catalogEntry(tx, wanted);
   return (await catalogEntry(tx, { ...id, version: '' })) ?? (await catalogEntries(tx, id))[0];
 }
 
 /** The same for a new one. Without a version or a pin, it gets the unversioned entry, or else the highest version. */
 export async function selectPlugin(tx: ReadTx, id: PluginId): Promise<CatalogEntry | undefined> {
-  const entry = await catalogEntry(tx, { ...id, version: (await pinnedVersion(tx, id)) ?? id.version });
-  if (entry !== undefined || id.version !== '' || (await pinnedVersion(tx, id)) !== undefined) return entry;
+  const wanted = await withPin(tx, id);
+  const entry = await catalogEntry(tx, wanted);
+  if (entry !== undefined || wanted.version !== '') return entry;
   return (await catalogEntries(tx, id)).at(-1);
 }
 
