@@ -16,6 +16,9 @@ const TAKEN_ALONG: Readonly<Record<string, readonly string[]>> = {
   openpgp: ['dist/node/openpgp.min.cjs'],
 };
 
+/** Development dependencies whose code is in the manual's script. */
+const IN_MANUAL = ['minisearch', 'stemmer'];
+
 const LICENCES = ['LICEN[SC]E*', 'licen[sc]e*'];
 
 /** Fills a folder `node_modules`. */
@@ -34,10 +37,10 @@ type Manifest = {
   readonly dependencies?: Readonly<Record<string, string>>;
 };
 
-/** Name, version and licence text of every package whose code may be in the program or the Web UI. */
+/** Name, version and licence text of every package whose code may be in the program, the Web UI or the manual. */
 export function licences(): string {
   const found = new Set<string>();
-  const waiting = ['server', 'web'].flatMap((name) => needs(join(ROOT, name)));
+  const waiting = ['server', 'web'].flatMap((name) => needs(join(ROOT, name))).concat(IN_MANUAL);
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     if (found.has(name) || name.startsWith('@holdfast/') || !existsSync(folderOf(name))) continue;
     found.add(name);

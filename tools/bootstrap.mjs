@@ -148,6 +148,7 @@ const scripts = {
   check: [['tools/check.ts', ...args]],
   picture: [['tools/layers.ts']],
   build: [['tools/build.ts', ...args]],
+  manual: [['tools/manual.ts']],
   release: [['packaging/release-main.ts', ...args]],
   screenshots: [['tools/build.ts'], ['web/e2e/screenshots.ts', ...args]],
   sim: [['sim/src/main.ts', ...args]],

@@ -1,4 +1,4 @@
-/** `npm run build`: the Web UI into web/dist, from where the server serves it under /ui/, and the program into dist. */
+/** `npm run build`: the Web UI and the manual into web/dist, from where the server serves them under /ui/, and the program into dist. */
 import { join } from 'node:path';
 import { packUiFiles } from '@holdfast/server/http/ui-files';
 import { origin } from '../packaging/origin.ts';
@@ -8,5 +8,4 @@ import { run } from './run.ts';
 
 await run('web interface', 'vite', ['build', '--config', 'web/vite.config.ts', '--logLevel', 'warn']);
 packUiFiles(join(ROOT, 'web', 'dist'));
-console.error('== program');
-await buildProgram(origin());
+await Promise.all([run('manual and program', 'node', ['tools/manual.ts']), buildProgram(origin())]);

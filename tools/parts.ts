@@ -100,7 +100,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ].map((name) => `server/src/${name}.test.ts`),
   },
   cli: { kind: 'test', places: ['cli/src'] },
-  web: { kind: 'test', places: ['web/src'] },
+  web: { kind: 'test', places: ['web/src', 'web/manual'] },
   sim: { kind: 'proof', places: ['sim/src'] },
   fuzz: { kind: 'proof', places: ['tests/fuzz'] },
   advice: { kind: 'proof', places: ['tools/advice'], realTime: true },

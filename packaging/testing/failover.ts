@@ -68,6 +68,10 @@ export async function failOver(installed: Installed): Promise<void> {
     assert.equal(await run(installed, a, ['kv', 'get', '-mount=secret', '-field=password', 'db']), 'opal');
     const page = await fetch(`${a.address}/ui/`, { headers: { accept: 'text/html' } });
     assert.match(await page.text(), /<script type="module"/);
+    assert.match(
+      await (await fetch(`${a.address}/ui/manual/runbook.html`)).text(),
+      /id="the-primary-is-down"/,
+    );
 
     await run(installed, a, ['write', '-f', 'sys/replication/dr/primary/enable']);
     const minted = await run(installed, a, [

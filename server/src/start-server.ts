@@ -32,7 +32,7 @@ import { createFront, type Front, type FrontDeps } from './http/front.ts';
 import { type Listener, openListener } from './http/listener.ts';
 import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
-import { holdUiFiles, type UiFile, type UiFiles } from './http/ui-files.ts';
+import { holdUiFiles, type UiFile, withManual } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
@@ -405,17 +405,13 @@ function nodeHeadersOf(config: ServerConfig, handler: () => Vault | undefined): 
 /** The built web interface, or the plain status page while there is none. */
 function openUi(handler: () => Vault | undefined, env: Env): Ui {
   const custom = () => handler()?.uiHeaders?.() ?? {};
-  const read = holdUiFiles(fileURLToPath(new URL('../../web/dist', import.meta.url)));
-  if (read === undefined)
-    return createUi(STATUS_PAGE_FILES, () => statusPage(handler(), env.entropy), custom);
-  let files: UiFiles | undefined;
-  const get = (name: string) => {
-    files ??= read();
-    return files.get(name);
-  };
+  const folder = fileURLToPath(new URL('../../web/dist', import.meta.url));
+  const read = holdUiFiles(folder);
+  const files = withManual(read ?? (() => STATUS_PAGE_FILES), folder);
+  if (read === undefined) return createUi(files, () => statusPage(handler(), env.entropy), custom);
   return createUi(
-    { get },
-    async () => get('index.html') as UiFile,
+    files,
+    async () => files.get('index.html') as UiFile,
     custom,
     async () => (await handler()?.core.replication.peerAddresses()) ?? [],
   );

@@ -24,7 +24,7 @@ import { API_PREFIX } from './read-request.ts';
 import { reserveFor } from './reserve.ts';
 import type { Relayed } from './run-request.ts';
 import { awaitStart, type Start } from './starting.ts';
-import type { Ui } from './ui.ts';
+import { type Ui, uiDisabled } from './ui.ts';
 import {
   type AnswerContext,
   refusalAnswer,
@@ -232,7 +232,8 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
     return { declined: {} };
   const client = clientOf(exchange);
   if (!target.path.startsWith(API_PREFIX)) {
-    if (deps.ui === undefined || rules.metrics === 'alone') throw notFound();
+    if (rules.metrics === 'alone') throw notFound();
+    if (deps.ui === undefined) throw uiDisabled(target.path);
     return deps.ui.answer(target.path, request.method ?? 'GET', request.headers);
   }
   const namespace = request.headers['x-vault-namespace'];

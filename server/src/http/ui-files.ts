@@ -24,18 +24,25 @@ export const CODINGS: readonly { readonly coding: Coding; readonly ending: strin
 /** Files by their path below /ui/, with forward slashes. */
 export type UiFiles = ReadonlyMap<string, UiFile>;
 
+/** The folder of the manual, below /ui/ and in a build. */
+export const MANUAL = 'manual/';
+
 const TYPE: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
+  '.go': 'text/plain; charset=utf-8',
+  '.hcl': 'text/plain; charset=utf-8',
   '.html': 'text/html; charset=utf-8',
   '.ico': 'image/x-icon',
   '.js': 'text/javascript; charset=utf-8',
   '.json': 'application/json',
   '.mjs': 'text/javascript; charset=utf-8',
   '.png': 'image/png',
+  '.py': 'text/plain; charset=utf-8',
   '.svg': 'image/svg+xml',
   '.txt': 'text/plain; charset=utf-8',
   '.webmanifest': 'application/manifest+json',
   '.woff2': 'font/woff2',
+  '.yml': 'text/plain; charset=utf-8',
 };
 
 /** All files with their tags, as one. Reading and hashing some 500 files one by one would take a fifth of a start. */
@@ -46,17 +53,30 @@ export function packUiFiles(folder: string): void {
   writeFileSync(join(folder, PACK), serialize(readUiFiles(folder)));
 }
 
-/** Holds on to the build in `folder`, and gives the function that reads it, once. Undefined when there is no build. */
+/** Holds on to the build in `folder`, and gives the function that reads it at its first call. Undefined when there is no build. */
 export function holdUiFiles(folder: string): (() => UiFiles) | undefined {
   if (!existsSync(join(folder, PACK))) {
     const files = readUiFiles(folder);
     return files && (() => files);
   }
   const pack = openSync(join(folder, PACK), 'r');
-  return () => {
+  const read = (): UiFiles => {
     const files = deserialize(readFileSync(pack));
     closeSync(pack);
     return files;
+  };
+  let files: UiFiles | undefined;
+  return () => {
+    files ??= read();
+    return files;
+  };
+}
+
+/** Adds the manual of the build in `folder` to the files of the interface. It has its own pack, so neither loads the other. */
+export function withManual(ui: () => UiFiles, folder: string): Pick<UiFiles, 'get'> {
+  const manual = holdUiFiles(join(folder, MANUAL));
+  return {
+    get: (name) => (name.startsWith(MANUAL) ? manual?.().get(name.slice(MANUAL.length)) : ui().get(name)),
   };
 }
 

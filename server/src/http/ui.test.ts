@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
 import { exchange, openEdge } from './testing/edge.ts';
 import { createUi, type Ui } from './ui.ts';
-import { holdUiFiles, packUiFiles } from './ui-files.ts';
+import { holdUiFiles, packUiFiles, withManual } from './ui-files.ts';
 
 function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: Ui } & Disposable {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
@@ -263,4 +263,55 @@ test('only the lookout may connect to peers, and only to one path of a plain add
     )?.[1];
   assert.equal(await sources('/ui/lookout.js'), 'https://dublin:8200/v1/sys/replication/dr/serving/');
   assert.equal(await sources('/ui/'), "'self'");
+});
+
+test('the manual has real pages, needs nothing of the interface, and outlasts an upgrade of its files', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
+  const manual = join(folder.path, 'manual');
+  mkdirSync(manual);
+  for (const name of ['index.html', 'runbook.html', '404.html']) writeFileSync(join(manual, name), name);
+  packUiFiles(manual);
+  const ui = createUi(withManual(assert.fail, folder.path), assert.fail);
+  rmSync(manual, { recursive: true });
+  for (const [path, status, wanted] of [
+    ['/ui/manual', 307, '/ui/manual/'],
+    ['/ui/manual/', 200, 'index.html'],
+    ['/ui/manual/runbook.html', 200, 'runbook.html'],
+    ['/ui/manual/runbook', 307, '/ui/manual/runbook.html'],
+    ['/ui/manual/docs/runbook.md', 307, '/ui/manual/runbook.html'],
+    ['/ui/manual/no/such.html', 404, '404.html'],
+    ['/ui/manual/files.pack', 404, '404.html'],
+  ] as const) {
+    const answer = await ui.answer(path, 'GET', { accept: 'text/html' });
+    assert.deepEqual(
+      [answer.status, answer.headers['location'] ?? text(answer.body)],
+      [status, wanted],
+      path,
+    );
+    assert.match(answer.headers['content-security-policy'] ?? '', /default-src 'none'/);
+  }
+  assert.equal(await ask(ui, '/ui/manual/', 'POST'), 405);
+});
+
+test('the manual is not read before it is opened', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
+  mkdirSync(join(folder.path, 'manual'));
+  writeFileSync(join(folder.path, 'manual', 'files.pack'), 'unreadable');
+  const files = withManual(() => STATUS_PAGE_FILES, folder.path);
+  assert.ok(files.get('status.css'));
+  assert.throws(() => files.get('manual/index.html'), /deserialize/);
+});
+
+test('a server without the manual says where to find it', async () => {
+  using built = builtUi();
+  await assert.rejects(built.ui.answer('/ui/manual/', 'GET', {}), /this build has no manual/);
+  await using edge = await openEdge({ front: { ui: undefined } });
+  for (const [path, wanted] of [
+    ['/ui/manual/runbook.html', /ui = true.*web\/dist\/manual/],
+    ['/ui/manuals', /"errors":\[\]/],
+  ] as const) {
+    const answer = await fetch(`http://127.0.0.1:${edge.port}${path}`);
+    assert.equal(answer.status, 404);
+    assert.match(await answer.text(), wanted);
+  }
 });

@@ -1,14 +1,15 @@
 /**
- * Serves the web interface under /ui/. All files are in memory, so no request path ever becomes a
- * file name; each answer carries a content security policy under which no injected script runs. Files that the build
+ * Serves the web interface under /ui/, and the manual under /ui/manual/. All files are in memory, so no request path ever
+ * becomes a file name; each answer carries a content security policy under which no injected script runs. Files that the build
  * compressed (`x.js.br`, `x.js.gz` beside `x.js`) are sent so to browsers that take it.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { extname } from 'node:path';
+import { MANUAL_PATH, manualPath } from '@holdfast/api/manual';
 import { servingUrl } from '@holdfast/api/who-serves';
 import { notFound, Refusal } from '@holdfast/core/base/refusal';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
-import { CODINGS, type Coding, type UiFile, type UiFiles } from './ui-files.ts';
+import { CODINGS, type Coding, MANUAL, type UiFile, type UiFiles } from './ui-files.ts';
 
 export type Ui = {
   /** Answers everything outside of /v1/. Throws Refusal 404 or 405. */
@@ -64,9 +65,10 @@ export function createUi(
 ): Ui {
   return {
     async answer(path, method, headers) {
-      if (path === '/' || path === '/ui') return redirect(custom());
+      if (path === '/' || path === '/ui') return redirect('/ui/', custom());
       if (!path.startsWith('/ui/')) throw notFound();
       if (method !== 'GET' && method !== 'HEAD') throw new Refusal(405, []);
+      if (isManual(path)) return manualAnswer(files, path, headers, custom());
       const name = path.slice('/ui/'.length);
       const file = files.get(name);
       if (file !== undefined && name === LOOKOUT) {
@@ -84,6 +86,39 @@ export function createUi(
       return fileAnswer(await index(), headers, ASK_AGAIN, { ...own, ...custom() });
     },
   };
+}
+
+/** The answer with `ui = false`. An alert may have linked to the manual, so its reader learns where else to find it. */
+export function uiDisabled(path: string): Refusal {
+  if (!isManual(path)) return notFound();
+  return new Refusal(
+    404,
+    'the manual is served only with "ui = true": open web/dist/manual/index.html of any installation in a browser',
+  );
+}
+
+function isManual(path: string): boolean {
+  return `${path}/`.startsWith(MANUAL_PATH);
+}
+
+function manualAnswer(
+  files: Pick<UiFiles, 'get'>,
+  path: string,
+  asked: IncomingHttpHeaders,
+  custom: Readonly<Record<string, string>>,
+): HttpAnswer {
+  // The links of its pages are relative, and need the slash.
+  if (!path.startsWith(MANUAL_PATH)) return redirect(MANUAL_PATH, custom);
+  const name = path.slice(MANUAL_PATH.length) || 'index.html';
+  const file = files.get(MANUAL + name);
+  if (file !== undefined) return fileAnswer(file, asked, ASK_AGAIN, custom);
+  // Help texts name a page by its source, such as docs/deploy.md.
+  const page = name.replace(/^docs\/|\.md$|\/$/g, '');
+  if (files.get(`${MANUAL}${page}.html`) !== undefined) return redirect(manualPath(page), custom);
+  const missing = files.get(`${MANUAL}404.html`);
+  if (missing === undefined)
+    throw new Refusal(404, 'this build has no manual: its pages are in the folder docs');
+  return { ...fileAnswer(missing, {}, 'no-store', custom), status: 404 };
 }
 
 function fileAnswer(
@@ -130,10 +165,10 @@ function takes(headers: IncomingHttpHeaders, coding: Coding): boolean {
 }
 
 /** 307, because the method must stay (Vault). */
-function redirect(custom: Readonly<Record<string, string>>): HttpAnswer {
+function redirect(location: string, custom: Readonly<Record<string, string>>): HttpAnswer {
   return {
     status: 307,
-    headers: { ...HEADERS, ...custom, location: '/ui/', 'content-type': 'text/plain' },
+    headers: { ...HEADERS, ...custom, location, 'content-type': 'text/plain' },
     body: new Uint8Array(0),
   };
 }

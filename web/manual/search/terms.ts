@@ -1,0 +1,92 @@
+/** Turns text into search terms. Pages and questions go through the same steps, so that their spellings meet. */
+import { stemmer } from 'stemmer';
+
+const STOP_WORDS = new Set(
+  `a about am an and any anyone are as at be been but by can could did do does for from get got had happen happens has have
+  holdfast how i if in into is it its just like look may me mean means much must my need of on or our please should so somebody someone
+  that the their them then there these they this to up us want was we were what when where which who why will with would
+  you your s`.split(/\s+/),
+);
+
+/** One thing that is written in several ways. */
+const SPELLINGS: readonly (readonly [RegExp, string])[] = [
+  [/\b(fail|switch)(?:s|es|ed|ing)?[ -](over|back)\b/g, '$1$2'],
+  [/\b(back|set)(?:s|ed|ing|ting)?[ -]up\b/g, '$1up'],
+  [/\b(roll|put)(?:s|ed|ing|ting)?[ -]back\b/g, '$1back'],
+  [/\b(?:log|sign)(?:s|ged|ging)?[ -]in\b/g, 'login'],
+  [/\bon[ -]call\b/g, 'oncall'],
+  [/\b(?:turn|switch) off\b/g, 'disable'],
+  [/\b(?:turn|switch) on\b/g, 'enable'],
+  [/\bdata ?cent(?:er|re)s?\b/g, 'site'],
+  [/\b(?:cannot|\w+n['’]t)\b/g, 'not'],
+];
+
+/** A question with one word of a row also finds the others, which count less. */
+const SYNONYMS = `
+  down dead died crashed outage offline unreachable gone
+  lost lose loss forgot
+  delete remove decommission
+  recover undelete recovery
+  rollback downgrade revert undo
+  upgrade update
+  rotate renew replace change
+  expire expiry
+  pause suspend disable stop
+  setup configure config enable
+  create generate make
+  add join
+  lag behind delay
+  latency rtt distance slow
+  node server host machine
+  certificate cert tls ssl
+  automatic auto
+  kubernetes k8s helm
+  postgresql postgres
+  metrics prometheus scrape
+  test verify check
+  drill rehearse practice
+  corrupt damage
+  directory folder
+  permission policy rights
+  port firewall
+  sizing hardware memory ram cpu
+  migrate move
+  backup snapshot
+  retention retain keep kept
+  quorum majority
+  docker container
+  go golang`
+  .trim()
+  .split('\n')
+  .map((row) => row.trim().split(' ').map(stemmer));
+
+/** A word, or a name such as `max_loss`, `keep-keys` or `sys/health`. */
+export const WORD = /[\p{L}\p{N}]+(?:[_./-][\p{L}\p{N}]+)*/gu;
+
+/** The manual repeats a few thousand words, and stemming them is most of the work of indexing. */
+const known = new Map<string, readonly string[]>();
+
+/** A name yields its parts, and also itself. */
+export function termsOf(text: string): string[] {
+  const spelled = SPELLINGS.reduce((all, [pattern, one]) => all.replace(pattern, one), text.toLowerCase());
+  return (spelled.match(WORD) ?? []).flatMap((word) => {
+    const terms = known.get(word) ?? termsOfWord(word);
+    known.set(word, terms);
+    return terms;
+  });
+}
+
+export function synonymsOf(term: string): readonly string[] {
+  return SYNONYMS.filter((row) => row.includes(term)).flatMap((row) => row.filter((other) => other !== term));
+}
+
+/** Text without case and punctuation, between spaces, so that `includes` compares whole words. */
+export function literal(text: string): string {
+  return ` ${(text.toLowerCase().match(WORD) ?? []).join(' ')} `;
+}
+
+function termsOfWord(word: string): readonly string[] {
+  const parts = word.split(/[_./-]/);
+  const stems = parts.filter((part) => !STOP_WORDS.has(part)).map(stemmer);
+  return parts.length > 1 ? [...stems, word] : stems;
+}
