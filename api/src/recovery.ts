@@ -1,5 +1,7 @@
 /** The answers of sys/recovery. Paths count from the namespace of the request. None holds a value. */
 
+import { utcOf } from './time.ts';
+
 /** A disabled mount or a deleted namespace. */
 export type Deletion = {
   /** The `before_deletion` of a load. Release 0.3.0 has none. */
@@ -24,6 +26,10 @@ export type RecoveryChange = {
   /** Since the snapshot. `replaced`: another mount or namespace has the name now, so it needs a new one. */
   readonly change: 'created' | 'changed' | 'deleted' | 'replaced';
   readonly recoverable: boolean;
+  /** When the path was last deleted, if that is known. This field and `deleted_after` are absent before 0.4.0. */
+  readonly deleted_at?: string;
+  /** In place of `deleted_at`: it was deleted between this time and now. */
+  readonly deleted_after?: string;
 };
 
 export type RecoveryChanges = {
@@ -80,3 +86,9 @@ export type Recovery = {
   /** What does not come back, and what the operator has to do. */
   readonly notes: readonly string[];
 };
+
+/** When it was deleted, as the CLI and the Web UI say it. Empty for other changes, and from an older server. */
+export function deletedText({ deleted_at, deleted_after }: RecoveryChange): string {
+  if (deleted_at !== undefined) return utcOf(deleted_at);
+  return deleted_after === undefined ? '' : `after ${utcOf(deleted_after)}`;
+}

@@ -175,7 +175,7 @@ test('the CLI recovers items from a snapshot file and from the backups, with the
   await run(`recover -snapshot-id=${id} -dry-run secret/`);
   assert.match(
     await run(`operator dr backup changes -snapshot-id=${id}`),
-    /secret\/data\/app +secret +deleted/,
+    /secret\/data\/app +secret +deleted +true +\d{4}-.* UTC/,
   );
   await run(`recover -snapshot-id=${id} secret/app`);
   await run(`operator raft snapshot unload ${id}`);

@@ -89,9 +89,14 @@ export type Recoverable = {
   readonly trialFinding?: unknown;
   /** Where a deleted one still has rows. */
   readonly exists?: (place: Recovering['past'], name: string) => Promise<boolean>;
+  /** For one that no longer `exists`. */
+  readonly deletion?: (place: Recovering['past'], name: string) => Promise<DeletionTrace>;
   /** Undefined when the snapshot lacks `from`. It never deletes. */
   readonly plan: (at: Recovering, from: string, to: string) => Promise<RecoveryPlan | undefined>;
 };
+
+/** What dates a deletion: a stored time, or the key that it removed. */
+export type DeletionTrace = { readonly time: number } | { readonly key: string };
 
 /** Stores what a recovered mount has for `key`. `value` is that of the snapshot. */
 export type Carry = (at: RecoveringMount, key: string, value: Bytes | undefined) => Promise<void> | void;

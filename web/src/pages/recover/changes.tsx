@@ -1,6 +1,6 @@
 /** The API paths that differ between a loaded snapshot and the live data. */
 import '../../components/daily.css';
-import type { RecoveryChange } from '@holdfast/api/recovery';
+import { deletedText, type RecoveryChange } from '@holdfast/api/recovery';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { Button } from '../../components/button.tsx';
@@ -49,12 +49,12 @@ export function Changes({
       {changes.length > 0 && (
         <Filtered
           label="Changes"
-          items={changes}
-          text={({ path, kind, change }) => `${path} ${kind} ${WORDS[change].text}`}
+          items={changes.map((one) => ({ ...one, deleted: deletedText(one) }))}
+          text={({ path, kind, change, deleted }) => `${path} ${kind} ${WORDS[change].text} ${deleted}`}
         >
           {(shown) => (
-            <Table label="Changes" columns={['Path', 'Kind', 'Since then', 'Actions']}>
-              {shown.map(({ path, kind, change, recoverable }) => (
+            <Table label="Changes" columns={['Path', 'Kind', 'Since then', 'Deleted', 'Actions']}>
+              {shown.map(({ path, kind, change, recoverable, deleted }) => (
                 <tr key={`${change} ${path}`}>
                   <td>
                     <strong className="wide-name">{path}</strong>
@@ -63,6 +63,7 @@ export function Changes({
                   <td>
                     <Tag tone={WORDS[change].tone}>{WORDS[change].text}</Tag>
                   </td>
+                  <td>{deleted}</td>
                   <td>
                     {recoverable ? (
                       <span className="row-actions">

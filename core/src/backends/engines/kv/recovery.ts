@@ -67,6 +67,14 @@ const VERSIONED: Recoverable = {
     const history = await historyAt(place, name);
     return isReadable(history?.versions[history.currentVersion], place.time);
   },
+  async deletion(place, name) {
+    const history = await historyAt(place, name);
+    const version = history?.versions[history.currentVersion];
+    if (history === undefined || version === undefined) return { key: METADATA + name };
+    return version.destroyed || version.deletionTime === undefined
+      ? { key: versionKey(name, history.currentVersion) }
+      : { time: version.deletionTime };
+  },
   async plan(at, from, to) {
     const past = await historyAt(at.past, from);
     if (past === undefined) return undefined;

@@ -7,11 +7,14 @@ import { uuid } from '../../../base/ids.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
+import type { DeletionTrace } from '../../../model/logical/recovery.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
+import { deletionTimes } from './deletion-times.ts';
 import { type Differences, differencesIn } from './differences.ts';
 import { type Asker, askerOf, isSameAsker } from './jobs.ts';
 import { Permits } from './permits.ts';
@@ -60,25 +63,44 @@ async function page(
 ): Promise<RecoveryChanges> {
   const { core, caller, namespace } = asker;
   const { clock, entropy } = core.env;
-  const differences =
-    fields.cursor === '' ? begin(comparisonOf(core, snapshot), asker, fields.prefix) : resume(asker, fields);
+  const comparison = comparisonOf(core, snapshot);
+  const differences = fields.cursor === '' ? begin(comparison, asker, fields.prefix) : resume(asker, fields);
   const permits = new Permits(core, caller);
   const filtered = !caller.acl.root;
   const changes: RecoveryChange[] = [];
+  const traces: (DeletionTrace | undefined)[] = [];
   for (
     const end = clock.monotonic() + PAGE_MS_MAX;
     changes.length < fields.limit && clock.monotonic() < end;
   ) {
     const { done, value } = await differences.next();
-    if (done) return { changes, next: '', filtered };
+    if (done) return { changes: await dated(comparison, changes, traces), next: '', filtered };
     if (value === undefined || !(await permits.show(value.permit))) continue;
     const { path, kind, change, tasks } = value;
     changes.push({ path: relativeTo(namespace, path), kind, change, recoverable: tasks !== undefined });
+    traces.push(isDeletion(value) ? await value.trace?.() : undefined);
   }
   const [all, next] = [core.memory.of(PAUSED), uuid(entropy)];
   all.set(next, { asker, snapshotId: fields.snapshot_id, differences });
   for (const old of [...all.keys()].slice(0, -PAUSED_MAX)) all.delete(old);
-  return { changes, next, filtered };
+  return { changes: await dated(comparison, changes, traces), next, filtered };
+}
+
+function isDeletion({ change }: Pick<RecoveryChange, 'change'>): boolean {
+  return change === 'deleted' || change === 'replaced';
+}
+
+async function dated(
+  comparison: Comparison,
+  changes: readonly RecoveryChange[],
+  traces: readonly (DeletionTrace | undefined)[],
+): Promise<readonly RecoveryChange[]> {
+  const times = await deletionTimes(comparison, traces);
+  return changes.map((change, at) => {
+    const time = times[at];
+    if (time !== undefined) return { ...change, deleted_at: rfc3339(time) };
+    return isDeletion(change) ? { ...change, deleted_after: rfc3339(comparison.snapshot.time) } : change;
+  });
 }
 
 const read = reaching({

@@ -4,10 +4,10 @@ import type { RecoveryChange } from '@holdfast/api/recovery';
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
 import { relativeTo } from '../../../base/namespace.ts';
-import type { Remark } from '../../../model/logical/recovery.ts';
+import type { DeletionTrace, Remark } from '../../../model/logical/recovery.ts';
 import { isServed } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
-import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { type MountEntry, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import {
   childNamespace,
@@ -21,8 +21,9 @@ import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { LedgerTransaction } from '../../../storage/ledger/ledger.ts';
 import { counterpart, type Pair, type Tenant } from '../../kernel/snapshots/counterparts.ts';
-import { keyOfOwner } from '../replication/stranded/lost-changes.ts';
+import { keyOfOwner, type Owner } from '../replication/stranded/lost-changes.ts';
 import { type Comparison, mountsOfNamespace, ownerFor, servedChildren, viewFor } from './comparison.ts';
+import { recordedDeletion } from './deletion-times.ts';
 import { COMPARED, type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
 import { STAYS_REVOKED } from './later-changes.ts';
@@ -37,6 +38,8 @@ import { namespaceTasks } from './whole-namespace.ts';
 export type Difference = Omit<RecoveryChange, 'recoverable'> & {
   /** Says who may see it. */
   readonly permit: Permit;
+  /** Dates it, if it is a deletion. */
+  readonly trace?: () => Promise<DeletionTrace | undefined>;
 } & (
     | {
         readonly tasks: (comparison: Comparison) => AsyncIterable<Task> | Iterable<Task>;
@@ -74,6 +77,7 @@ export async function* differencesIn(comparison: Comparison, tenant: Tenant, pre
     path: child.path,
     kind: 'namespace',
     permit: namespacePermit(tenant.now, nameOf(child)),
+    trace: () => recordedDeletion(comparison, tenant.now, `${nameOf(child)}/`),
   });
   for await (const child of servedChildren(past, tenant.past)) {
     if (!overlaps(child.path, prefix)) continue;
@@ -146,6 +150,7 @@ async function* ofMounts(comparison: Comparison, tenant: Tenant, prefix: string)
     path: mountRequestPath(mount),
     kind: 'mount',
     permit: mountPermit(tenant.now, mount),
+    trace: () => recordedDeletion(comparison, tenant.now, pathInNamespace(mount)),
   });
   const replacing = new Set<string>();
   for await (const past of mountsOfNamespace(comparison.past, tenant.past, pace)) {
@@ -209,7 +214,8 @@ export async function* differencesInMount(
             continue;
           if (seen.size === SEEN_MAX) seen.clear();
           seen.add(found.path);
-          yield await differenceOf(comparison, mounts, found);
+          const trace = () => traceOf(comparison, now, here, found);
+          yield { ...(await differenceOf(comparison, mounts, found)), trace };
         }
       }
     }
@@ -250,6 +256,20 @@ async function differenceOf(
   return change === 'created'
     ? { ...found, ...CREATED }
     : { ...found, change, tasks: () => [itemTask(order, true)] };
+}
+
+async function traceOf(
+  { core, live }: Comparison,
+  mount: MountEntry,
+  owner: Owner,
+  { path, key, writer }: EntryChange,
+): Promise<DeletionTrace | undefined> {
+  // The entry of a collection may have outlived this item.
+  if (writer && 'collection' in writer) return undefined;
+  const item = itemAt(core, mount, path.slice(mountRequestPath(mount).length));
+  const place = { view: await viewFor(core, live, mount), mount, time: core.env.clock.now() };
+  const trace = (await item?.rule.deletion?.(place, item.name)) ?? { key };
+  return 'key' in trace ? { key: keyOfOwner(owner, trace.key) } : trace;
 }
 
 function whyItStays({ family, change, kind }: EntryChange): Stays {

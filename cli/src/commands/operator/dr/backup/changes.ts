@@ -1,5 +1,5 @@
 /** `operator dr backup changes`: the API paths that differ between a backup and the live data. */
-import type { RecoveryChange, RecoveryChanges } from '@holdfast/api/recovery';
+import { deletedText, type RecoveryChange, type RecoveryChanges } from '@holdfast/api/recovery';
 import { atMostOne } from '../../../../arguments.ts';
 import type { Client, Query } from '../../../../client/client.ts';
 import { type BaseCall, command } from '../../../../command.ts';
@@ -44,16 +44,17 @@ Usage: {program} operator dr backup changes [options] [PREFIX]
     const changes = found.slice(0, limit).sort((a, b) => compareBytes(a.path, b.path));
     const complete = found.length <= limit;
     if (call.terminal.format !== 'table') return printTree(call.terminal, { changes, complete });
-    const rows = changes.map(({ path, kind, change, recoverable }) => [
-      path,
-      kind,
-      change,
-      String(recoverable),
+    const rows = changes.map((one) => [
+      one.path,
+      one.kind,
+      one.change,
+      String(one.recoverable),
+      deletedText(one) || 'n/a',
     ]);
     call.terminal.output(
       rows.length === 0
         ? 'No changes were found.'
-        : table([['Path', 'Kind', 'Change', 'Recoverable'], ...rows]),
+        : table([['Path', 'Kind', 'Change', 'Recoverable', 'Deleted'], ...rows]),
     );
     if (!complete)
       call.terminal.warn(
