@@ -56,11 +56,7 @@ test('on-call fails over, recovers a mount and fails back in the browser', async
     assert.equal(status, 0, stderr);
   });
   await standby.must('DELETE', 'sys/mounts/payments');
-  // A standby node forwards requests before it reports the new role, and until then the UI shows the page of a DR secondary.
-  await eventually(async () => {
-    const health = await standby.must('GET', 'sys/health?standbyok=true&perfstandbyok=true');
-    assert.equal(health.replication_dr_mode, 'primary');
-  });
+  // A standby node may still report the former role. The link then waits on the page of a DR secondary.
   await visitor.go('/secrets/recover');
   await logIn(visitor, onCallToken);
   await visitor.press('Load the time before payments/ was deleted');

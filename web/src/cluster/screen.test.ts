@@ -6,6 +6,7 @@ import {
   type Facts,
   HOME,
   keepsOperationToken,
+  type Owner,
   redirectFor,
   type Screen,
   safeNext,
@@ -47,8 +48,7 @@ test('a page of another screen is left, one of this screen is not', () => {
     for (const owner of SCREENS) {
       const to = redirectFor(screen, owner, '/somewhere', undefined);
       if (screen === owner) assert.equal(to, undefined);
-      else if (screen === 'login' && owner === 'app') assert.equal(to, '/login?next=%2Fsomewhere');
-      else assert.equal(to, HOME[screen], `${screen} at a page of ${owner}`);
+      else assert.equal(to?.split('?')[0], HOME[screen], `${screen} at a page of ${owner}`);
     }
   }
 });
@@ -60,9 +60,41 @@ test('after login the visitor is where they wanted to be', () => {
   assert.equal(redirectFor('app', 'login', '/login', next), wanted);
 });
 
-test('an unknown page is a page of the app, and nothing elsewhere', () => {
+/** Where a browser that opened `link` stands after the cluster has gone through `screens`. */
+function arrival(link: string, owner: Owner, ...screens: readonly Screen[]): string {
+  let here = link;
+  for (const screen of screens) {
+    for (let steps = 0; ; steps++) {
+      assert.ok(steps < 4, 'the redirects end');
+      const { pathname, searchParams } = new URL(here, 'https://vault.example.com');
+      const ownerHere = SCREENS.find((one) => HOME[one] === pathname) ?? owner;
+      const to = redirectFor(screen, ownerHere, here, searchParams.get('next') ?? undefined);
+      if (to === undefined) break;
+      here = to;
+    }
+  }
+  return here;
+}
+
+test('a link outlives an unseal, a promotion and a login', () => {
+  const link = '/secrets/recover?namespace=team';
+  assert.equal(
+    arrival(link, 'app', 'sealed', 'fenced', 'dr-secondary', 'login', 'sealed', 'login', 'app'),
+    link,
+  );
+  assert.equal(arrival('/dr/failover', 'unsealed', 'sealed', 'dr-secondary'), '/dr/failover');
+  assert.equal(arrival('/dr-secondary/raft', 'dr-secondary', 'sealed', 'dr-secondary'), '/dr-secondary/raft');
+});
+
+test('a page of a former role, a login callback and a foreign address are not kept', () => {
+  assert.equal(arrival('/dr-secondary/promote', 'dr-secondary', 'sealed', 'login'), '/login');
+  assert.equal(arrival('/vault/auth/oidc/oidc/callback?code=c', 'login', 'sealed'), '/unseal');
+  assert.equal(arrival('/unseal?next=//evil.example', 'sealed', 'dr-secondary'), '/dr-secondary');
+});
+
+test('an unknown page is a page of the app', () => {
   assert.equal(redirectFor('app', undefined, '/nowhere', undefined), undefined);
-  assert.equal(redirectFor('sealed', undefined, '/nowhere', undefined), '/unseal');
+  assert.equal(redirectFor('sealed', undefined, '/nowhere', undefined), '/unseal?next=%2Fnowhere');
 });
 
 test('a link cannot lead to another host', () => {

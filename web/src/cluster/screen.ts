@@ -61,7 +61,8 @@ export const HOME: Readonly<Record<Screen, string>> = {
 
 /**
  * Where the browser has to go instead of `path` (with its query), whose route belongs to `owner` (undefined: no such
- * route, which the app answers with a page of its own). Undefined: it may stay.
+ * route, which the app answers with a page of its own). Undefined: it may stay. A link that cannot open yet waits in `next`
+ * for the unseal, the promotion and the login.
  */
 export function redirectFor(
   screen: Screen,
@@ -71,14 +72,15 @@ export function redirectFor(
 ): string | undefined {
   if (screen === 'connecting' || owner === screen) return undefined;
   if (owner === 'unsealed' && screen !== 'uninitialized' && screen !== 'sealed') return undefined;
-  if (screen === 'app') {
-    // Coming from login, go where the visitor wanted to.
-    return owner === undefined ? undefined : (safeNext(next) ?? HOME.app);
-  }
-  if (screen === 'login' && (owner === 'app' || owner === undefined) && path !== '/') {
-    return `${HOME.login}?next=${encodeURIComponent(path)}`;
-  }
-  return HOME[screen];
+  if (screen === 'app' && owner === undefined) return undefined;
+  const isOfApp = owner === 'app' || owner === undefined;
+  // The wait is over, so the link is tried again. If it has to wait for another screen, it comes back here.
+  const wanted = isOfApp ? undefined : safeNext(next);
+  if (wanted !== undefined) return wanted;
+  const waits = isOfApp
+    ? screen !== 'uninitialized'
+    : screen === 'sealed' && owner !== 'login' && owner !== 'uninitialized';
+  return waits && path !== '/' ? `${HOME[screen]}?next=${encodeURIComponent(path)}` : HOME[screen];
 }
 
 /** Only a path of our own, with its query: no other host can be named in a link. */
