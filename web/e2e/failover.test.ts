@@ -87,6 +87,17 @@ describe('a failover with open browsers', () => {
       );
   });
 
+  test('the search finds "Fail over" on the primary, whose page leads to the secondary', async () => {
+    await a.press(/^Search/);
+    await a.page.getByRole('combobox').fill('failover');
+    await a.page.getByRole('option').first().filter({ hasText: 'Fail over' }).click();
+    await a.see('A failover runs on the DR secondary.');
+    const link = a.page.locator('.notice').getByRole('link', { name: /^Fail over to/ });
+    assert.equal(await link.getAttribute('href'), `${pair.b.node.address}/ui/dr/failover`);
+    await a.follow('Details');
+    await a.see('Equal');
+  });
+
   test('the primary dies: its page says so and keeps trying, the page of the secondary says what it lost', async () => {
     await pair.a.node.stop('SIGKILL');
     await a.see('frankfurt is not responding.');
@@ -97,6 +108,8 @@ describe('a failover with open browsers', () => {
     const { link, colours } = await lastValues(a);
     assert.equal(link, `${pair.b.node.address}/ui/`, 'it says where to look now');
     assert.equal(colours.length, 1, 'what was green is grey, as everything else');
+    const runbook = a.page.getByRole('link', { name: 'Runbook', exact: true });
+    assert.equal(await runbook.getAttribute('href'), `${pair.b.node.address}/ui/manual/runbook.html`);
     await a.see('No response');
     await b.see(/is not responding\. dublin last had contact with it at \d\d:\d\d:\d\d UTC, .* ago/);
     await a.heading('Outage: the state of frankfurt is unknown');

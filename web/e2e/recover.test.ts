@@ -33,7 +33,7 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
 
   const visitor = await Visitor.open(browser, site.node.address, '/secrets');
   await logIn(visitor, site.rootToken);
-  await visitor.follow('Recover');
+  await visitor.follow('Recover an item');
   await visitor.press('Load the time before payments/ was deleted');
   await visitor.see('Will be created');
   assert.deepEqual(await violations(visitor), []);
@@ -56,6 +56,7 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   assert.ok(unloads >= 2, 'the refused unload was repeated');
   await visitor.see(new RegExp(`${before.slice(11, 19)} UTC, .* ago`));
   await visitor.press('Load the backup');
+  await visitor.page.getByRole('row', { name: /^team\/kv\/data\/db secret Deleted \d{4}-.* UTC/ }).waitFor();
   await visitor.press('View secret/data/db');
   await visitor.press('Show values');
   await visitor.see('original');

@@ -13,7 +13,11 @@ import type { Visitor } from './visitor.ts';
 const STATUS = '**/v1/sys/replication/status';
 
 /** By the buttons that give them. */
-const COMMANDS = { Recover: 'recover', Reindex: 'reindex', 'Check the index': 'merkle-check' } as const;
+const COMMANDS = {
+  'Restart replication (Recover)': 'recover',
+  Reindex: 'reindex',
+  'Check the index': 'merkle-check',
+} as const;
 
 describe('replication', () => {
   let pair: SitePair;
@@ -107,7 +111,7 @@ describe('replication', () => {
     assert.equal(await button.getAttribute('aria-disabled'), 'true');
     await a.confirm('Revoke', 'dublin');
     await row('dublin').waitFor({ state: 'detached' });
-    await b.see('Server message');
+    await b.see('Replication error');
     // It tries again and again: the words of the cut may give way to those of the refusal.
     await until('the page says what the secondary was told', async () => {
       const { last_error: told } = await pair.b.drStatus();
@@ -150,11 +154,11 @@ describe('replication', () => {
     assert.ok((await drawn()) >= 6, 'the earlier points are there at once');
   });
 
-  test('recover, reindex and check on the primary', async () => {
+  test('restart, reindex and check on the primary', async () => {
     await a.go('/replication/dr/manage');
-    await a.press('Recover');
-    await a.see('Are you sure you want to initiate cluster recovery?');
-    await a.confirm('Recover');
+    await a.press('Restart replication (Recover)');
+    await a.see('No data is changed.');
+    await a.confirm('Restart replication (Recover)');
     await a.dialog.waitFor({ state: 'detached' });
     // What was begun as ordered is no warning.
     await a.page.locator('main .notice.success', { hasText: 'Server message' }).waitFor();
@@ -174,7 +178,7 @@ describe('replication', () => {
     await a.see('Equal');
   });
 
-  test('recover, reindex and check on the secondary, with an operation token that is deleted afterwards', async () => {
+  test('restart, reindex and check on the secondary, with an operation token that is deleted afterwards', async () => {
     const token = await operationToken(pair.b);
     await b.follow('Manage');
     await b.see('Role of this cluster');
@@ -184,7 +188,7 @@ describe('replication', () => {
     );
     await b.fill('DR Operation Token', token);
     for (const [button, confirm] of [
-      ['Recover', 'Recover'],
+      ['Restart replication (Recover)', 'Restart replication (Recover)'],
       ['Reindex', 'Reindex'],
       ['Check the index', 'Check'],
     ] as const) {

@@ -307,7 +307,7 @@ const FRANKFURT: readonly Screen[] = [
     [
       ['demote', 'Demote cluster'],
       ['disable', 'Disable replication'],
-      ['recover', 'Recover'],
+      ['recover', 'Restart replication (Recover)'],
       ['reindex', 'Reindex'],
     ] as const
   ).map(

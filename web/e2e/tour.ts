@@ -90,7 +90,7 @@ export async function followEveryLink(
   const look = async (place: string): Promise<void> => {
     await settled(visitor);
     const { links, alerts } = await visitor.page.evaluate<{ links: string[]; alerts: string[] }>(`({
-      links: [...document.querySelectorAll('a[href^="/ui/"]')].map((link) => link.getAttribute('href').slice(3)),
+      links: [...document.querySelectorAll('a[href^="/ui/"]:not([href^="/ui/manual/"])')].map((link) => link.getAttribute('href').slice(3)),
       alerts: [...document.querySelectorAll('main [role=alert], main h1')]
         .filter((node) => node.role === 'alert' || /not found|^Only in/.test(node.innerText))
         .map((node) => node.innerText),

@@ -6,6 +6,8 @@ export type ReplicationPage = {
   readonly to: string;
   /** Its full name, in search results and in the browser's tab. */
   readonly label: string;
+  /** Other words by which the search finds it. */
+  readonly words?: string;
   readonly screens: readonly Screen[];
   readonly type: 'dr' | 'performance';
   /** Its entry in the navigation. Pages that are reached from another page have `below` instead. */
@@ -27,30 +29,21 @@ export const REPLICATION_TYPES = ['dr', 'performance'] as const;
 
 export const TYPE_TITLES = { dr: 'Disaster Recovery', performance: 'Performance' } as const;
 
-/** Every role and both types have the same groups, in the same order, without the entries that do not apply. */
+/** Every role and both types have the same groups, without the entries that do not apply. What an incident needs comes first. */
 export const ENTRY_GROUPS = [
-  { label: 'Monitor', entries: ['Details', 'Readiness', 'History'] },
-  {
-    label: 'Operate',
-    entries: [
-      'Guided operations',
-      'Automatic failover',
-      'Source',
-      'Secondaries',
-      'Operation Token',
-      'Promote',
-      'Update Primary',
-      'Manage',
-      'Raft storage',
-    ],
-  },
-  { label: 'Recover', entries: ['Lost writes', 'Reports'] },
-  { label: 'Test', entries: ['Drills', 'Doctor'] },
+  { label: 'Monitor', entries: ['Details', 'Readiness'] },
+  { label: 'Operate', entries: ['Fail over', 'Switch over', 'Rejoin', 'Lost writes'] },
+  { label: 'Investigate', entries: ['Doctor', 'History', 'Reports'] },
+  { label: 'Prepare', entries: ['Source', 'Secondaries', 'Automatic failover', 'Drills'] },
+  { label: 'Advanced', entries: ['Operation Token', 'Promote', 'Update Primary', 'Manage', 'Raft storage'] },
 ] as const;
 
 export type Entry = (typeof ENTRY_GROUPS)[number]['entries'][number];
 
 type Page = Omit<ReplicationPage, 'screens' | 'type'>;
+
+const LOST_WORDS = 'put back stranded revived';
+const MANAGE_WORDS = 'restart reindex demote disable';
 
 const MANAGE: readonly Area[] = [{ path: 'sys/replication/', change: true }];
 
@@ -89,10 +82,17 @@ const DR_PRIMARY: readonly Page[] = [
     modes: ['primary'],
     needs: [addSecondaryArea('dr')],
   },
-  { to: '/replication/dr/manage', label: 'Manage DR replication', entry: 'Manage', needs: MANAGE },
+  {
+    to: '/replication/dr/manage',
+    label: 'Manage DR replication',
+    words: MANAGE_WORDS,
+    entry: 'Manage',
+    needs: MANAGE,
+  },
   {
     to: '/replication/dr/recovery',
     label: 'Lost writes',
+    words: LOST_WORDS,
     entry: 'Lost writes',
     needs: lostWritesAreas('dr'),
     warmStandby: false,
@@ -109,29 +109,51 @@ const DR_SECONDARY: readonly Page[] = [
     entry: 'Update Primary',
     warmStandby: false,
   },
-  { to: '/dr-secondary/manage', label: 'Manage DR replication', entry: 'Manage' },
+  { to: '/dr-secondary/manage', label: 'Manage DR replication', words: MANAGE_WORDS, entry: 'Manage' },
   { to: '/dr-secondary/raft', label: 'Raft storage', entry: 'Raft storage', storage: 'raft' },
-  { to: '/dr-secondary/stranded', label: 'Lost writes', entry: 'Lost writes', warmStandby: false },
+  {
+    to: '/dr-secondary/stranded',
+    label: 'Lost writes',
+    words: LOST_WORDS,
+    entry: 'Lost writes',
+    warmStandby: false,
+  },
 ];
 
 const DR_FENCED: readonly Page[] = [
   { to: '/fenced', label: 'DR status', entry: 'Details' },
   { to: '/fenced/operation-token', label: 'Operation Token', entry: 'Operation Token' },
-  { to: '/fenced/manage', label: 'Manage DR replication', entry: 'Manage' },
-  { to: '/fenced/lost-writes', label: 'Lost writes', entry: 'Lost writes' },
+  { to: '/fenced/manage', label: 'Manage DR replication', words: MANAGE_WORDS, entry: 'Manage' },
+  { to: '/fenced/lost-writes', label: 'Lost writes', words: LOST_WORDS, entry: 'Lost writes' },
 ];
 
 const DR_WORKFLOWS: readonly Page[] = [
-  { to: '/dr/failover', label: 'Failover', below: 'Guided operations' },
-  { to: '/dr/switchover', label: 'Switchover', below: 'Guided operations' },
-  { to: '/dr/follow', label: 'Rejoin the primary', below: 'Guided operations', warmStandby: false },
-  { to: '/dr/failback', label: 'Failback', below: 'Guided operations', warmStandby: false },
+  {
+    to: '/dr/failover',
+    label: 'Fail over',
+    entry: 'Fail over',
+    words: 'promote take over outage disaster primary is down',
+  },
+  {
+    to: '/dr/switchover',
+    label: 'Switch over',
+    entry: 'Switch over',
+    words: 'planned maintenance swap roles',
+  },
+  {
+    to: '/dr/follow',
+    label: 'Rejoin the primary',
+    entry: 'Rejoin',
+    words: 'follow fenced old former',
+    warmStandby: false,
+  },
+  { to: '/dr/failback', label: 'Fail back', below: 'Switch over', warmStandby: false },
 ];
 
 const DR_EVERY_ROLE: readonly Page[] = [
   { to: '/dr', label: 'DR readiness', entry: 'Readiness' },
   { to: '/dr/history', label: 'DR history', entry: 'History' },
-  { to: '/dr/operations', label: 'Guided operations', entry: 'Guided operations' },
+  { to: '/dr/operations', label: 'Guided operations' },
   ...DR_WORKFLOWS,
   { to: '/dr/auto-failover', label: 'Automatic failover', entry: 'Automatic failover', warmStandby: false },
   { to: '/dr/source', label: 'Source of the warm standby', entry: 'Source', warmStandby: true },

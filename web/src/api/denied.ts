@@ -21,11 +21,11 @@ export function deniedText(error: unknown, loggedIn: boolean): string | undefine
   const words = deniedWords(error);
   if (words === undefined) return undefined;
   if (words.includes('invalid token')) {
-    return 'The token is invalid. It may have expired, or belong to another cluster.';
+    return 'The token is invalid. It may have expired, or belong to another cluster. Log in again, or use another token.';
   }
   return loggedIn
     ? 'Your token does not allow this. A policy can grant it.'
-    : 'The token is invalid, or does not allow this.';
+    : 'The token is invalid, or does not allow this. Use another token.';
 }
 
 export function lackingText(path: string, ...missing: readonly string[]): string {

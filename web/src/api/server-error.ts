@@ -7,6 +7,10 @@ export class ServerError extends Error {
   readonly errors: readonly string[];
   /** The `error` of an OAuth endpoint; `errors` then holds its description. */
   readonly oauthCode: string | undefined;
+  /** False when there was no answer, or one without a message, as from a load balancer. */
+  readonly hasText: boolean;
+  /** What happened and what to do, from a page that knows more than the status and the text tell. */
+  advice: string | undefined;
 
   constructor(status: number, errors: readonly string[], oauthCode?: string) {
     const shown = errors.length > 0 ? errors : [withoutWords(status)];
@@ -15,6 +19,13 @@ export class ServerError extends Error {
     this.status = status;
     this.errors = shown;
     this.oauthCode = oauthCode;
+    this.hasText = errors.length > 0;
+  }
+
+  withAdvice(advice: string): ServerError {
+    return Object.assign(new ServerError(this.status, this.hasText ? this.errors : [], this.oauthCode), {
+      advice,
+    });
   }
 }
 

@@ -35,8 +35,9 @@ export class Fault extends Component<Props, State> {
         <p>
           {lost
             ? 'The server was unreachable, or now serves another version of the UI. No data was changed.'
-            : String(error)}
+            : 'This is a bug in the Web UI. Reload the page. If it fails again, use the CLI, and report the text below.'}
         </p>
+        {!lost && <p className="api-text">{String(error)}</p>}
         <Button onClick={() => window.location.reload()}>Reload</Button>
       </Notice>
     );

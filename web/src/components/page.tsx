@@ -1,12 +1,15 @@
 /** What every page is made of, so that pages look alike. */
 
+import type { RunbookSection } from '@holdfast/api/manual';
 import { type ReactNode, useEffect, useId, useLayoutEffect, useRef } from 'react';
 import { Link, useLocation } from 'wouter';
 import { deniedText } from '../api/denied.ts';
+import { explain } from '../api/explanation.ts';
 import { type Area, reaches } from '../api/reach.ts';
-import { errorLines } from '../api/server-error.ts';
+import { errorLines, ServerError } from '../api/server-error.ts';
 import { useAcl } from '../api/use-acl.ts';
 import { currentToken } from '../session/session.ts';
+import { ManualLink } from './manual-link.tsx';
 import { showTitle } from './title.ts';
 import type { Tone } from './tone.ts';
 
@@ -135,26 +138,30 @@ export function Notice({
   tone = 'info',
   title,
   live = false,
+  runbook,
   children,
 }: {
   readonly tone?: Tone;
   readonly title?: string;
   readonly live?: boolean;
+  /** The section that says what to do about it. */
+  readonly runbook?: RunbookSection | undefined;
   readonly children?: ReactNode;
 }) {
   return (
     <div className={`notice ${tone}`} role={live ? (tone === 'danger' ? 'alert' : 'status') : undefined}>
       {title !== undefined && <strong>{title}</strong>}
       {children}
+      {runbook !== undefined && <ManualLink runbook={runbook} />}
     </div>
   );
 }
 
-/** A refusal in the server's words; nothing when there is none. */
+/** What happened and what to do, then the server's own words; nothing when there is no error. */
 export function ErrorNotice({
   error,
   title,
-  denied = deniedText(error, currentToken() !== undefined),
+  denied,
 }: {
   readonly error: unknown;
   readonly title?: string;
@@ -162,23 +169,34 @@ export function ErrorNotice({
   readonly denied?: string | undefined;
 }) {
   if (error === undefined || error === null) return null;
-  if (denied !== undefined) {
+  // Any other error is in the page's own words.
+  if (!(error instanceof ServerError)) {
     return (
-      <div role="alert">
-        <Notice tone="warning" title={title ?? 'Permission denied'}>
-          <p>{denied}</p>
-        </Notice>
-      </div>
+      <Notice tone="danger" live title={title ?? 'The request failed'}>
+        <p className="error-lines">{errorLines(error)}</p>
+      </Notice>
     );
   }
+  const isLoggedIn = currentToken() !== undefined;
+  const { text, topic } = explain(error, isLoggedIn);
+  const lacksRights = (denied ?? deniedText(error, isLoggedIn)) !== undefined;
   return (
-    <Notice tone="danger" live title={title ?? 'The server refused the request'}>
-      <ul className="error-lines">
-        {errorLines(error).map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
-    </Notice>
+    <div role="alert">
+      <Notice
+        tone={lacksRights ? 'warning' : 'danger'}
+        title={title ?? (lacksRights ? 'Permission denied' : 'The request failed')}
+      >
+        <p>
+          {denied ?? text} <ManualLink {...topic} />
+        </p>
+        {error.status !== 0 && (
+          <p className="api-text error-lines">
+            <span className="muted">HTTP {error.status}</span>{' '}
+            {error.hasText && <samp>{errorLines(error).join('\n')}</samp>}
+          </p>
+        )}
+      </Notice>
+    </div>
   );
 }
 

@@ -20,3 +20,9 @@ test('every word must occur, as text; nothing typed keeps everything in order', 
   assert.deepEqual(found('.*'), []);
   assert.deepEqual(ranked(ALL, ''), ALL);
 });
+
+test('a name is found with and without its spaces', () => {
+  const pages = [{ label: 'Automatic failover' }, { label: 'Fail over' }, { label: 'Failover reports' }];
+  for (const typed of ['failover', 'fail over', 'failo'])
+    assert.equal(ranked(pages, typed)[0]?.label, 'Fail over', typed);
+});

@@ -12,8 +12,8 @@ export function ranked<T extends Named>(all: readonly T[], typed: string): reado
   const parts = query.split(/\s+/);
   const rank = ({ label, words = '' }: T): number => {
     const name = label.toLowerCase();
-    if (name.replace(/\/$/, '') === query.replace(/\/$/, '')) return 0;
-    if (name.startsWith(query)) return 1;
+    if (bare(name) === bare(query)) return 0;
+    if (name.replaceAll(' ', '').startsWith(parts.join(''))) return 1;
     if (parts.every((part) => name.includes(part))) return 2;
     return parts.every((part) => `${name} ${words.toLowerCase()}`.includes(part)) ? 3 : -1;
   };
@@ -22,4 +22,9 @@ export function ranked<T extends Named>(all: readonly T[], typed: string): reado
     .filter((entry) => entry.rank >= 0)
     .sort((a, b) => a.rank - b.rank)
     .map(({ item }) => item);
+}
+
+/** "failover" is the page "Fail over", and "secret" the mount "secret/". */
+function bare(name: string): string {
+  return name.replace(/ |\/$/g, '');
 }

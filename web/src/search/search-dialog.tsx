@@ -5,9 +5,9 @@ import { Dialog } from '@base-ui/react/dialog';
 import { Search, X } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
-import { errorLines } from '../api/server-error.ts';
 import type { Searching } from '../api/use-search.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
+import { ErrorNotice } from '../components/page.tsx';
 import { countedText } from '../components/time.ts';
 import { type Result, useResults } from './use-results.ts';
 
@@ -55,6 +55,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
               )}
             </Autocomplete.List>
           </Autocomplete.Root>
+          <ErrorNotice error={secrets.error} title="Secrets could not be searched" />
           <p className="search-status" role="status">
             {statusText(results.length, secrets)}
           </p>
@@ -64,8 +65,7 @@ export default function SearchDialog({ onClose }: { readonly onClose: () => void
   );
 }
 
-function statusText(count: number, { state, error }: Searching): string {
-  if (error !== undefined) return `Secrets could not be searched: ${errorLines(error).join(' ')}`;
+function statusText(count: number, { state }: Searching): string {
   if (state === 'searching') return 'Searching secret names…';
   if (count === 0)
     return 'No results among the pages, and the mounts, policies and secrets that your token can list.';

@@ -78,12 +78,12 @@ function usePages(): readonly Result[] {
   const ofReplication = (['dr', 'performance'] as const)
     .flatMap(usePagesOf())
     .filter((page) => mayOpen(page, acl))
-    .map(({ to, label }) => ({
+    .map(({ to, label, words = '' }) => ({
       to,
       label,
       icon: REPLICATION.icon,
       kind: 'Replication',
-      words: 'replication',
+      words: `replication ${words}`,
     }));
   if (screen !== 'app') return ofReplication;
   return [

@@ -45,7 +45,10 @@ export function outcomeOf({ auth, status }: Answer): LoginOutcome {
   const { client_token: token, mfa_requirement: requirement } = auth ?? {};
   // The server's own answer has this shape.
   if (requirement) return requirement as MfaRequirement;
-  if (typeof token !== 'string') throw new ServerError(status, ['The login response contains no token.']);
+  if (typeof token !== 'string')
+    throw new ServerError(status, []).withAdvice(
+      'The login response contains no token. Check the method and its path.',
+    );
   return token;
 }
 

@@ -48,9 +48,9 @@ export async function beginOidc(mount: string, role: string, signal: AbortSignal
   );
   const address = String(data['auth_url'] ?? '');
   if (!/^https?:/i.test(address) || !URL.canParse(address)) {
-    throw new ServerError(status, [
+    throw new ServerError(status, []).withAdvice(
       `The server returned no authorization URL. Either the role does not allow the redirect URI ${redirectUri}, or the provider's discovery document is unusable: see the server log.`,
-    ]);
+    );
   }
   return { url: address, state: new URL(address).searchParams.get('state') ?? '', nonce };
 }
@@ -82,7 +82,7 @@ export function handBack(returned: Returned, taken: () => void): () => void {
 
 /** Completes the login with what the issuer sent. */
 export async function endOidc(mount: string, { nonce }: Begun, returned: Returned): Promise<LoginOutcome> {
-  if (returned.error !== undefined) throw new ServerError(400, [returned.error]);
+  if (returned.error !== undefined) throw new Error(returned.error);
   const { state, code } = returned;
   const answer = await call(
     jwtOidcCallback,

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { Button } from '../components/button.tsx';
+import { ManualLink } from '../components/manual-link.tsx';
 import { Notice } from '../components/page.tsx';
 import { utcText } from '../components/time.ts';
 import { ReportLink } from '../pages/dr/auto-failover/report-link.tsx';
@@ -25,6 +26,7 @@ export default function AutoFailoverBanner() {
       <p>
         The failover was at {utcText(last.time)}. Nothing fails back by itself. <ReportLink last={last} />
       </p>
+      <ManualLink runbook="after-an-automatic-failover" />
       <Button onClick={dismiss}>Hide this notice</Button>
     </Notice>
   );

@@ -5,6 +5,7 @@ import { Link, useLocation } from 'wouter';
 import { isSettled, settlingStore } from '../cluster/settling.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { Button } from '../components/button.tsx';
+import { ManualLink } from '../components/manual-link.tsx';
 import { Notice } from '../components/page.tsx';
 import { lostWritesAreas } from '../replication-pages.ts';
 import { useStore } from '../session/use-store.ts';
@@ -47,6 +48,7 @@ export default function LostWritesBanner() {
       <p>
         {lost.summary} {!isOnPage && mayReview && <Link href={PAGE}>Review the lost writes</Link>}
       </p>
+      <ManualLink runbook="the-old-primary-is-back" />
       {isOnPage && <Button onClick={accept}>Accept the loss and hide this notice</Button>}
     </Notice>
   );

@@ -2,6 +2,7 @@
 import { Link, useLocation } from 'wouter';
 import { secondaryTrouble } from '../cluster/performance.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
+import { ManualLink } from '../components/manual-link.tsx';
 import { Notice } from '../components/page.tsx';
 import { REPLICATION } from '../navigation.ts';
 import { useOffered } from './use-offered.ts';
@@ -20,6 +21,7 @@ export default function PerformanceBanner() {
         {trouble.text}{' '}
         {screen === 'app' && isOperator && !path.startsWith(PAGE) && <Link href={PAGE}>Show the status</Link>}
       </p>
+      <ManualLink page="performance-replication" />
     </Notice>
   );
 }

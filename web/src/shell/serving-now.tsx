@@ -16,7 +16,11 @@ export default function ServingNow() {
   const { serving } = data;
   if (serving === null) {
     return (
-      <Notice tone="warning" title="No active primary was found in the replication set.">
+      <Notice
+        tone="warning"
+        title="No active primary was found in the replication set."
+        runbook="the-primary-is-down"
+      >
         {others.map((other) => (
           <p key={other.api_address}>
             {clusterLabel(other)}: {SIGHTING[other.state].text.toLowerCase()}.{' '}
@@ -28,7 +32,7 @@ export default function ServingNow() {
   }
   const writers = others.filter(({ serves }) => serves);
   if (writers.length > 1 || writers[0]?.state === 'left')
-    return <Notice tone="danger" title={data.summary} />;
+    return <Notice tone="danger" title={data.summary} runbook="two-clusters-are-primary" />;
   // The Replication area of a fenced primary begins with its successor.
   if (dr?.role === 'fenced' && /^\/(?:fenced|dr)(?:\/|$)/.test(path) && serving.cluster_id === dr.serving?.id)
     return null;

@@ -1,6 +1,6 @@
 /** The frame around every page: who this cluster is, where one can go, who is logged in, what is awaited. */
 
-import { Menu as MenuIcon, SunMoon } from 'lucide-react';
+import { BookOpen, Menu as MenuIcon, SunMoon } from 'lucide-react';
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useLookout } from '../cluster/lookout.ts';
@@ -9,6 +9,7 @@ import { useAwaited, useCluster } from '../cluster/use-cluster.ts';
 import { useUnknownSince } from '../cluster/use-outage.ts';
 import { saidStore, stopAwaiting } from '../cluster/watch.ts';
 import { Button } from '../components/button.tsx';
+import { ManualLink } from '../components/manual-link.tsx';
 import { Notice, Warnings } from '../components/page.tsx';
 import { titleStore } from '../components/title.ts';
 import { guardedStore, leavingStore } from '../leaving/guards.ts';
@@ -104,6 +105,10 @@ export function Shell({ children }: { readonly children: ReactNode }) {
         )}
         <span className="top-end">
           {withNavigation && <SearchButton />}
+          <ManualLink page="runbook" className="top-button runbook-button">
+            <BookOpen />
+            <span className="wide-only">Runbook</span>
+          </ManualLink>
           {isLoggedIn ? (
             <Suspense>
               <SessionMenu />
@@ -162,12 +167,20 @@ function Banners() {
   return (
     <div className="banners">
       {reachable && since !== undefined && (
-        <Notice tone="danger" title={`The state of replication is unknown since ${since}.`}>
+        <Notice
+          tone="danger"
+          title={`The state of replication is unknown since ${since}.`}
+          runbook="requests-fail"
+        >
           The server responds but returns no status. The page shows the last known values.
         </Notice>
       )}
       {seal?.restore?.state === 'unknown' && (
-        <Notice tone="warning" title="The outcome of a restore is unknown.">
+        <Notice
+          tone="warning"
+          title="The outcome of a restore is unknown."
+          runbook="the-whole-cluster-must-go-back-in-time"
+        >
           The server reports that {seal.restore.message}.
         </Notice>
       )}

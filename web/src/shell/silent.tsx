@@ -16,7 +16,7 @@ export function Silent({ who }: { readonly who: WhoServes | undefined }) {
   const since = useUnknownSince();
   const secondsAgo = Math.round((performance.now() - at) / 1000);
   return (
-    <Notice tone="danger">
+    <Notice tone="danger" runbook="a-node-is-down">
       {/* Read out once; the seconds below go on. */}
       <strong role="alert">{thisCluster(seal, location.origin).label} is not responding.</strong>
       {seal !== undefined && (

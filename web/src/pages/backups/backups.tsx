@@ -105,12 +105,16 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
   return (
     <Card title={name} actions={<Tag tone={tone}>{text}</Tag>}>
       {row.last_error !== '' && (
-        <Notice tone="danger" title={FAILURES[row.destination_state]}>
+        <Notice tone="danger" title={FAILURES[row.destination_state]} runbook="backups-are-failing">
           {row.last_error}
         </Notice>
       )}
       {proof?.passed === false && (
-        <Notice tone="danger" title={`The restore test of ${utcText(proof.time)} failed.`}>
+        <Notice
+          tone="danger"
+          title={`The restore test of ${utcText(proof.time)} failed.`}
+          runbook="backups-are-failing"
+        >
           {proof.error}
         </Notice>
       )}
@@ -162,7 +166,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           busy={row.tasks.includes('verify')}
           onClick={() => begin(sysBackupVerify)}
         >
-          Verify now
+          Run a restore test
         </Button>
         <ButtonLink to={backupPlace(name)} needs={{ path: `${BACKUP_PATH}config/${name}` }}>
           Settings

@@ -42,7 +42,7 @@ const SHARES = [
   {
     value: 'backup',
     label: 'Use the key shares of the backup',
-    help: `For a new server, which may seal itself after the restore. ${SHARES_REPLACED}`,
+    help: `For a new server, which may seal itself after the restore. This is force: it overrides the check that the backup was made with the keys of this cluster. ${SHARES_REPLACED}`,
     fields: { force: true },
   },
 ] as const;

@@ -20,6 +20,7 @@ import { downloadText } from '../../components/copy.tsx';
 import { TextArea, TokenField } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
+import { ManualLink } from '../../components/manual-link.tsx';
 import {
   Card,
   ErrorNotice,
@@ -262,7 +263,14 @@ function OneDrill({ id, options }: Access & { readonly id: string }) {
           { term: 'Signature', value: proof === undefined ? '' : proof.valid ? 'Valid' : 'Not valid' },
         ]}
       />
-      {record.error !== '' && <Notice tone="danger">{record.error}</Notice>}
+      {record.error !== '' && (
+        <Notice tone="danger" title="The drill failed.">
+          <p>
+            Correct the cause below, and run it again. <ManualLink page="drills" />
+          </p>
+          <p className="api-text">{record.error}</p>
+        </Notice>
+      )}
       <Warnings lines={record.warnings} />
       <Findings
         findings={record.checks.map(({ name, passed, detail }) => ({

@@ -22,6 +22,7 @@ import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { refresh } from '../../cluster/watch.ts';
 import { NO_FENCING } from '../../cluster/words.ts';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
@@ -29,6 +30,7 @@ import { useSecret } from '../../session/use-store.ts';
 import { usePlace } from '../../use-place.ts';
 import { NotFound } from '../not-found.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
+import { NotEnabled } from '../replication/not-enabled.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
@@ -36,6 +38,8 @@ import { promiseText } from './auto-failover/words.ts';
 import { agreementTo, type Doubt, doubtsAbout, NOBODY_ASKED, unaskedIn, withOwnSightings } from './doubts.ts';
 import { CheckList, StepList } from './findings.tsx';
 import { LostRekeyCard } from './lost-rekey.tsx';
+import { PURPOSES } from './purposes.ts';
+import { RunsElsewhere } from './runs-elsewhere.tsx';
 import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReports } from './use-reports.ts';
@@ -56,7 +60,14 @@ const TOLD_OR_LATE: readonly CheckName[] = ['link', 'lag', 'drill'];
 export default function Guided() {
   const { tab } = usePlace();
   const verb = WORKFLOWS.find((name) => name === tab);
-  return verb === undefined ? <NotFound /> : <Act key={verb} verb={verb} />;
+  const mode = useCluster().dr?.mode;
+  if (verb === undefined) return <NotFound />;
+  if (mode !== 'disabled' && mode !== 'unsupported') return <Act key={verb} verb={verb} />;
+  return (
+    <ReplicationFrame>
+      <NotEnabled type="dr" />
+    </ReplicationFrame>
+  );
 }
 
 function Act({ verb }: { readonly verb: Workflow }) {
@@ -68,6 +79,7 @@ function Act({ verb }: { readonly verb: Workflow }) {
   } = useAnswer<Plan>(ENDPOINTS[verb], {}, { token: null, everyMs: 1_000, when: !running });
   const [waiting, setWaiting] = useState<string>();
   const isWarmStandby = useCluster().dr?.source !== undefined;
+  const isPrimary = useCluster().dr?.role === 'primary';
   const isShown = useRef(false);
   useEffect(() => {
     isShown.current = true;
@@ -101,29 +113,43 @@ function Act({ verb }: { readonly verb: Workflow }) {
   };
   const isOpen = plan?.possible === 'yes' || plan?.possible === 'force';
   return (
-    <ReplicationFrame title={words.title} quiet>
-      {isOpen && <p className="lead">{words.lead}</p>}
+    <ReplicationFrame title={isPrimary && !isOpen ? PURPOSES[verb].title : words.title} quiet>
+      {isOpen && (
+        <p className="lead">
+          {words.lead} <ManualLink runbook={PURPOSES[verb].runbook} />
+        </p>
+      )}
       {(verb === 'follow' || verb === 'failback') && <LostRekeyCard />}
       {loading && <Loading what="Loading the plan" />}
       {!running && <ErrorNotice error={error} title="The plan cannot be read" />}
       {plan !== undefined &&
-        (isOpen ? <Steps {...{ plan, words, there, running, waiting, run }} /> : <Closed plan={plan} />)}
+        (isOpen ? (
+          <Steps {...{ plan, words, there, running, waiting, run }} />
+        ) : (
+          <Closed plan={plan} isPrimary={isPrimary} />
+        ))}
     </ReplicationFrame>
   );
 }
 
-function Closed({ plan }: { readonly plan: Plan }) {
+function Closed({ plan, isPrimary }: { readonly plan: Plan; readonly isPrimary: boolean }) {
   return (
     <>
-      <Notice tone={plan.possible === 'done' ? 'success' : 'warning'} title={plan.summary}>
-        {plan.obstacles
-          .filter((line) => !plan.summary.includes(line))
-          .map((line) => (
-            <p key={line}>{line}</p>
-          ))}
-      </Notice>
+      {isPrimary ? (
+        <RunsElsewhere plan={plan} />
+      ) : (
+        <Notice tone={plan.possible === 'done' ? 'success' : 'warning'} title={plan.summary}>
+          {plan.obstacles
+            .filter((line) => !plan.summary.includes(line))
+            .map((line) => (
+              <p key={line}>{line}</p>
+            ))}
+        </Notice>
+      )}
       <div className="form-actions">
         <WorkflowLinks without={plan.verb} />
+        <Link href="/dr/operations">Compare the operations</Link>
+        <ManualLink runbook={PURPOSES[plan.verb].runbook} />
       </div>
       <TopologyCard />
     </>
@@ -209,7 +235,7 @@ function Steps(props: StepsProps) {
         {needsAdmission && <AdmissionFields there={there} value={admission} onChange={setAdmission} />}
         <Authorise />
         {isRefused ? (
-          <Notice tone="danger" live title="This cluster refuses the token.">
+          <Notice tone="danger" live title="This cluster refuses the token." runbook="the-on-call-token">
             It requires its own DR operation token, or an orphan batch token whose policy grants the{' '}
             {plan.verb}.
           </Notice>
@@ -269,9 +295,11 @@ function Order({
   const withoutWitness = lacksWitness && isOverridden;
   const why =
     lacks ??
-    (lacksWitness && !isOverridden ? 'Restore the witness, or choose to promote without it.' : undefined);
+    (lacksWitness && !isOverridden ? 'Reconnect the witness, or choose to promote without it.' : undefined);
   const label =
-    plan.resumes === null ? `${words.order}${force ? ' by force' : ''}` : `Continue the ${plan.verb}`;
+    plan.resumes === null
+      ? `${words.order}${force ? ' by force' : ''}`
+      : `Continue the ${PURPOSES[plan.verb].noun}`;
   const agree = agreementTo(plan, doubts);
   const objections = force && (
     <Notice tone="danger" title="Force overrides these blockers:">
@@ -280,13 +308,17 @@ function Order({
           <li key={line}>{line}</li>
         ))}
       </ul>
+      <p>
+        Writes that this cluster lacks can be lost. If another cluster still serves, both accept writes until
+        they reach each other (split brain).
+      </p>
     </Notice>
   );
   return (
     <Card title={words.order}>
       {objections}
       {plan.resumes !== null && (
-        <Notice tone="warning" title={`This ${plan.verb} was started and has not finished.`}>
+        <Notice tone="warning" title={`This ${PURPOSES[plan.verb].noun} was started and has not finished.`}>
           <p>
             It resumes where it stopped. Its <Link href="/dr/reports">report</Link> shows why it stopped.
           </p>

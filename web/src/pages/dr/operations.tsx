@@ -7,39 +7,11 @@ import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
-import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { DrLayout } from '../replication/layout.tsx';
+import { PURPOSES } from './purposes.ts';
+import { SecondaryLinks } from './runs-elsewhere.tsx';
 import { applicableWorkflows, workflowTexts } from './workflows.ts';
-
-type Purpose = {
-  readonly title: string;
-  readonly text: string;
-  readonly runsOn: 'secondary' | 'former primary';
-};
-
-const PURPOSES: Readonly<Record<Workflow, Purpose>> = {
-  failover: {
-    title: 'Failover',
-    text: 'The primary is lost. Promotes a secondary; writes that had not reached it are missing.',
-    runsOn: 'secondary',
-  },
-  switchover: {
-    title: 'Switchover',
-    text: 'Both clusters are up. They swap roles without losing a write.',
-    runsOn: 'secondary',
-  },
-  follow: {
-    title: 'Rejoin',
-    text: 'A former primary is back. It becomes a secondary of the current primary.',
-    runsOn: 'former primary',
-  },
-  failback: {
-    title: 'Failback',
-    text: 'A former primary is back. It catches up and becomes the primary again.',
-    runsOn: 'former primary',
-  },
-};
 
 /** Nothing else applies to it. */
 const OF_WARM_STANDBY: Readonly<Partial<Record<Workflow, string>>> = {
@@ -85,19 +57,10 @@ function Start({ workflow, dr }: { readonly workflow: Workflow; readonly dr: DrS
   if (dr.mode === 'secondary') {
     return (
       <ButtonLink to={`/dr/${workflow}`} kind="quiet">
-        Show the {PURPOSES[workflow].title.toLowerCase()} plan
+        Show the {PURPOSES[workflow].noun} plan
       </ButtonLink>
     );
   }
-  const secondaries = dr.role === 'primary' && runsOn === 'secondary' ? otherClusters(dr) : [];
-  if (secondaries.length === 0) return <p className="help">Runs on a {runsOn}</p>;
-  return (
-    <div className="stack tight">
-      {secondaries.map(({ label, apiAddress }) => (
-        <UiLink key={label} address={apiAddress} page={`dr/${workflow}`}>
-          {workflowTexts(workflow, label, here).title}
-        </UiLink>
-      ))}
-    </div>
-  );
+  const hasLinks = dr.role === 'primary' && runsOn === 'DR secondary' && otherClusters(dr).length > 0;
+  return hasLinks ? <SecondaryLinks workflow={workflow} /> : <p className="help">Runs on a {runsOn}</p>;
 }

@@ -151,12 +151,12 @@ function Next({
             <ButtonLink to="/dr/failback">Fail back to {clusterLabel(cluster)}</ButtonLink>
           ) : (
             <ButtonLink to="/replication/dr/recovery" needs={lostWritesAreas('dr')}>
-              Recover lost writes
+              Put back lost writes
             </ButtonLink>
           )}
           {other !== null && verb === 'follow' && lost && (
             <UiLink address={other.api_address} page="replication/dr/recovery">
-              Recover lost writes on {clusterLabel(other)}
+              Put back lost writes on {clusterLabel(other)}
             </UiLink>
           )}
           {other !== null && verb === 'failover' && !automatic && !missing?.exact && (

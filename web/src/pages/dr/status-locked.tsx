@@ -13,7 +13,7 @@ export default function StatusLocked() {
       <Authorised>
         {() =>
           locked?.isRefused && (
-            <Notice tone="danger" live title="This cluster refuses the token.">
+            <Notice tone="danger" live title="This cluster refuses the token." runbook="the-on-call-token">
               It has expired, was revoked, or does not belong to the root namespace of this cluster.
             </Notice>
           )

@@ -20,7 +20,7 @@ export function WithoutWitness(props: {
       <CheckboxField
         {...props}
         label="Promote without the witness"
-        help="First make sure that the primary is down, and stays down."
+        help="Overrides the claim at the witness that stops the primary's writes. Whatever the primary still accepts is missing here, so first make sure that the primary is down, and stays down."
       />
     </>
   );

@@ -84,6 +84,7 @@ export function MergeAction({
           label="If both have a secret of one MFA method, keep this one's"
           checked={force}
           onChange={setForce}
+          help="Overrides the refusal to merge such entities. The other secret is lost, so its passcodes stop working."
         />
         <p>The policies and metadata of the other entity are deleted with it.</p>
       </ActionButton>

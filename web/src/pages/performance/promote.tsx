@@ -18,7 +18,8 @@ export function PromoteAction({ status }: { readonly status: PerformanceSecondar
   const [address, setAddress] = useState('');
   const force = readiness?.can_take_over === false;
   const consents = [
-    force && 'Force the promotion despite the failed checks',
+    force &&
+      'Force the promotion despite the failed checks, and lose the shared writes that this cluster lacks',
     status.connection_state === 'ready' && 'Fence the running primary, which then refuses shared writes',
   ].filter((consent) => consent !== false);
   const promote = async (): Promise<void> => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REPLICATION_PAGES } from '../../replication-pages.ts';
-import { pageAt, pagesOf } from './area-pages.ts';
+import { entryGroups, pageAt, pagesOf } from './area-pages.ts';
 
 const ROLES = [
   { screen: 'app', mode: 'primary', storage: 'raft' },
@@ -18,7 +18,9 @@ test('every DR role has status, readiness, history, operations, lost writes and 
       'Details',
       'Readiness',
       'History',
-      'Guided operations',
+      'Fail over',
+      'Switch over',
+      'Rejoin',
       'Manage',
       'Lost writes',
       'Drills',
@@ -28,6 +30,13 @@ test('every DR role has status, readiness, history, operations, lost writes and 
       [],
       role.screen,
     );
+  }
+});
+
+test('"Fail over" is among the first three entries, also while a hardened listener hides the mode', () => {
+  for (const role of [...ROLES, { ...ROLES[2], mode: undefined }]) {
+    const entries = entryGroups(pagesOf('dr', role)).flatMap(({ shown }) => shown.map(({ entry }) => entry));
+    assert.ok(entries.slice(0, 3).includes('Fail over'), role.screen);
   }
 });
 
@@ -44,6 +53,6 @@ test('an address without an entry of its own marks the entry that leads to it', 
   assert.equal(pageAt('/replication', 'performance')?.to, '/replication/performance');
   assert.equal(pageAt('/replication/dr/stranded', 'dr')?.entry, 'Lost writes');
   assert.equal(pageAt('/replication/performance/secondaries/filter/us', 'performance')?.entry, 'Secondaries');
-  assert.equal(pageAt('/dr/failover', 'dr')?.below, 'Guided operations');
+  assert.equal(pageAt('/dr/failback', 'dr')?.below, 'Switch over');
   assert.equal(pageAt('/dr-secondary', 'dr')?.entry, 'Details');
 });

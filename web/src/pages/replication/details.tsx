@@ -20,8 +20,8 @@ export default function Details() {
             </p>
             {dr.lastError !== '' && (
               <Notice tone="danger" live title="Replication error">
-                <p>{dr.lastError}</p>
                 <p>It keeps retrying. To keep this cluster as it is, disable replication under Manage.</p>
+                <p className="api-text">{dr.lastError}</p>
               </Notice>
             )}
             <Running dr={dr} />

@@ -1,4 +1,4 @@
-/** Recover and reindex, for a cluster with a login. */
+/** Restart and reindex, for a cluster with a login. The restart also carries Vault's label, which its guides name. */
 import { sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
 import type { ReactNode } from 'react';
 import { type Answer, call } from '../../api/call.ts';
@@ -33,21 +33,21 @@ export function RepairCard({
     <Card title="Repair">
       <div className="actions-list">
         <ActionRow
-          title="Recover"
+          title="Restart replication"
           text="Closes all replication connections and opens them again. Use it when one hangs."
         >
           <ActionButton
-            label="Recover"
+            label="Restart replication (Recover)"
             why={whyNot(whyNotRecover, RECOVER)}
-            title="Begin recovery?"
-            confirm="Recover"
+            title="Restart replication?"
+            confirm="Restart replication (Recover)"
             act={async () => {
               onAnswer(undefined);
               onAnswer(await call(sysReplicationRecover, 'update'));
               await refresh();
             }}
           >
-            <p>Are you sure you want to initiate cluster recovery? Secondaries reconnect automatically.</p>
+            <p>No data is changed. Secondaries reconnect automatically.</p>
           </ActionButton>
         </ActionRow>
         <ActionRow

@@ -68,8 +68,13 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
         </Notice>
       )}
       {dr.lastError !== '' && (
-        <Notice tone={isHeard ? 'danger' : 'info'} title="Server message">
-          <p>{dr.lastError}</p>
+        <Notice
+          tone={isHeard ? 'danger' : 'info'}
+          title="Replication error"
+          runbook="the-dr-secondary-is-behind-or-not-ready"
+        >
+          <p>If it lasts, run the Doctor, which tests each step of the connection to the primary.</p>
+          <p className="api-text">{dr.lastError}</p>
         </Notice>
       )}
       <Checks checks={dr.checks.filter(({ state }) => state === 'stop')} />

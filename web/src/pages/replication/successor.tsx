@@ -25,6 +25,7 @@ export function Successor() {
   return (
     <Notice
       tone="danger"
+      runbook="the-old-primary-is-back"
       title={
         serving?.isSilent
           ? `${there} was promoted, and has not responded${since}. ${here} serves no clients.`

@@ -12,6 +12,7 @@ export function SealNotice() {
   return (
     <Notice
       tone="warning"
+      runbook="a-seal-is-failing"
       title={recovered ? 'This node was unsealed with recovery keys.' : 'A seal is failing.'}
     >
       <p>

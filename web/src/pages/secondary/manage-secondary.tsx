@@ -38,12 +38,12 @@ const REPAIRS: readonly Action[] = [
   {
     endpoint: sysReplicationDrSecondaryRecover,
     command: 'recover',
-    title: 'Recover',
+    title: 'Restart replication',
     text: 'Closes the replication connection and opens it again.',
-    label: 'Recover',
-    question: 'Begin recovery?',
-    confirm: 'Recover',
-    children: <p>Are you sure you want to initiate cluster recovery?</p>,
+    label: 'Restart replication (Recover)',
+    question: 'Restart replication?',
+    confirm: 'Restart replication (Recover)',
+    children: <p>No data is changed. This cluster reconnects and catches up automatically.</p>,
   },
   {
     endpoint: sysReplicationDrSecondaryReindex,

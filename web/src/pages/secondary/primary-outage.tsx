@@ -51,7 +51,15 @@ export function PrimaryOutage() {
   const isStarting = contact.kind === 'never' && dr.lastError === '';
   if (contact.kind === 'alive' || contact.kind === 'none' || isStarting) return null;
   return (
-    <Notice tone={contact.kind === 'demoted' ? 'warning' : 'danger'} title={contactTitle(dr, contact, here)}>
+    <Notice
+      tone={contact.kind === 'demoted' ? 'warning' : 'danger'}
+      title={contactTitle(dr, contact, here)}
+      runbook={
+        contact.kind === 'revoked' || contact.kind === 'replaced'
+          ? 'the-dr-secondary-is-behind-or-not-ready'
+          : 'the-primary-is-down'
+      }
+    >
       <p>{WHAT_NOW[contact.kind]}</p>
       {dr.autoFailover?.armed && (
         <p>Automatic failover is armed: if the primary is lost, this cluster takes over by itself.</p>

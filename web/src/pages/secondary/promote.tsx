@@ -1,6 +1,7 @@
 import { sysReplicationDrSecondaryPromote } from '@holdfast/api/endpoints/sys-replication';
 import { sysReplicationDrFailover } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Plan } from '@holdfast/api/failover';
+import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
@@ -43,11 +44,18 @@ export function Promote() {
     who === undefined || words.agree !== undefined ? [] : doubtsAbout(who, now, dr.source !== undefined);
   const needsForce = ifPromoted?.possible === 'force';
   const force = needsForce && typed.value.force;
+  const forceText =
+    FORCE[dr.role] ??
+    `Writes that this cluster lacks can be lost. Force overrides this refusal: ${ifPromoted?.reason}`;
   const whyNot =
     ifPromoted === undefined || ifPromoted.possible === 'yes' || force ? undefined : ifPromoted.reason;
   return (
     <Card title={`Promote ${here}`}>
       <div className="stack">
+        <p className="help">
+          This is the low-level step of Vault's procedure. In an outage, use the{' '}
+          <Link href="/dr/failover">guided failover</Link>, which shows its plan first and can be resumed.
+        </p>
         <Situation words={words}>
           {serving !== undefined && serving.apiAddress !== '' && (
             <p>
@@ -69,7 +77,7 @@ export function Promote() {
             label="Force promotion of this cluster"
             checked={force}
             onChange={member(typed, 'force').onChange}
-            help={FORCE[dr.role] ?? ifPromoted.reason}
+            help={forceText}
           />
         )}
         {lacksWitness && (
@@ -105,7 +113,7 @@ export function Promote() {
           >
             <Situation words={words} />
             {withoutWitness && <WitnessWarning />}
-            {force && <p>{FORCE[dr.role] ?? ifPromoted?.reason}</p>}
+            {force && <p>{forceText}</p>}
             <p>
               {here} then serves clients with everything it holds.
               {!dr.source && ' The other secondaries need new activation tokens.'}
@@ -117,11 +125,12 @@ export function Promote() {
   );
 }
 
-/** Why force is needed, by the role; other reasons come in the server's words. */
+/** What force overrides and what can be lost, by the role; other reasons come in the server's words. */
 const FORCE: Readonly<Record<string, string>> = {
   syncing:
-    'A sync is in progress. Until it completes, this cluster holds a partial sync: its data is inconsistent, and some writes are missing.',
-  replaced: 'Another cluster of this set was promoted. Use force only if that cluster is permanently lost.',
+    'Force overrides the wait for the sync in progress. Until it completes, this cluster holds a partial sync: its data is inconsistent, and some writes are missing.',
+  replaced:
+    'Another cluster of this set was promoted. Force overrides that promotion, and the writes that only that cluster has can be lost. Use force only if that cluster is permanently lost.',
 };
 
 function Situation({

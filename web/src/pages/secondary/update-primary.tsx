@@ -79,7 +79,11 @@ export function UpdatePrimary() {
             token: 'Secondary activation token',
             force: 'Join another replication set, which replaces all data of this cluster',
           }}
-          help={{ token: 'Generated on the new primary: Secondaries, Add.' }}
+          help={{
+            token: 'Generated on the new primary: Secondaries, Add.',
+            force:
+              'Overrides the check that the token belongs to this replication set. Every secret that only this cluster has is lost.',
+          }}
           more={['update_primary_addrs', 'ca_path', 'client_cert_pem', 'client_key_pem', 'force']}
         />
         <PublicKey

@@ -38,13 +38,13 @@ export async function writeSecret(
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     if (operation === 'patch' && error.status === 404)
-      throw new ServerError(404, ['There is no current version to add the keys to.']);
+      throw error.withAdvice('There is no current version to add the keys to. Create the secret first.');
     if (!error.message.includes(CAS_MISMATCH)) throw error;
     const cause =
       cas === 0
         ? 'A secret exists or existed at this path. Open it to write a new version.'
         : 'Another version was written meanwhile. Copy your text, then edit the new version.';
-    throw new ServerError(error.status, [cause, ...error.errors]);
+    throw error.withAdvice(cause);
   }
   savedStore.set(mount.path + path);
 }

@@ -35,7 +35,7 @@ export function plainRefusal(error: unknown): unknown {
   if (!(error instanceof ServerError)) return error;
   for (const [words, meaning] of MEANINGS) {
     const found = words.exec(error.message);
-    if (found !== null) return new ServerError(error.status, [meaning.replace('$1', found[1] ?? '')]);
+    if (found !== null) return error.withAdvice(meaning.replace('$1', found[1] ?? ''));
   }
   return error;
 }

@@ -10,6 +10,7 @@ import { clusterStore, refresh } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
 import { CheckboxField, TokenField } from '../../components/field.tsx';
 import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, Notice, PageHeader, Progress } from '../../components/page.tsx';
 import { fetched } from '../../fetched.tsx';
 import { type SealedWords, sealedWords } from './sealed-words.ts';
@@ -33,7 +34,9 @@ function Sealed() {
   const recover = mayRecover && recovers;
   return (
     <div className="narrow">
-      <PageHeader title={words.title}>{words.lead}</PageHeader>
+      <PageHeader title={words.title}>
+        {words.lead} <ManualLink runbook="a-server-is-sealed" />
+      </PageHeader>
       {words.waits && (
         <Notice tone="warning" title="Why this node is sealed">
           <p>{auto?.reason}</p>

@@ -1,10 +1,9 @@
 /** One command of the console with its result. */
 import './tools.css';
 import { useState } from 'react';
-import { errorLines } from '../../api/server-error.ts';
 import { Button } from '../../components/button.tsx';
 import { CopyButton, useShownOnce } from '../../components/copy.tsx';
-import { Warnings } from '../../components/page.tsx';
+import { ErrorNotice, Warnings } from '../../components/page.tsx';
 import type { Field, Output } from './output.ts';
 import type { Outcome } from './run.ts';
 
@@ -64,7 +63,7 @@ export function ConsoleEntry({
         )}
       </div>
       {entry.kind === 'help' && <ConsoleHelp />}
-      {entry.kind === 'failed' && <pre className="console-error">{errorLines(entry.error).join('\n')}</pre>}
+      {entry.kind === 'failed' && <ErrorNotice error={entry.error} title="The command failed" />}
       {entry.kind === 'done' && (
         <>
           <Warnings lines={entry.warnings} />

@@ -70,6 +70,10 @@ export default function CreateKey() {
             operation="update"
             fields={['backup', 'force']}
             required={['backup']}
+            help={{
+              force:
+                'Overrides the check that the name is unused, and replaces that key. Data that was encrypted with a version that the backup lacks can no longer be decrypted.',
+            }}
             submit="Restore key"
           />
         )}

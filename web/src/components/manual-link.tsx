@@ -1,0 +1,34 @@
+import { manualPath, runbookPath } from '@holdfast/api/manual';
+import type { ReactNode } from 'react';
+import type { Topic } from '../api/explanation.ts';
+import { otherClusters } from '../cluster/names.ts';
+import { useCluster } from '../cluster/use-cluster.ts';
+
+/**
+ * Opens a new tab, because leaving this one would end a session that lives in memory. While this server is silent, it leads
+ * to the manual of another cluster.
+ */
+export function ManualLink({
+  className,
+  children,
+  ...topic
+}: Topic & { readonly className?: string; readonly children?: ReactNode }) {
+  const { reachable, dr } = useCluster();
+  const peer = reachable
+    ? undefined
+    : otherClusters(dr).find(({ apiAddress }) => /^https?:\/\//.test(apiAddress));
+  const [path, label] =
+    'runbook' in topic
+      ? [runbookPath(topic.runbook), `Runbook: ${wordsOf(topic.runbook)}`]
+      : [manualPath(topic.page), `Manual: ${wordsOf(topic.page)}`];
+  const origin = peer?.apiAddress.replace(/\/+$/, '') ?? '';
+  return (
+    <a className={className} href={origin + path} target="_blank" rel="noreferrer noopener">
+      {children ?? label}
+    </a>
+  );
+}
+
+function wordsOf(anchor: string): string {
+  return anchor.replace(/-(?!call)/g, ' ').replace(' dr ', ' DR ');
+}

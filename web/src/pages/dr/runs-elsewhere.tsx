@@ -1,0 +1,42 @@
+/** A guided operation that is opened on the primary: on which cluster it runs, and the way there. */
+import type { Plan, Workflow } from '@holdfast/api/failover';
+import { otherClusters } from '../../cluster/names.ts';
+import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
+import { Notice } from '../../components/page.tsx';
+import { UiLink } from '../../components/ui-link.tsx';
+import { PURPOSES } from './purposes.ts';
+import { workflowTexts } from './workflows.ts';
+
+export function RunsElsewhere({ plan: { verb: workflow, summary } }: { readonly plan: Plan }) {
+  const { noun, text, runsOn } = PURPOSES[workflow];
+  const here = useThisCluster().label;
+  const hasSecondary = otherClusters(useCluster().dr).length > 0;
+  return (
+    <Notice title={`A ${noun} runs on the ${runsOn}.`}>
+      <p>{text}</p>
+      {runsOn === 'former primary' ? (
+        <p>{summary}</p>
+      ) : hasSecondary ? (
+        <SecondaryLinks workflow={workflow} />
+      ) : (
+        <p>
+          {here} knows the address of no DR secondary. Open this page on yours, or add one under Secondaries.
+        </p>
+      )}
+    </Notice>
+  );
+}
+
+export function SecondaryLinks({ workflow }: { readonly workflow: Workflow }) {
+  const { dr } = useCluster();
+  const here = useThisCluster().label;
+  return (
+    <div className="stack tight">
+      {otherClusters(dr).map(({ label, apiAddress }) => (
+        <UiLink key={label} address={apiAddress} page={`dr/${workflow}`}>
+          {workflowTexts(workflow, label, here).title}
+        </UiLink>
+      ))}
+    </div>
+  );
+}
