@@ -278,8 +278,8 @@ test('the examples of the manual are accepted', async (t) => {
   const { plan, write } = workspace(t);
   for (const name of ['secrets/witness-password', 'secrets/transit-token']) write(name, 'x');
   write('witness-ca.pem', (await certify('CN=witness')).pem);
-  const [seal = '', more = ''] = examplesIn('deploy-reference.md');
+  const [settings = '', seal = '', more = ''] = examplesIn('deploy-reference.md');
   const [second = ''] = examplesIn('kubernetes.md');
-  for (const given of [examplesIn('deploy.md').join(''), { seal, more }, { second }])
+  for (const given of [examplesIn('deploy.md').join(''), { more: settings }, { seal, more }, { second }])
     assert.deepEqual((await plan(given)).notes, []);
 });
