@@ -1,6 +1,8 @@
 /** The answers of sys/replication/dr/events, lag and topology. Times are RFC 3339; null is unknown. */
+
 import type { AutoFailoverStatus } from './auto-failover.ts';
 import type { Sighting } from './failover.ts';
+import type { NodeHealth } from './node-health.ts';
 
 export type Events = {
   readonly events: readonly {
@@ -35,6 +37,8 @@ export type TopologyCluster = Pick<Sighting, 'cluster_name' | 'api_address' | 't
   readonly primary: boolean;
   /** By their cluster addresses. Only a cluster itself knows the states of its nodes. */
   readonly nodes: readonly TopologyNode[];
+  /** Only with `health=true` and a valid token. Empty where the API addresses of the nodes are unknown. */
+  readonly health?: readonly NodeHealth[];
   /** Null where this cluster is at neither end of the link. */
   readonly connected: boolean | null;
   readonly lag_records: number | null;

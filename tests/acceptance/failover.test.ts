@@ -30,6 +30,9 @@ test('failover, follow and failback: one command each, and a report with the exa
     /a is alive and connected.* nothing\.\n\nThis was a dry run\. .* would be refused/s,
   );
   assert.match(await dr(a, 'serving'), /^a \(https:\S+\) serves now/);
+  const { clusters } = (await a.must('GET', 'sys/replication/dr/topology?health=true')).data;
+  assert.deepEqual([clusters[0].health[0].role, clusters[1].health[0].role], ['primary', 'secondary']);
+  assert.equal((await read(a, 'topology?health=true')).clusters[0].health, undefined);
 
   await b.node.stop();
   await put(a, 'late', 1);

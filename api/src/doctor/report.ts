@@ -102,3 +102,9 @@ export function authorityOf(address: string): string {
 export function hostOf(address: string): string {
   return authorityOf(address).replace(/:\d+$/, '');
 }
+
+/** The scheme and port of `apiAddress`, on the host of a cluster address. */
+export function onHostOf(clusterAddress: string, apiAddress: string): string {
+  const port = /:\d+$/.exec(authorityOf(apiAddress))?.[0] ?? '';
+  return `${apiAddress.startsWith('http:') ? 'http' : 'https'}://${hostOf(clusterAddress)}${port}`;
+}

@@ -8,10 +8,10 @@
  */
 import {
   authorityOf,
-  hostOf,
   type NodeAddresses,
   type NodeCheck,
   type NodeReport,
+  onHostOf,
   unknownCheck,
 } from './report.ts';
 
@@ -165,10 +165,4 @@ function targetsOf(reports: readonly NodeReport[]): readonly Target[] {
 function addressOf({ api_address, cluster_address }: NodeAddresses, report: NodeReport): string {
   const isShared = report.nodes.filter((node) => node.api_address === api_address).length > 1;
   return api_address === '' || isShared ? onHostOf(cluster_address, report.api_address) : api_address;
-}
-
-/** The scheme and port of `apiAddress`, on the host of a cluster address. */
-function onHostOf(clusterAddress: string, apiAddress: string): string {
-  const port = /:\d+$/.exec(authorityOf(apiAddress))?.[0] ?? '';
-  return `${apiAddress.startsWith('http:') ? 'http' : 'https'}://${hostOf(clusterAddress)}${port}`;
 }

@@ -39,6 +39,11 @@ export const sysReplicationDrTopology = declare({
   synopsis: 'Shows the clusters, nodes and links of the replication set.',
   description: `Queries the role of every known cluster. For each link to this cluster, adds the lag and the time when the
 Merkle roots last matched. The primary comes first.`,
-  fields: {},
+  fields: {
+    health: {
+      type: 'bool',
+      description: 'Adds to each cluster the "health" of its nodes. Ignored without a valid token.',
+    },
+  },
   operations: { read: { summary: 'Read the topology.', ...OPEN } },
 });

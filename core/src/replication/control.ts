@@ -3,6 +3,7 @@
 import type { DrStatus } from '@holdfast/api/dr-status';
 import type { Readiness, Sighting, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
+import type { NodeHealth } from '@holdfast/api/node-health';
 import type { SourceDetails, SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../base/bytes.ts';
 import type { Memory } from '../base/memory.ts';
@@ -91,6 +92,8 @@ export interface ReplicationControl {
   ownSighting(): Promise<Sighting | undefined>;
   peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
+  /** `address` must be that of a node of the replication set. */
+  nodeHealth(address: string): Promise<NodeHealth>;
   readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
   /** Members that sys/health adds. */
   health(): Readonly<Record<string, unknown>>;

@@ -150,6 +150,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     ownSighting: () => locator.ownSighting(),
     peerAddresses: () => locator.peerAddresses(),
     topology: () => locator.topology(),
+    nodeHealth: (address) => locator.nodes.health(address),
     workflows: operations.workflows,
     enablePrimary: (options) => enablingDr(performance.roles, 'primary', () => enablePrimary(dr, options)),
     demote: () => demote(dr),

@@ -34,6 +34,7 @@ const SealNotice = fetched(() =>
 const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
+const Deployment = fetched(() => import('./deployment.tsx'));
 const TaskSection = fetched(() => import('./task-section.tsx'));
 const UserOverview = fetched<UserOverviewProps>(() => import('./of-user.tsx'));
 const Granted = fetched(() => import('./granted.tsx'));
@@ -83,6 +84,7 @@ function ClusterOverview() {
   return (
     <>
       <PageHeader title={since === undefined ? 'Overview' : (outage ?? '')} />
+      {replicates && <Deployment />}
       {seal.auto !== undefined && <SealNotice />}
       {replicates && dr !== undefined && <Gaps dr={dr} />}
       {replicates && dr?.mode === 'primary' && <SafetyCard />}

@@ -2,15 +2,19 @@
 import './frame.css';
 import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
+import { HOME } from '../../cluster/screen.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { useOutageTitle } from '../../cluster/use-outage.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import { PageHeader, Tag } from '../../components/page.tsx';
+import { fetched } from '../../fetched.tsx';
 import { PrimaryOutage } from '../secondary/primary-outage.tsx';
 import { AreaNavigation, TypeSwitch } from './area-navigation.tsx';
 import { pageAt } from './area-pages.ts';
 import { Successor } from './successor.tsx';
 import type { ReplicationType } from './types.ts';
+
+const Deployment = fetched(() => import('../overview/deployment.tsx'));
 
 export function ReplicationFrame({
   type = 'dr',
@@ -42,6 +46,7 @@ export function ReplicationFrame({
       <div className="area">
         {!isInSidebar && <AreaNavigation type={type} page={page} />}
         <div className="area-page">
+          {isInSidebar && path === HOME[cluster.screen] && <Deployment />}
           {type === 'dr' && !quiet && (
             <>
               <PrimaryOutage />

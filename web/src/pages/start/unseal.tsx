@@ -18,6 +18,7 @@ import { type SealedWords, sealedWords } from './sealed-words.ts';
 /** How the keys are used: `migrate` approves a pending migration, and `recover` does without the key service. */
 type Purpose = { readonly migrate?: true; readonly recover?: true };
 
+const Deployment = fetched(() => import('../overview/deployment.tsx'));
 const PendingRestore = fetched<{ readonly restore: RestoreProgress }>(() => import('../restore/pending.tsx'));
 
 export default function Unseal() {
@@ -58,6 +59,7 @@ function Sealed() {
           purpose={{ ...(migrates && { migrate: true }), ...(recover && { recover }) }}
         />
       )}
+      <Deployment />
     </div>
   );
 }

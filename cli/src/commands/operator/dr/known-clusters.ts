@@ -6,6 +6,8 @@
 import { readFileSync } from 'node:fs';
 import type { Reported, ReportedStatus } from '@holdfast/api/dr-status';
 import type { Cluster, Sighting, WhoServes } from '@holdfast/api/failover';
+import type { KnownSite } from '@holdfast/api/summary/collect';
+import type { Site } from '@holdfast/api/summary/facts';
 import { utcOf } from '@holdfast/api/time';
 import {
   type StatusAnswer,
@@ -15,15 +17,14 @@ import {
   writersIn,
 } from '@holdfast/api/who-serves';
 import { cachePath, writeCache } from '../../../cache-folder.ts';
-import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError } from '../../../client/errors.ts';
-import { tlsFiles } from '../../../client/tls-files.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
 import { askDr } from './answers.ts';
+import { anonymousAt } from './other-nodes.ts';
 
 /** As long as the server waits for its peers, so that a failover waits for both at once. */
 const ANSWER_MS_MAX = 2000;
@@ -32,11 +33,21 @@ const ANSWER_MS_MAX = 2000;
 export function remember(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
   const named = clusters.filter(({ cluster_name, api_address }) => cluster_name !== '' && api_address !== '');
   if (named.length === 0) return;
-  const all = [...recall(call, client), ...named].map(
-    ({ cluster_name, cluster_id, api_address }) =>
-      [cluster_name, { cluster_name, cluster_id, api_address }] as const,
-  );
-  writeCache(call.host, fileOf(call, client), JSON.stringify([...new Map(all).values()]));
+  const all = new Map(recall(call, client).map((known) => [known.cluster_name, known]));
+  for (const cluster of named)
+    all.set(cluster.cluster_name, { ...all.get(cluster.cluster_name), ...clusterOf(cluster) });
+  writeCache(call.host, fileOf(call, client.addressText), JSON.stringify([...all.values()]));
+}
+
+/** Also under the address of each node, because the next command may ask another one. */
+export function rememberSites(call: BaseCall, client: Client, sites: readonly Site[]): void {
+  if (sites.some(({ cluster_id }) => cluster_id === '')) return;
+  const known = sites.map((site) => ({
+    ...clusterOf(site),
+    nodes: site.hasAllNodes ? site.nodes.map(({ api_address }) => api_address) : [],
+  }));
+  for (const address of new Set([client.addressText, ...known.flatMap(({ nodes }) => nodes)]))
+    writeCache(call.host, fileOf(call, address), JSON.stringify(known));
 }
 
 /** What the server finds, and what this machine finds where the server gets no answer. Throws when neither knows. */
@@ -88,13 +99,17 @@ export async function orSayWhoServes<T>(
     return await asked;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
-    if (isStatusClosed(error)) throw new Failure(2, `${what}: ${error.message}`);
-    const found = await (error.message.includes('Vault is sealed')
-      ? findWhoServes(call, client).catch(() => undefined)
-      : askKnown(call, client));
-    const hint = found === undefined || found.clusters.length === 0 ? '' : `\n\n${servingText(found)}`;
-    throw new Failure(2, `${what}: ${error.message}${hint}`);
+    throw new Failure(2, `${what}: ${error.message}${await whoServesHint(call, client, error)}`);
   }
+}
+
+/** What follows the message of `error`; '' when no other cluster is known. */
+export async function whoServesHint(call: BaseCall, client: Client, error: RequestError): Promise<string> {
+  if (isStatusClosed(error)) return '';
+  const found = await (error.message.includes('Vault is sealed')
+    ? findWhoServes(call, client).catch(() => undefined)
+    : askKnown(call, client));
+  return found === undefined || found.clusters.length === 0 ? '' : `\n\n${servingText(found)}`;
 }
 
 export function servingText({ summary, clusters }: WhoServes): string {
@@ -119,18 +134,10 @@ async function askKnown(call: BaseCall, client: Client): Promise<WhoServes | und
 }
 
 async function sight(client: Client, cluster: Cluster, setId = ''): Promise<Sighting> {
-  // Another site may have another authority. The answer only chooses among addresses that a trusted server named.
-  const tls = tlsFiles({ ...client.settings.transport.tls.names, serverName: '', skipVerify: true });
-  const transport = { ...client.settings.transport, tls, timeoutMs: ANSWER_MS_MAX, maxRetries: 0 };
+  // The answer only chooses among addresses that a trusted server named.
   if (!/^https?:\/\//i.test(cluster.api_address)) return sightingOf(cluster, undefined);
   try {
-    const other = client.forPreflight().with({
-      address: parseAddress(cluster.api_address),
-      token: '',
-      headers: [],
-      followRedirects: false,
-      transport,
-    });
+    const other = anonymousAt(client, cluster.api_address, ANSWER_MS_MAX);
     return sightingOf(cluster, await publicStatus(other, cluster), setId);
   } catch (error) {
     return sightingOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
@@ -150,15 +157,15 @@ async function publicStatus(client: Client, cluster: Cluster): Promise<StatusAns
   }
 }
 
-function recall(call: BaseCall, client: Client): readonly Cluster[] {
+export function recall(call: BaseCall, client: Client): readonly KnownSite[] {
   try {
-    const kept: readonly Cluster[] = JSON.parse(readFileSync(fileOf(call, client), 'utf8'));
+    const kept: readonly KnownSite[] = JSON.parse(readFileSync(fileOf(call, client.addressText), 'utf8'));
     return kept.filter(({ cluster_name }) => typeof cluster_name === 'string');
   } catch {
     return [];
   }
 }
 
-function fileOf({ host }: BaseCall, client: Client): string {
-  return cachePath(host, `${client.addressText}.json`);
+function fileOf({ host }: BaseCall, address: string): string {
+  return cachePath(host, `${address}.json`);
 }

@@ -1,4 +1,4 @@
-/** `operator dr status`: the state, the lag, and what may be done now. What may be done only the server knows. */
+/** `operator dr status`: the summary of the deployment, then the state of this cluster and what may be done now. */
 
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
@@ -7,9 +7,9 @@ import type { SourceStatus } from '@holdfast/api/warm-standby';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
-import { ApiError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
-import { command } from '../../../command.ts';
+import { type BaseCall, command } from '../../../command.ts';
+import { variable } from '../../../environment.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
@@ -18,72 +18,95 @@ import { wrap } from '../../../output/wrap.ts';
 import { commandsText } from './allowed-commands.ts';
 import { checksText } from './answers.ts';
 import { autoFailoverRows } from './auto-failover/print.ts';
-import { clusterOf, orSayWhoServes, remember } from './known-clusters.ts';
+import { clusterOf, remember, whoServesHint } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
+import { summarizeDeployment } from './status/deployment.ts';
+import { summaryText } from './status/print.ts';
+
+const FAILED = 'Error reading replication status';
+/** Longer than an election, and much shorter than the default of a minute. */
+const STATUS_MS_MAX = 10_000;
 
 export const drStatus = command({
   name: 'operator dr status',
-  synopsis: 'Shows the replication status and the allowed operations',
+  synopsis: 'Shows who serves, what is wrong, and the next step',
   help: `
 Usage: {program} operator dr status [options]
 
-  Shows the name and role of this cluster, the active primary, the replication
-  lag and possible data loss on promotion (RPO), and whether a primary is
-  protected by a secondary. Also lists which operations are allowed now, and
-  why the others are not. Only a hardened listener requires a token.
+  Start here in any incident. Checks the nodes of every site, and shows which
+  cluster serves, the worst problem, what is at risk, and the one next step
+  with its runbook section. It changes nothing. Ask any node, with the on-call
+  token, and ask again after each step:
 
       $ {program} operator dr status
+
+  With -detailed, or in a pipe, tables follow with the role of this cluster,
+  its replication lag (RPO), and the operations that are allowed now:
+
+      $ {program} operator dr status -detailed
+
+  The exit code is 0 if the node gave its status, whatever the health, and 2
+  otherwise. Scripts find the health in data.summary of -format=json.
 `,
-  output: ['format'],
+  output: ['format', 'detailed'],
   async run(call) {
     exactly(0, call.args);
+    const { terminal, program } = call;
     const client = await call.connect();
-    const secret = await orSayWhoServes(
-      call,
-      client,
-      'Error reading replication status',
-      status(client, call.program),
-    );
-    if (secret?.data === undefined)
-      throw new Failure(2, 'Error reading replication status: data from server response is empty');
+    const showsTables = terminal.detailed || !call.host.stdout.isTerminal;
+    const secret = await readStatus(call, client, showsTables);
+    if (secret?.data === undefined) throw new Failure(2, `${FAILED}: data from server response is empty`);
     const data = drStatusIn(secret);
     remember(call, client, clustersIn(data));
-    if (call.terminal.format !== 'table') return printSecret(call.terminal, secret);
-    if (data.source !== undefined) {
-      call.terminal.output(warmStandbyText(data, data.source));
-      return 0;
-    }
-    const disabled = data.mode === 'disabled';
-    const rows = disabled ? [...summary(data), ...(await leftBehind(client))] : summary(data);
-    call.terminal.output(
-      table([['Key', 'Value'], ...rows, ...safetyRows(data), ...autoFailoverRows(data.auto_failover)]),
-    );
-    const secondaries = data.secondaries ?? [];
-    if (secondaries.length > 0)
-      call.terminal.output(`\n${table([SECONDARY_HEADER, ...secondaries.map(secondaryRow)])}`);
-    const checks = failingChecks(data);
-    if (checks.length > 0) call.terminal.output(`\n${table([CHECK_HEADER, ...checks.map(checkRow)])}`);
-    const commands = await commandsText(client, data);
-    if (commands !== '') call.terminal.output(`\n${commands}`);
-    if (data.fenced && !rejoinsByItself(data))
-      call.terminal.output(`\n${rejoinSteps(call.program, client.settings.transport.tls.names)}`);
+    const [found, tables] = await Promise.all([
+      summarizeDeployment(call, client, data),
+      terminal.format === 'table' && showsTables && tablesText(client, data, program),
+    ]);
+    if (terminal.format !== 'table')
+      return printSecret(terminal, { ...secret, data: new Map(secret.data).set('summary', found) });
+    terminal.output(summaryText(found, program, terminal.detailed));
+    terminal.output(`\n${tables || 'Add -detailed for the lag, the checks and the allowed operations.'}`);
     return 0;
   },
 });
 
-/** A sealed server cannot read what it knows of replication. */
-async function status(client: Client, program: string): Promise<Secret | undefined> {
+/** The failure of a sealed, dead or hanging node ends with what the other nodes say. */
+async function readStatus(call: BaseCall, client: Client, showsTables: boolean): Promise<Secret | undefined> {
+  const { transport } = client.settings;
+  const timeoutMs = variable(call.host.env, 'CLIENT_TIMEOUT') ? transport.timeoutMs : STATUS_MS_MAX;
   try {
-    return await client.read(DR_STATUS);
+    return await client.with({ transport: { ...transport, timeoutMs } }).read(DR_STATUS);
   } catch (error) {
-    if (!(error instanceof ApiError) || !error.message.includes('Vault is sealed')) throw error;
-    throw new RequestError(
-      `${error.message}\n\nThe replication state is encrypted: unseal this server first with "${program} operator unseal".\nA DR secondary uses the unseal keys of its primary. With an auto seal, "${program} status" shows why it is sealed. You can also check the status on the other cluster.`,
-    );
+    if (!(error instanceof RequestError)) throw error;
+    // The node is up, and such an error has its own remedy.
+    if (/x509: |HTTP response to HTTPS/.test(error.message))
+      throw new Failure(2, `${FAILED}: ${error.message}`);
+    const [found, hint] = await Promise.all([
+      summarizeDeployment(call, client, error),
+      showsTables ? whoServesHint(call, client, error) : '',
+    ]);
+    const text = summaryText(found, call.program, call.terminal.detailed);
+    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}\n\n${text}`);
   }
+}
+
+async function tablesText(client: Client, data: ReportedStatus, program: string): Promise<string> {
+  if (data.source !== undefined) return warmStandbyText(data, data.source);
+  const rows = [...clusterRows(data), ...(data.mode === 'disabled' ? await leftBehind(client) : [])];
+  const secondaries = data.secondaries ?? [];
+  const checks = failingChecks(data);
+  return [
+    table([['Key', 'Value'], ...rows, ...safetyRows(data), ...autoFailoverRows(data.auto_failover)]),
+    secondaries.length > 0 && table([SECONDARY_HEADER, ...secondaries.map(secondaryRow)]),
+    checks.length > 0 && table([CHECK_HEADER, ...checks.map(checkRow)]),
+    await commandsText(client, data),
+    data.fenced && !rejoinsByItself(data) && rejoinSteps(program, client.settings.transport.tls.names),
+  ]
+    .filter(Boolean)
+    .join('\n\n');
 }
 
 /** Stranded sets outlive replication. Only a token with sudo may ask for them, and the status needs none. */
@@ -124,7 +147,7 @@ function warmStandbyText(data: ReportedStatus, source: Reported<SourceStatus>): 
     .join('\n\n');
 }
 
-function summary(data: ReportedStatus): Rows {
+function clusterRows(data: ReportedStatus): Rows {
   const mode = textOf(data.mode);
   if (mode === 'disabled') return [['Mode', mode]];
   return [

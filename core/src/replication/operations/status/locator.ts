@@ -15,6 +15,7 @@ import type { OperationsDeps } from '../deps.ts';
 import { type PeerRegistry, storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, selfOf } from '../facts/peers.ts';
 import { isSealed, type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
+import { NodeProbe } from './node-probe.ts';
 import type { StatusReader } from './reader.ts';
 import { topologyOf } from './topology.ts';
 
@@ -32,6 +33,7 @@ const RESPONSE_MS_MAX = 2000;
 const CACHED_MS = 1000;
 
 export class PrimaryLocator {
+  readonly nodes: NodeProbe;
   readonly #dr: Source;
   readonly #outside: OperationsDeps['outside'];
   readonly #peers: PeerRegistry;
@@ -39,6 +41,7 @@ export class PrimaryLocator {
   #round: Round | undefined;
 
   constructor(dr: Source, outside: OperationsDeps['outside'], peers: PeerRegistry, status: StatusReader) {
+    this.nodes = new NodeProbe(dr.deps.env, outside);
     this.#outside = outside;
     this.#dr = dr;
     this.#peers = peers;

@@ -15,7 +15,6 @@ import {
   type Visit,
   type Visitor,
 } from '@holdfast/api/doctor/survey';
-import { isLoopback } from '@holdfast/server/config/address';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
@@ -23,6 +22,7 @@ import type { BaseCall } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
 import { plain } from '../answers.ts';
 import { findWhoServes } from '../known-clusters.ts';
+import { mayCarryToken } from '../other-nodes.ts';
 
 type Options = Omit<SurveyOptions, 'token'>;
 
@@ -60,16 +60,7 @@ export async function checkDeployment(
 }
 
 function visitorOf(client: Client, options: Options): Visitor {
-  const { transport, address: own } = client.settings;
-  const isLocal = ({ hostname }: URL) => isLoopback(hostname.replace(/^\[|\]$/g, ''));
-  const isSafe = (address: string) => {
-    const url = URL.parse(address);
-    if (url === null || !/^https?:$/.test(url.protocol)) return false;
-    if (options.addresses.includes(address) || url.origin === own.url.origin) return true;
-    return url.protocol === 'https:'
-      ? !transport.tls.names.skipVerify
-      : own.url.protocol === 'http:' && isLocal(own.url) && isLocal(url);
-  };
+  const { transport } = client.settings;
   const at = (address: string, token: string, timeoutMs: number) =>
     client.with({
       address: parseAddress(address),
@@ -79,7 +70,7 @@ function visitorOf(client: Client, options: Options): Visitor {
     });
   return {
     async health(address) {
-      if (!isSafe(address)) return { problem: UNVERIFIED };
+      if (!mayCarryToken(client, address, options.addresses)) return { problem: UNVERIFIED };
       try {
         return fieldsOf((await at(address, '', HEALTH_MS_MAX).request('GET', 'sys/health')).body);
       } catch (error) {

@@ -37,7 +37,7 @@ export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
 });
 
 /** The Raft configuration also has the nodes that send no heartbeat. */
-async function nodesOf({ ha, raft }: Core): Promise<readonly NodeAddresses[]> {
+export async function nodesOf({ ha, raft }: Core): Promise<readonly NodeAddresses[]> {
   const [members, servers] = await Promise.all([ha.members(), raft?.servers()]);
   const newestLast = members.toSorted((one, other) => other.lastEchoAgoMs - one.lastEchoAgoMs);
   const known = new Map(newestLast.map((node) => [dialAddress(node.clusterAddress) ?? '', node.apiAddress]));

@@ -1,18 +1,46 @@
 import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replication-history';
-import type { TopologyNode } from '@holdfast/api/history';
+import type { TopologyCluster, TopologyNode } from '@holdfast/api/history';
+import { apiAddressesOf } from '@holdfast/api/node-health';
+import { hasValidToken } from '../../../kernel/authorization/status-reader.ts';
 import { type Core, type SystemHandler, systemRoute } from '../../../kernel/core.ts';
+import { nodesOf } from '../doctor/node.ts';
 import { checkListener } from '../status.ts';
 
 const read: SystemHandler<typeof sysReplicationDrTopology> = async (context) => {
   await checkListener(context);
-  const [clusters, nodes] = await Promise.all([context.core.replication.topology(), ownNodes(context.core)]);
+  const { core, request, fields } = context;
+  const probes = fields.health === true && (await hasValidToken(core, request));
+  const [known, nodes] = await Promise.all([core.replication.topology(), ownNodes(core)]);
+  const clusters = known.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster));
   return {
     data: {
-      clusters: clusters.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster)),
-      ...(await context.core.replication.autoFailover.fields()),
+      clusters: probes ? await Promise.all(clusters.map((cluster) => withHealth(core, cluster))) : clusters,
+      ...(await core.replication.autoFailover.fields()),
     },
   };
 };
+
+async function withHealth(core: Core, cluster: TopologyCluster): Promise<TopologyCluster> {
+  const addresses = cluster.this_cluster
+    ? await ownApiAddresses(core, cluster.api_address)
+    : apiAddressesOf(
+        cluster.api_address,
+        cluster.nodes.map(({ address }) => address),
+      );
+  return { ...cluster, health: await Promise.all(addresses.map(core.replication.nodeHealth)) };
+}
+
+/** A node without a heartbeat has no known API address, and one that nodes share is that of a load balancer. */
+async function ownApiAddresses(core: Core, active: string): Promise<readonly string[]> {
+  const nodes = await nodesOf(core);
+  const known = new Set(nodes.map(({ api_address }) => api_address).filter(Boolean));
+  return known.size === nodes.length
+    ? [...known]
+    : apiAddressesOf(
+        active,
+        nodes.map(({ cluster_address }) => cluster_address),
+      );
+}
 
 export async function ownNodes({ ha }: Core): Promise<readonly TopologyNode[]> {
   return (await ha.members()).map(({ clusterAddress, apiAddress, active, sealed }) => ({

@@ -1,0 +1,265 @@
+/**
+ * Collects the facts for a summary. The requests of one round run in parallel, and a failed one only leaves a gap.
+ *
+ * Invariant: as in the doctor's survey, the token leaves the node that was asked only if every cluster accepts it, for an address
+ * that a replication link has confirmed, and after that address has shown the expected cluster ID. `Network.at` verifies TLS.
+ */
+import type { BackupStatus } from '../backup.ts';
+import type { Reported, ReportedStatus } from '../dr-status.ts';
+import type { Cluster, Readiness, Sighting, WhoServes } from '../failover.ts';
+import type { Topology, TopologyCluster } from '../history.ts';
+import { apiAddressesOf, isUp, type NodeHealth } from '../node-health.ts';
+import { ON_CALL } from '../operator-policies.ts';
+import { sightingOf } from '../who-serves.ts';
+import {
+  addressOf,
+  checksOf,
+  type Facts,
+  hasStrandedWrites,
+  type LostWork,
+  type PrimaryFacts,
+  type Site,
+  servingSite,
+} from './facts.ts';
+
+/** The `data` of a GET below /v1/. Undefined after a refusal, or without a timely response. */
+export type Read = <T>(
+  path: string,
+  query?: Readonly<Record<string, string>>,
+) => Promise<Reported<T> | undefined>;
+
+export type Network = {
+  readonly hasBatchToken: boolean;
+  health(address: string): Promise<NodeHealth>;
+  at(address: string, withToken: boolean): Read;
+};
+
+export type KnownSite = Cluster & { readonly nodes?: readonly string[] };
+
+export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
+  readonly asked: Promise<NodeHealth>;
+  readonly status: ReportedStatus | undefined;
+  /** From the node that was asked. */
+  readonly read: Read;
+  /** From earlier runs, for when that node names no cluster. */
+  readonly known?: readonly KnownSite[];
+  /** What a browser has found itself. */
+  readonly sightings?: readonly Sighting[] | undefined;
+  readonly network?: Network;
+};
+
+type Lead = KnownSite & Reported<Sighting>;
+type Token = { type: string; orphan: boolean; policies: readonly string[]; expire_time: string | null };
+
+const DR = 'sys/replication/dr';
+const LOOKUP = 'auth/token/lookup-self';
+const SETS_MAX = 10;
+const STATE_OF_ROLE = {
+  primary: 'serving',
+  secondary: 'standby',
+  fenced: 'replaced',
+  'out-of-service': 'out-of-service',
+  disabled: 'left',
+} as const;
+
+export async function collectFacts(sources: Sources): Promise<Facts> {
+  const { now, isDenied, status, read, network } = sources;
+  const logsIn = status?.mode === 'disabled' || status?.role === 'primary';
+  const [asked, who, topology, token, verdict] = await Promise.all([
+    sources.asked,
+    read<WhoServes>(`${DR}/serving`),
+    status && readTopology(read),
+    logsIn ? read<Token>(LOOKUP) : undefined,
+    // Without replication the status is Vault's, and has no checks.
+    status?.mode === 'disabled' ? read<Readiness>(`${DR}/verdict`) : undefined,
+  ]);
+  const isPortable = network?.hasBatchToken === true && (!logsIn || token?.orphan === true);
+  const readerOf = (site: Site) =>
+    site.isAsked ? read : network?.at(addressOf(site), isPortable && isConfirmed(site, status));
+
+  const visit = async (lead: Lead): Promise<Site> => {
+    const listed = topology?.find(
+      (one) => one.api_address === lead.api_address && one.cluster_name === lead.cluster_name,
+    );
+    const site = await siteOf(lead, listed, asked, sources);
+    if (site.isAsked) return withStatus(site, verdict ? { ...status, verdict } : status);
+    const reader = site.nodes.some(isUp) && site.state !== 'left' && !status?.source && readerOf(site);
+    if (!reader) return site;
+    const [theirs, clusters] = await Promise.all([
+      reader<ReportedStatus>(`${DR}/status`),
+      readTopology(reader),
+    ]);
+    // Only a cluster itself lists the nodes that have been down for long.
+    const nodes = healthIn(clusters?.find(({ this_cluster }) => this_cluster));
+    const isLonger = nodes.length > site.nodes.length;
+    return withStatus(isLonger ? { ...site, nodes, hasAllNodes: true } : site, theirs);
+  };
+  const sites = await Promise.all(leadsOf(who, asked, sources).map(visit));
+  const primary = servingSite(sites);
+  const reader = primary?.status && readerOf(primary);
+  return {
+    now,
+    asked,
+    isDenied,
+    readsOtherSites: network !== undefined,
+    sites,
+    ...(primary && reader && (await primaryFacts(primary, reader, token))),
+  };
+}
+
+/** These are not audited, and only a hardened listener asks for a token. */
+export function isStatusPath(path: string): boolean {
+  return ['status', 'serving', 'topology', 'verdict'].some((name) => path === `${DR}/${name}`);
+}
+
+/** What is left to do about the stranded writes. The status also counts those that were put back. */
+export async function readLostWork(read: Read): Promise<LostWork | undefined> {
+  type Revived = { complete: boolean; credentials: { needs_id: boolean; changed_since: boolean }[] };
+  type Sets = {
+    sets: { id: string; cause: string; kept_by: string }[];
+    unreachable: unknown[];
+    awaits_former_primary: boolean;
+  };
+  const [revived, listed] = await Promise.all([read<Revived>(`${DR}/revived`), read<Sets>(`${DR}/put-back`)]);
+  if (revived?.credentials === undefined || listed?.sets === undefined) return undefined;
+  const compared = listed.sets.slice(0, SETS_MAX).map(async ({ id = '', cause, kept_by: keeper = '' }) => {
+    const { writes } = (await read<{ writes: { state: string }[] }>(`${DR}/put-back/${id}`)) ?? {};
+    if (writes === undefined) return [];
+    const open = writes.filter(({ state }) => state !== 'same' && state !== 'done');
+    const ready = open.filter(({ state }) => state === 'ready').length;
+    return [{ id, keeper, isOfRestore: cause === 'restore', ready, undecided: open.length - ready }];
+  });
+  const sets = (await Promise.all(compared)).flat();
+  const undecided = revived.credentials.filter((one) => one.needs_id ?? one.changed_since).length;
+  const lacksSets =
+    listed.unreachable?.length || listed.awaits_former_primary || sets.length < listed.sets.length;
+  return {
+    revocable: revived.credentials.length - undecided,
+    undecided,
+    isComplete: revived.complete === true && sets.length > 0 && !lacksSets,
+    sets,
+  };
+}
+
+async function readTopology(read: Read) {
+  return (await read<Topology>(`${DR}/topology`, { health: 'true' }))?.clusters;
+}
+
+function healthIn(cluster: Reported<TopologyCluster> | undefined): readonly NodeHealth[] {
+  return (cluster?.health ?? []).map((node) => ({ api_address: '', state: 'down', ...node }));
+}
+
+function leadsOf(who: Reported<WhoServes> | undefined, asked: NodeHealth, sources: Sources): readonly Lead[] {
+  const { status, known = [] } = sources;
+  const blank = { cluster_name: '', cluster_id: '', api_address: asked.api_address };
+  const self = { cluster_name: status?.cluster_name ?? '', this_cluster: true };
+  const named: readonly Reported<Sighting>[] | undefined = who?.clusters?.length
+    ? who.clusters
+    : status && [self, ...(status.peers ?? [])];
+  if (named !== undefined)
+    return named.map((seen) => ({
+      ...blank,
+      ...seen,
+      nodes: known.find(({ cluster_id }) => cluster_id === seen.cluster_id)?.nodes ?? [],
+    }));
+  const leads = known.map((site) => ({
+    ...site,
+    this_cluster:
+      site.cluster_id === asked.cluster_id ||
+      [site.api_address, ...(site.nodes ?? [])].includes(asked.api_address),
+  }));
+  const isNew = asked.state !== 'down' && !leads.some(({ this_cluster }) => this_cluster);
+  return isNew ? [{ ...blank, ...self }] : leads;
+}
+
+async function siteOf(
+  lead: Lead,
+  listed: Reported<TopologyCluster> | undefined,
+  asked: NodeHealth,
+  { network, sightings, status }: Sources,
+): Promise<Site> {
+  const { cluster_name, cluster_id, api_address, this_cluster: isAsked = false } = lead;
+  const probed = healthIn(listed);
+  const derived =
+    listed?.nodes &&
+    apiAddressesOf(
+      api_address,
+      listed.nodes.map(({ address = '' }) => address),
+    );
+  const all = probed.length > 0 ? probed.map((node) => node.api_address) : (derived ?? lead.nodes ?? []);
+  // The operator often reaches a site that the other site does not, and the reverse.
+  const look = async (address: string) => {
+    const seen = probed.find((node) => node.api_address === address);
+    if (seen !== undefined && seen.state !== 'down') return seen;
+    return address === asked.api_address || (isAsked && all.length === 1)
+      ? asked
+      : ((await network?.health(address)) ?? seen);
+  };
+  const isSource = !isAsked && status?.source !== undefined;
+  const addresses = isSource ? [] : all.length > 0 ? all : [isAsked ? asked.api_address : api_address];
+  // A load balancer or a rebuilt site answers for another cluster.
+  const nodes = (await Promise.all(addresses.map(look)))
+    .filter((node) => node !== undefined)
+    .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
+  const hasAllNodes = all.length > 0 && nodes.length === all.length;
+  const speaker = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
+  const isSeenServing = sightings?.some((seen) => seen.cluster_id === cluster_id && seen.serves);
+  const hearsay = isSeenServing ? 'serving' : (listed?.state ?? lead.state ?? 'unreachable');
+  return {
+    cluster_name,
+    cluster_id,
+    api_address,
+    isAsked,
+    state: stateOf(nodes, speaker, hearsay, isAsked),
+    epoch: speaker?.epoch ?? lead.epoch ?? 0,
+    nodes,
+    hasAllNodes,
+  };
+}
+
+function stateOf(
+  nodes: readonly NodeHealth[],
+  speaker: NodeHealth | undefined,
+  hearsay: Site['state'],
+  isAsked: boolean,
+): Site['state'] {
+  if (hearsay === 'left') return hearsay;
+  if (speaker?.role) return isAsked && speaker.role === 'disabled' ? 'serving' : STATE_OF_ROLE[speaker.role];
+  if (nodes.every(({ state }) => state === 'down')) return hearsay;
+  return nodes.some(({ state }) => state === 'sealed') ? 'sealed' : 'unreachable';
+}
+
+function withStatus(site: Site, status: ReportedStatus | undefined): Site {
+  if (status === undefined) return site;
+  const { state, epoch } = sightingOf(site, { data: status });
+  // The address leads to another cluster.
+  if (state === 'unreachable') return site;
+  return { ...site, status, state: site.isAsked && state === 'left' ? 'serving' : state, epoch: epoch ?? 0 };
+}
+
+/** A revoked secondary and a replaced primary may no longer be trusted with a token. */
+function isConfirmed(site: Site, status: ReportedStatus | undefined): boolean {
+  const address = addressOf(site);
+  const enrolled = status?.secondaries?.filter(({ node_id = '' }) =>
+    status.known_secondaries?.includes(node_id),
+  );
+  const links = site.state === 'serving' ? status?.primaries : site.state === 'standby' ? enrolled : [];
+  return (
+    (links ?? []).some(({ api_address }) => api_address === address) &&
+    site.nodes.some((node) => node.api_address === address && node.cluster_id === site.cluster_id)
+  );
+}
+
+async function primaryFacts(site: Site, read: Read, own: Reported<Token> | undefined): Promise<PrimaryFacts> {
+  const ofBackups = checksOf(site).filter(({ name }) => name === 'backup');
+  // The backup status reads each destination, so it is asked only for what the checks do not say.
+  const backupsPass = ofBackups.length > 0 && ofBackups.every(({ state }) => state === 'go');
+  const [token, backups, lost] = await Promise.all([
+    site.isAsked ? own : read<Token>(LOOKUP),
+    backupsPass ? undefined : read<BackupStatus>(`${DR}/backup/status`),
+    hasStrandedWrites(site) ? readLostWork(read) : undefined,
+  ]);
+  const expires =
+    token?.policies?.includes(ON_CALL) && token.orphan && token.type === 'batch' && token.expire_time;
+  return { backups: backups?.backups, lost, tokenExpires: expires ? Date.parse(expires) : undefined };
+}

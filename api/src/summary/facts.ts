@@ -1,0 +1,78 @@
+/** What `collect.ts` finds out about a deployment, and `summarize.ts` decides on. */
+import type { BackupRow } from '../backup.ts';
+import type { Reported, ReportedStatus } from '../dr-status.ts';
+import type { Cluster, Sighting } from '../failover.ts';
+import type { NodeHealth } from '../node-health.ts';
+
+export type Site = Cluster & {
+  /** The node that was asked belongs to it. */
+  readonly isAsked: boolean;
+  readonly state: Sighting['state'];
+  readonly epoch: number;
+  readonly nodes: readonly NodeHealth[];
+  /** False if `nodes` may lack some. */
+  readonly hasAllNodes: boolean;
+  readonly status?: ReportedStatus | undefined;
+};
+
+export type StrandedWork = {
+  readonly id: string;
+  /** The secondary that keeps the set; '' for the primary. */
+  readonly keeper: string;
+  readonly isOfRestore: boolean;
+  readonly ready: number;
+  /** Writes that `put-back -all` skips. */
+  readonly undecided: number;
+};
+
+export type LostWork = {
+  /** Credentials that `revived -revoke` revokes, and those that it skips. */
+  readonly revocable: number;
+  readonly undecided: number;
+  readonly isComplete: boolean;
+  readonly sets: readonly StrandedWork[];
+};
+
+/** An absent field could not be read, or was not needed. */
+export type PrimaryFacts = {
+  readonly backups?: readonly Reported<BackupRow>[] | undefined;
+  readonly lost?: LostWork | undefined;
+  /** Of the caller's token if that is the on-call token, ms since 1970. */
+  readonly tokenExpires?: number | undefined;
+};
+
+export type Facts = PrimaryFacts & {
+  readonly now: number;
+  /** The address that the operator gave. It may be that of a load balancer. */
+  readonly asked: NodeHealth;
+  /** It shows its status only to a valid token, and got none. */
+  readonly isDenied: boolean;
+  /** False in a browser, which may not send requests to another site. */
+  readonly readsOtherSites: boolean;
+  readonly sites: readonly Site[];
+};
+
+/** If several serve, the one that was promoted last. */
+export function servingSite(sites: readonly Site[]): Site | undefined {
+  return sites
+    .filter(({ state }) => state === 'serving')
+    .toSorted((one, other) => other.epoch - one.epoch)[0];
+}
+
+export function nameOf({ cluster_name, api_address }: Cluster): string {
+  return cluster_name || api_address;
+}
+
+/** A node of the site that takes commands now. */
+export function addressOf({ nodes, api_address }: Site): string {
+  const inState = (wanted: NodeHealth['state']) => nodes.find(({ state }) => state === wanted);
+  return (inState('active') ?? inState('standby'))?.api_address ?? api_address;
+}
+
+export function checksOf({ status }: Site) {
+  return status?.verdict?.checks ?? status?.checks ?? [];
+}
+
+export function hasStrandedWrites({ status }: Site): boolean {
+  return status?.lost_writes?.state === 'stranded';
+}

@@ -1,0 +1,261 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReportedStatus } from '../dr-status.ts';
+import type { CheckName, CheckState } from '../failover.ts';
+import { type NodeHealth, nodeHealthOf } from '../node-health.ts';
+import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
+import { commandAt } from './problem.ts';
+import { summarize } from './summarize.ts';
+
+type Node = Partial<NodeHealth>;
+
+const DOWN: Node = { state: 'down' };
+const SEALED: Node = { state: 'sealed' };
+
+function site(name: string, state: Site['state'], status?: ReportedStatus, ...nodes: Node[]): Site {
+  return {
+    cluster_name: name,
+    cluster_id: name,
+    api_address: `https://${name}1`,
+    isAsked: false,
+    state,
+    epoch: state === 'serving' && name === 'a' ? 2 : 1,
+    hasAllNodes: true,
+    nodes: [0, 1, 2].map((at) => ({
+      api_address: `https://${name}${at + 1}`,
+      state: at === 0 ? 'active' : 'standby',
+      raft: true,
+      ...nodes[at],
+    })),
+    status: status && { verdict: { checks: [] }, ...status },
+  };
+}
+
+const PROTECTED: ReportedStatus = {
+  protection: { protected: true, known: 1, connected: 1 },
+  secondaries: [{ cluster_name: 'b', connection_status: 'connected' }],
+};
+const ALONE: ReportedStatus = { protection: { known: 1, connected: 0 }, secondaries: [] };
+const PROMOTED: ReportedStatus = {
+  ...ALONE,
+  protection: { known: 0, connected: 0 },
+  lost_writes: { state: 'unknown' },
+};
+const check = (name: CheckName, state: CheckState = 'warn', subject = ''): ReportedStatus => ({
+  verdict: { checks: [{ name, state, subject, reason: 'Why.', remedy: 'Remedy.' }] },
+});
+const CUT = check('link');
+const ARMED: ReportedStatus = { ...CUT, auto_failover: { mode: 'on', armed: true, delay: 30 } };
+
+const a = (status: ReportedStatus = {}, ...nodes: Node[]) =>
+  site('a', 'serving', { ...PROTECTED, ...status }, ...nodes);
+const b = (status: ReportedStatus = {}, ...nodes: Node[]) =>
+  site('b', 'standby', { serving: { cluster_id: 'a' }, ...status }, ...nodes);
+const dead = (name: string) => site(name, 'unreachable', undefined, DOWN, DOWN, DOWN);
+const of = (...sites: Site[]): Facts => ({
+  now: 0,
+  asked: { api_address: 'https://asked', state: 'standby' },
+  isDenied: false,
+  readsOtherSites: true,
+  backups: [{}],
+  sites,
+});
+const STRANDED = of(a({ lost_writes: { state: 'stranded' } }), b());
+const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Facts => ({
+  ...STRANDED,
+  lost: {
+    revocable: 0,
+    undecided: 0,
+    isComplete: true,
+    ...work,
+    sets: [{ id: 's', keeper: 'b', isOfRestore: false, ready: 0, undecided: 0, ...set }],
+  },
+});
+const UNREAD = of(site('a', 'serving'), site('b', 'standby'));
+const NO_ANSWER = { asked: nodeHealthOf('https://asked') };
+
+/** The facts, the health followed by the kind of each problem, and the command or else the text of the next step. */
+const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
+  healthy: [of(a(), b()), 'ok'],
+  'no drill yet': [of(a(), b(check('drill'))), 'ok'],
+  'a revoked secondary that still runs': [of(a(), b(), { ...site('c', 'standby'), epoch: 2 }), 'ok'],
+  'a retired cluster': [of(a(), b(), dead('c')), 'ok'],
+  'primary down': [
+    of(dead('a'), b(CUT)),
+    'critical primary-down',
+    /^operator dr failover -address=https:..b1$/,
+  ],
+  'primary down, two secondaries': [
+    of(dead('a'), b({ last_wal: 1 }), site('c', 'standby', { last_wal: 2 })),
+    'critical primary-down',
+    /failover \S+c1$/,
+  ],
+  'primary and witness down': [
+    of(dead('a'), b({ auto_failover: { mode: 'on', witness: { state: 'unreachable' } } })),
+    'critical primary-down',
+    /failover \S+ -without-witness$/,
+  ],
+  'primary down, secondary incomplete': [
+    of(dead('a'), b(check('lag', 'stop'))),
+    'critical primary-down',
+    /^Start a/,
+  ],
+  'primary down, secondary unread': [
+    of(dead('a'), site('b', 'standby')),
+    'critical primary-down',
+    /dr status \S+b1/,
+  ],
+  'primary hidden, link up': [
+    of(dead('a'), b({ connection_state: 'ready', serving: { silent: false } })),
+    'critical primary-down',
+    /^Do not fail over/,
+  ],
+  'primary left the replication set': [
+    of(site('a', 'left'), b(CUT)),
+    'critical primary-down',
+    /dr status \S+a1/,
+  ],
+  'primary out of service': [
+    of(site('a', 'out-of-service', {}), dead('b')),
+    'critical primary-down',
+    /^Start the DR secondary or the witness/,
+  ],
+  'both sites down': [of(dead('a'), dead('b')), 'critical primary-down', /start the servers/],
+  'link cut, from the secondary': [of(site('a', 'serving'), b(CUT)), 'warning link-down', /doctor \S+b1/],
+  'link cut, from the primary': [of(a(ALONE), site('b', 'standby')), 'warning link-down', /doctor \S+b1/],
+  'automatic failover pending': [of(dead('a'), b(ARMED)), 'critical failover-pending', /dr status/],
+  'automatic failover overdue': [
+    of(dead('a'), b({ ...ARMED, seconds_since_contact: 90 })),
+    'critical failover-pending',
+    /doctor/,
+  ],
+  'automatic failover happened': [
+    of(a({ ...PROMOTED, auto_failover: { last_failover: { epoch: 2 } } }), dead('b')),
+    'warning old-primary-away',
+    /rejoins by itself/,
+  ],
+  'automatic failover paused': [
+    of(a({ ...check('auto-failover'), auto_failover: { mode: 'on', paused: true } }), b()),
+    'warning not-armed',
+    /resume \S+a1/,
+  ],
+  'old primary fenced': [of(a(PROMOTED), site('b', 'replaced')), 'warning fenced', /follow \S+b1/],
+  'old primary rejoining': [
+    of(a(PROMOTED), site('b', 'replaced', { auto_failover: { rejoin: { state: 'running' } } })),
+    'warning fenced',
+    /dr status/,
+  ],
+  'secondary of the old primary': [
+    of(a(ALONE), b({ ...CUT, serving: { cluster_id: 'c' } })),
+    'warning fenced',
+    /follow \S+b1/,
+  ],
+  'two primaries': [of(site('b', 'serving'), a(PROMOTED)), 'critical two-primaries', /away from b/],
+  'revived credentials': [
+    lost({ revocable: 1 }, { ready: 1 }),
+    'critical revived lost-writes',
+    /revived \S+a1 -revoke$/,
+  ],
+  'lost writes': [lost({}, { ready: 1 }), 'warning lost-writes', /put-back \S+a1 -id=s -all$/],
+  'only conflicts left': [lost({}, { undecided: 1 }), 'warning lost-writes', /-id=s$/],
+  'all put back': [lost({}, {}), 'ok'],
+  'writes undone by a restore': [lost({}, { isOfRestore: true, ready: 9 }), 'ok'],
+  'credentials revived by a restore': [
+    lost({ revocable: 1 }, { isOfRestore: true }),
+    'critical revived',
+    /revived \S+$/,
+  ],
+  'stranded writes unread': [STRANDED, 'unknown unchecked', /revived/],
+  'node down': [of(a({}, {}, DOWN), b()), 'warning node-down', /^Start the server on \S+a2/],
+  'node behind a firewall': [
+    of(a(check('storage', 'go', 'raft'), {}, DOWN), b()),
+    'unknown unchecked',
+    /doctor/,
+  ],
+  'node unhealthy for autopilot': [
+    of(a(), b(check('storage', 'warn', 'raft'))),
+    'warning node-down',
+    /doctor \S+b1/,
+  ],
+  'node of the secondary sealed': [of(a(), b({}, {}, SEALED)), 'warning sealed', /^operator unseal \S+b2/],
+  'node waiting for its key service': [
+    of(a({}, {}, { ...SEALED, seal_state: 'waiting' }), b()),
+    'warning sealed',
+    /^status \S+a2/,
+  ],
+  'primary sealed': [
+    of(site('a', 'sealed', undefined, SEALED, SEALED, SEALED), b(CUT)),
+    'critical sealed',
+    /unseal \S+a1/,
+  ],
+  'quorum lost': [
+    of(site('a', 'unreachable', undefined, { state: 'no-quorum' }, DOWN, DOWN), b(CUT)),
+    'critical quorum',
+    /^Start the servers on \S+a2, \S+a3/,
+  ],
+  'secondary down': [of(a(ALONE), dead('b')), 'warning secondary-down', /Do not fail over/],
+  'secondary down under a write lease': [
+    of(a({ ...ALONE, ...check('link', 'stop', 'writes') }), dead('b')),
+    'critical secondary-down writes-blocked',
+    /^Start/,
+  ],
+  'secondary behind': [of(a(), b(check('lag'))), 'warning secondary-behind', /doctor/],
+  'backups failing': [of(a(check('backup')), b()), 'warning backups', /doctor \S+a1/],
+  'backups failing on 0.3.0': [
+    { ...of(a(), b()), backups: [{ last_error: 'full' }] },
+    'warning backups',
+    /doctor/,
+  ],
+  'no backups': [{ ...of(a(), b()), backups: [] }, 'warning no-backup', /schedule/],
+  'backups unread': [{ ...of(a(), b()), backups: undefined }, 'unknown unchecked', /token/],
+  'disk full': [
+    of(a(check('disk', 'stop', 'this node'), { unfit: 'storage' }), b()),
+    'critical disk',
+    /^Free space/,
+  ],
+  'audit failing': [of(a({}, { unfit: 'audit' }), b()), 'critical audit', /audit log/],
+  'seal failing': [of(a(), b(check('seal'))), 'warning seal', /doctor \S+b1/],
+  damage: [of(a(), b({}, { damaged: true })), 'warning damage', /secondary.merkle-check$/],
+  'token expiring': [{ ...of(a(), b()), tokenExpires: 1 }, 'warning token', /^token create/],
+  'several at once': [
+    { ...of(a(check('backup'), { unfit: 'audit' }), b({}, {}, DOWN)), tokenExpires: 1 },
+    'critical audit node-down backups token',
+    /audit log/,
+  ],
+  denied: [{ ...UNREAD, isDenied: true }, 'unknown unchecked', /token/],
+  'load balancer down': [{ ...UNREAD, ...NO_ANSWER }, 'critical address', /Repair the load balancer/],
+  'nothing known': [{ ...of(), ...NO_ANSWER }, 'unknown address', /another node/],
+  'DR disabled': [
+    of(site('a', 'serving', { mode: 'disabled' })),
+    'warning no-secondary',
+    /add a DR secondary/,
+  ],
+  'warm standby': [of(site('a', 'serving'), b({ source: {} })), 'ok'],
+  'warm standby stopped': [
+    of(site('a', 'serving'), b({ source: {}, ...CUT })),
+    'warning readiness',
+    /Remedy/,
+  ],
+};
+
+for (const [name, [facts, expected, step = /^$/]] of Object.entries(CASES))
+  test(`${name}: ${expected}`, () => {
+    const { health, problems } = summarize(facts);
+    assert.equal([health, ...problems.map(({ kind }) => kind)].join(' '), expected);
+    const next = problems[0]?.next;
+    assert.match(next?.command ?? next?.text ?? '', step);
+  });
+
+test('the runbook link leads to a node that responds', () => {
+  const facts = of(dead('a'), b(CUT));
+  const links = [facts, { ...facts, ...NO_ANSWER }].map((one) => summarize(one).problems[0]?.runbook);
+  assert.deepEqual(
+    links,
+    ['asked', 'b1'].map((host) => `https://${host}/ui/manual/runbook.html#the-primary-is-down`),
+  );
+});
+
+test('an address is one word for the shell', () => {
+  assert.equal(commandAt('https://[::1]:8200', 'status'), "status '-address=https://[::1]:8200'");
+  assert.equal(commandAt("a'b c", 'status'), "status '-address=a'\\''b c'");
+});

@@ -1,0 +1,30 @@
+/** Requests to an address that a server or the cache has named, and not the operator. */
+import { isLoopback } from '@holdfast/server/config/address';
+import { parseAddress } from '../../../client/address.ts';
+import type { Client } from '../../../client/client.ts';
+import { tlsFiles } from '../../../client/tls-files.ts';
+
+/** Sends no secret, and does not verify TLS, because another site may have another CA. */
+export function anonymousAt(client: Client, address: string, timeoutMs: number): Client {
+  const { transport } = client.settings;
+  const tls = tlsFiles({ ...transport.tls.names, serverName: '', skipVerify: true });
+  return client.forPreflight().with({
+    address: parseAddress(address),
+    token: '',
+    headers: [],
+    followRedirects: false,
+    transport: { ...transport, tls, timeoutMs, maxRetries: 0 },
+  });
+}
+
+/** Whether the connection would be verified, or stay on this machine. The operator vouches for the addresses in `given`. */
+export function mayCarryToken(client: Client, address: string, given: readonly string[] = []): boolean {
+  const { transport, address: own } = client.settings;
+  const isLocal = ({ hostname }: URL) => isLoopback(hostname.replace(/^\[|\]$/g, ''));
+  const url = URL.parse(address);
+  if (url === null || !/^https?:$/.test(url.protocol)) return false;
+  if (given.includes(address) || url.origin === own.url.origin) return true;
+  return url.protocol === 'https:'
+    ? !transport.tls.names.skipVerify
+    : own.url.protocol === 'http:' && isLocal(own.url) && isLocal(url);
+}

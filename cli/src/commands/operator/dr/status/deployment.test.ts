@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from '../../../../run.ts';
+import { type FakeServer, fakeServer } from '../../../../testing/fake-server.ts';
+import { pretendedHost } from '../../../../testing/pretended-host.ts';
+
+const DR = 'GET /v1/sys/replication/dr';
+const HEALTH = 'GET /v1/sys/health';
+const json = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
+
+/** The secondary `b` has no link to `a`, which serves. Like release 0.3.0, it reports no health of nodes. */
+function cutOff(a: FakeServer, b: FakeServer, { linked = a.address, id = 'a' } = {}): void {
+  const clusters = [
+    { cluster_name: 'b', cluster_id: 'b', api_address: b.address, state: 'standby', this_cluster: true },
+    { cluster_name: 'a', cluster_id: 'a', api_address: a.address, state: 'unreachable' },
+  ];
+  const verdict = { checks: [{ name: 'link', state: 'warn' }] };
+  b.answer(
+    `${DR}/status`,
+    json({ data: { mode: 'secondary', primaries: [{ api_address: linked }], verdict } }),
+  );
+  b.answer(`${DR}/serving`, json({ data: { clusters } }));
+  b.answer(HEALTH, json({ sealed: false, replication_dr_mode: 'secondary', cluster_id: 'b' }, 472));
+  a.answer(HEALTH, json({ sealed: false, replication_dr_mode: 'primary', cluster_id: id }));
+}
+
+async function status(server: FakeServer, token = '', ...flags: string[]) {
+  const host = pretendedHost({
+    env: { VAULT_ADDR: server.address, VAULT_TOKEN: token, VAULT_MAX_RETRIES: '0', NO_COLOR: '1' },
+    person: true,
+  });
+  const code = await run(host, 'holdfast', ['operator', 'dr', 'status', ...flags]);
+  return { code, text: host.out() + host.err() };
+}
+
+test('no failover is advised while this machine sees the primary serve', async () => {
+  await using a = await fakeServer();
+  await using b = await fakeServer();
+  cutOff(a, b);
+  assert.match((await status(b)).text, /^Next step: +Do not fail over/m);
+  a.answer(HEALTH, 'silence');
+  assert.ok((await status(b)).text.includes(`holdfast operator dr failover -address=${b.address}\n`));
+});
+
+test('only a batch token goes to another site, at a confirmed address with the expected cluster', async () => {
+  await using a = await fakeServer();
+  await using b = await fakeServer();
+  for (const [token, change, isSent] of [
+    ['hvb.x', {}, true],
+    ['hvs.x', {}, false],
+    ['hvb.x', { linked: b.address }, false],
+    ['hvb.x', { id: 'other' }, false],
+  ] as const) {
+    cutOff(a, b, change);
+    await status(b, token);
+    assert.equal(
+      a.takeAsked().some(({ headers }) => headers['x-vault-token']),
+      isSent,
+    );
+  }
+});
+
+test('a terminal gets the tables only with -detailed, and JSON gains the summary', async () => {
+  await using a = await fakeServer();
+  await using b = await fakeServer();
+  cutOff(a, b);
+  assert.doesNotMatch((await status(b)).text, /^Mode/m);
+  assert.match((await status(b, '', '-detailed')).text, /^Health:.*\nMode +secondary\n/s);
+  const { data } = JSON.parse((await status(b, '', '-format=json')).text);
+  assert.deepEqual([data.mode, data.summary.problems[0].kind], ['secondary', 'link-down']);
+});
+
+test('a node or load balancer without a status keeps its exit code, and gets a next step', async () => {
+  await using server = await fakeServer();
+  server.answer(`${DR}/status`, json({ errors: ['Vault is sealed'] }, 503));
+  for (const [health, step] of [
+    [json({ sealed: true }, 503), /operator unseal -address=/],
+    [json({ sealed: true, storage_problem: 'no quorum' }, 503), /Start the missing voters/],
+    [{ status: 503, body: '<html>' }, /-address of another/],
+  ] as const) {
+    server.answer(HEALTH, health);
+    const { code, text } = await status(server);
+    assert.equal(code, 2);
+    assert.match(text, step);
+  }
+});

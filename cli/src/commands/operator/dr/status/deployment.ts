@@ -1,0 +1,94 @@
+/** The requests behind the summary of `operator dr status`. Each has a short deadline, and none is retried. */
+import type { ReportedStatus } from '@holdfast/api/dr-status';
+import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
+import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';
+import { type Summary, summarize } from '@holdfast/api/summary/summarize';
+import { parseAddress } from '../../../../client/address.ts';
+import type { Client } from '../../../../client/client.ts';
+import { isStatusClosed } from '../../../../client/dr-status.ts';
+import { ApiError } from '../../../../client/errors.ts';
+import type { BaseCall } from '../../../../command.ts';
+import { RequestError } from '../../../../failure.ts';
+import { plain } from '../answers.ts';
+import { recall, rememberSites } from '../known-clusters.ts';
+import { anonymousAt, mayCarryToken } from '../other-nodes.ts';
+
+const HEALTH_MS_MAX = 2500;
+/** For its topology, a server waits 2 s for the other clusters, and 2 s for their nodes. */
+const READ_MS_MAX = 6000;
+
+const readNothing: Read = async () => undefined;
+
+/** `outcome` is that of reading the status from `given`. */
+export async function summarizeDeployment(
+  call: BaseCall,
+  given: Client,
+  outcome: ReportedStatus | RequestError,
+): Promise<Summary> {
+  const { transport, token, list, address: own } = given.settings;
+  const client = given.forPreflight().with({
+    address: list?.current ?? own,
+    transport: { ...transport, timeoutMs: READ_MS_MAX, maxRetries: 0 },
+    warn: () => undefined,
+  });
+  const isWeb = (address: string) => /^https?:$/.test(URL.parse(address)?.protocol ?? '');
+  const health = async (address: string) =>
+    isWeb(address) ? healthOf(anonymousAt(client, address, HEALTH_MS_MAX), address) : nodeHealthOf(address);
+  const status = outcome instanceof RequestError ? undefined : outcome;
+  const hasResponded = status !== undefined || outcome instanceof ApiError;
+  const facts = await collectFacts({
+    now: Date.now(),
+    status,
+    isDenied: isStatusClosed(outcome),
+    // A node that hangs on the status, for want of a quorum, still reports its health.
+    asked: hasResponded ? healthOf(client, client.addressText) : health(client.addressText),
+    read: status !== undefined || isSealedError(outcome) ? readerOf(client) : readNothing,
+    known: recall(call, client),
+    network: {
+      hasBatchToken: /^(?:hv)?b\./.test(token),
+      health,
+      at: (address, withToken) =>
+        isWeb(address)
+          ? readerOf(
+              client.with({
+                address: parseAddress(address),
+                token: withToken && mayCarryToken(client, address) ? token : '',
+                headers: [],
+                followRedirects: false,
+              }),
+            )
+          : readNothing,
+    },
+  });
+  if (status !== undefined && status.mode !== 'disabled') rememberSites(call, client, facts.sites);
+  return summarize(facts);
+}
+
+function isSealedError(error: unknown): boolean {
+  return error instanceof ApiError && error.message.includes('Vault is sealed');
+}
+
+function readerOf(client: Client): Read {
+  return async (path, query) => {
+    // These would only leave a denial in the audit log.
+    if (client.settings.token === '' && !isStatusPath(path)) return undefined;
+    try {
+      const data = (await client.read(path, query))?.data;
+      return data && plain(data);
+    } catch (error) {
+      if (error instanceof RequestError) return undefined;
+      throw error;
+    }
+  };
+}
+
+async function healthOf(client: Client, address: string): Promise<NodeHealth> {
+  try {
+    const { status, body } = await client.request('GET', 'sys/health');
+    return nodeHealthOf(address, status, body);
+  } catch (error) {
+    if (error instanceof ApiError) return nodeHealthOf(address, error.status, error.body);
+    if (error instanceof RequestError) return nodeHealthOf(address);
+    throw error;
+  }
+}

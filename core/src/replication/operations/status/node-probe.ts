@@ -1,0 +1,44 @@
+/** Reads sys/health of the nodes of the replication set, for a client that reaches only this one. */
+import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
+import { text } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { createScope, orAborted } from '../../../base/scope.ts';
+import { SingleFlight } from '../../../base/single-flight.ts';
+import type { OperationsDeps } from '../deps.ts';
+
+const RESPONSE_MS_MAX = 2000;
+
+export class NodeProbe {
+  readonly #env: Env;
+  readonly #outside: OperationsDeps['outside'];
+  /** Callers share a request, so each node gets one at a time. */
+  readonly #requests = new SingleFlight<NodeHealth>();
+
+  constructor(env: Env, outside: OperationsDeps['outside']) {
+    this.#env = env;
+    this.#outside = outside;
+  }
+
+  health(address: string): Promise<NodeHealth> {
+    return this.#requests.share(address, () => this.#read(address));
+  }
+
+  /** As in the locator, TLS is not verified: the request carries no secret, and no text of the response is passed on. */
+  async #read(address: string): Promise<NodeHealth> {
+    if (this.#outside === undefined) return nodeHealthOf(address);
+    const { signal, end } = createScope();
+    this.#env.timers.sleep(RESPONSE_MS_MAX, signal).then(end, () => undefined);
+    try {
+      const url = `${address.replace(/\/+$/, '')}/v1/sys/health`;
+      const { status, body } = await orAborted(
+        this.#outside.http({ method: 'GET', url, unverified: true }, signal),
+        signal,
+      );
+      return nodeHealthOf(address, status, text(body));
+    } catch {
+      return nodeHealthOf(address);
+    } finally {
+      await end();
+    }
+  }
+}

@@ -1,0 +1,26 @@
+/** Reads for the code that the Web UI shares with the CLI, where a failure is a gap and no error. */
+import { isStatusPath, type Read } from '@holdfast/api/summary/collect';
+import { statusToken } from '../session/status-token.ts';
+import { callPath } from './call.ts';
+import { dataOf } from './use-answer.ts';
+
+const STATUS_MS_MAX = 6_000;
+
+export function readerUntil(ended: AbortSignal): Read {
+  return async (path, query) => {
+    const target = query ? `${path}?${new URLSearchParams(query)}` : path;
+    const options = isStatusPath(path)
+      ? { token: statusToken() ?? null, signal: AbortSignal.any([ended, AbortSignal.timeout(STATUS_MS_MAX)]) }
+      : { signal: ended };
+    try {
+      return dataOf(
+        await callPath(
+          { method: 'GET', path: target, body: undefined, contentType: '' },
+          { ...options, namespace: '' },
+        ),
+      );
+    } catch {
+      return undefined;
+    }
+  };
+}

@@ -1,0 +1,96 @@
+/** What the first page of every role begins with: who serves, what is wrong, what is at risk, and the one next step. */
+import './deployment.css';
+import type { NextStep } from '@holdfast/api/summary/problem';
+import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
+import { useLocation } from 'wouter';
+import { useSummary } from '../../cluster/use-summary.ts';
+import type { Words } from '../../cluster/words.ts';
+import { ButtonLink } from '../../components/button.tsx';
+import { Card, type Row, Rows, Tag } from '../../components/page.tsx';
+
+const HEALTH: Readonly<Record<Summary['health'], Words>> = {
+  ok: { text: 'No problem found', tone: 'success' },
+  unknown: { text: 'Partly checked', tone: 'neutral' },
+  warning: { text: 'Warning', tone: 'warning' },
+  critical: { text: 'Critical', tone: 'danger' },
+};
+
+export default function Deployment() {
+  const summary = useSummary();
+  if (summary === undefined)
+    return (
+      <Card title="Deployment">
+        <p className="muted">Waiting for the nodes to respond.</p>
+      </Card>
+    );
+  const [first, ...others] = summary.problems;
+  const { text, tone } = HEALTH[summary.health];
+  const ofProblem: readonly Row[] = first
+    ? [
+        { term: 'Problem', value: <strong>{first.text}</strong> },
+        { term: 'At risk', value: first.risk },
+        { term: 'Next step', value: <Step next={first.next} runbook={first.runbook} /> },
+      ]
+    : [];
+  return (
+    <div className={`deployment ${tone}`}>
+      <Card title="Deployment" actions={<Tag tone={tone}>{text}</Tag>}>
+        <Rows
+          rows={[
+            { term: 'Serving', value: servingLine(summary) },
+            ...listed('Sites', summary.sites),
+            ...ofProblem,
+            ...listed(
+              'Also',
+              others.map((problem) => problem.text),
+            ),
+            ...listed('Unchecked', summary.unchecked),
+            ...listed('Note', summary.notes),
+          ]}
+        />
+      </Card>
+    </div>
+  );
+}
+
+function listed(term: string, lines: readonly string[]): readonly Row[] {
+  return lines.length === 0 ? [] : [{ term, value: lines.map((line) => <p key={line}>{line}</p>) }];
+}
+
+function Step({
+  next: { text, command, page },
+  runbook,
+}: {
+  readonly next: NextStep;
+  readonly runbook: string;
+}) {
+  const [path] = useLocation();
+  const isElsewhere = page !== undefined && /^https?:\/\//.test(page.address);
+  const isOtherPage = page?.address === '' && page.path !== '' && path !== `/${page.path}`;
+  return (
+    <>
+      <p>{text}</p>
+      {command !== undefined && page === undefined && <code>holdfast {command}</code>}
+      <div className="form-actions">
+        {isOtherPage && (
+          <ButtonLink to={`/${page.path}`} kind="primary">
+            {page.label}
+          </ButtonLink>
+        )}
+        {isElsewhere && (
+          <a
+            className="button primary"
+            href={`${page.address}/ui/${page.path}`}
+            target="_blank"
+            rel="noreferrer noopener"
+          >
+            {page.label}
+          </a>
+        )}
+        <a className="button secondary" href={runbook} target="_blank" rel="noreferrer noopener">
+          Open the runbook
+        </a>
+      </div>
+    </>
+  );
+}
