@@ -23,7 +23,7 @@ export type Summary = {
   /** One line for each. */
   readonly sites: readonly string[];
   /** The worst first. Its `next` is the one next step. `runbook` is a URL. */
-  readonly problems: readonly (Omit<Problem, 'section'> & { readonly runbook: string })[];
+  readonly problems: readonly (Required<Problem> & { readonly runbook: string })[];
   readonly unchecked: readonly string[];
   /** What needs no action now. */
   readonly notes: readonly string[];
@@ -78,11 +78,10 @@ export function summarize(facts: Facts): Summary {
         }
       : null,
     sites: sites.toSorted((one, other) => Number(other === primary) - Number(one === primary)).map(siteLine),
-    problems: problems.map(({ section, ...problem }) => ({
-      ...problem,
-      runbook:
-        (manualHost ?? facts.asked).api_address + runbookPath(section ?? PROBLEM_SECTIONS[problem.kind]),
-    })),
+    problems: problems.map((problem) => {
+      const section = problem.section ?? PROBLEM_SECTIONS[problem.kind];
+      return { ...problem, section, runbook: (manualHost ?? facts.asked).api_address + runbookPath(section) };
+    }),
     unchecked: gaps.map(({ text }) => text),
     notes: primary ? notesOf(primary, facts) : [],
   };

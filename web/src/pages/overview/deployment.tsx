@@ -1,11 +1,13 @@
 /** What the first page of every role begins with: who serves, what is wrong, what is at risk, and the one next step. */
 import './deployment.css';
+import type { RunbookSection } from '@holdfast/api/manual';
 import type { NextStep } from '@holdfast/api/summary/problem';
 import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
 import { useLocation } from 'wouter';
 import { useSummary } from '../../cluster/use-summary.ts';
 import type { Words } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, type Row, Rows, Tag } from '../../components/page.tsx';
 
 const HEALTH: Readonly<Record<Summary['health'], Words>> = {
@@ -29,7 +31,7 @@ export default function Deployment() {
     ? [
         { term: 'Problem', value: <strong>{first.text}</strong> },
         { term: 'At risk', value: first.risk },
-        { term: 'Next step', value: <Step next={first.next} runbook={first.runbook} /> },
+        { term: 'Next step', value: <Step next={first.next} runbook={first.section} /> },
       ]
     : [];
   return (
@@ -62,7 +64,7 @@ function Step({
   runbook,
 }: {
   readonly next: NextStep;
-  readonly runbook: string;
+  readonly runbook: RunbookSection;
 }) {
   const [path] = useLocation();
   const isElsewhere = page !== undefined && /^https?:\/\//.test(page.address);
@@ -87,9 +89,9 @@ function Step({
             {page.label}
           </a>
         )}
-        <a className="button secondary" href={runbook} target="_blank" rel="noreferrer noopener">
+        <ManualLink className="button secondary" runbook={runbook}>
           Open the runbook
-        </a>
+        </ManualLink>
       </div>
     </>
   );
