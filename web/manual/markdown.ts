@@ -12,6 +12,8 @@ const LANGUAGES = new Map([
   ['terraform', 'hcl'],
 ]);
 
+const UNBROKEN_LENGTH_MAX = 20;
+
 export function escaped(text: string): string {
   return text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
@@ -25,6 +27,7 @@ export function configureMarkdown(markdown: Markdown, outlines: Map<string, read
   });
   const { rules } = markdown.renderer;
   rules['fence'] = (tokens, at) => codeBlock(tokens[at]?.content ?? '', tokens[at]?.info ?? '');
+  rules['code_inline'] = (tokens, at) => inlineCode(tokens[at]?.content ?? '');
   rules['table_open'] = () => '<div class="table" tabindex="0"><table>';
   rules['table_close'] = () => '</table></div>\n';
   rules['heading_close'] = (tokens, at) => {
@@ -42,6 +45,12 @@ function adapt(token: Token, at: number, tokens: readonly Token[]): void {
     token.attrSet('class', 'warning');
   }
   token.children?.forEach(adapt);
+}
+
+/** A flag must not break after its dash, and a long name must be able to break, or it would squeeze a table's other columns. */
+function inlineCode(code: string): string {
+  if (code.length <= UNBROKEN_LENGTH_MAX) return `<code class="unbroken">${escaped(code)}</code>`;
+  return `<code>${escaped(code).replace(/[_/](?=\w)/g, '$&<wbr>')}</code>`;
 }
 
 function codeBlock(content: string, info: string): string {

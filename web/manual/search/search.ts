@@ -53,7 +53,7 @@ export function createSearch(pages: readonly Page[]): Search {
     });
   }
   return (typed) => {
-    const question = typed.slice(0, QUESTION_LENGTH_MAX);
+    const question = essence(typed.slice(0, QUESTION_LENGTH_MAX));
     const words = [...new Set(termsOf(question))]
       .map((term) => lookUp(index, term))
       .filter(({ scores }) => scores.size > 0);
@@ -80,6 +80,11 @@ export function createSearch(pages: readonly Page[]): Search {
         excerpt: excerptOf(text, forms),
       }));
   };
+}
+
+/** Of a pasted notification only the alert's name matters, and of the CLI's output only the server's message. */
+function essence(typed: string): string {
+  return /\bHoldfast[A-Z]\w+/.exec(typed)?.[0] ?? typed.replace(/^.*Code: \d+\. Errors:|https?:\/\/\S+/gs, '');
 }
 
 function titleOf(page: Page): string {

@@ -63,6 +63,8 @@ const SYNONYMS = `
 /** A word, or a name such as `max_loss`, `keep-keys` or `sys/health`. */
 export const WORD = /[\p{L}\p{N}]+(?:[_./-][\p{L}\p{N}]+)*/gu;
 
+const WORD_OR_FLAG = new RegExp(`-?${WORD.source}`, 'gu');
+
 /** The manual repeats a few thousand words, and stemming them is most of the work of indexing. */
 const known = new Map<string, readonly string[]>();
 
@@ -80,9 +82,9 @@ export function synonymsOf(term: string): readonly string[] {
   return SYNONYMS.filter((row) => row.includes(term)).flatMap((row) => row.filter((other) => other !== term));
 }
 
-/** Text without case and punctuation, between spaces, so that `includes` compares whole words. */
+/** Lowercase words and flags between spaces, so that `includes` compares whole ones. */
 export function literal(text: string): string {
-  return ` ${(text.toLowerCase().match(WORD) ?? []).join(' ')} `;
+  return ` ${(text.toLowerCase().match(WORD_OR_FLAG) ?? []).join(' ')} `;
 }
 
 function termsOfWord(word: string): readonly string[] {
