@@ -1,7 +1,7 @@
 /** Divides a parsed page into sections, for its table of contents and the search, and gives them their anchors. */
 import type { Token } from '@11ty/eleventy';
 import { anchorOf } from '../../tools/documents.ts';
-import type { Passage, Section } from './search/content.ts';
+import { GLOSSARY, type Passage, type Section } from './search/content.ts';
 
 /** Sets the `id` of each heading, and of each table row or list item that defines a name. */
 export function outline(tokens: readonly Token[]): readonly Section[] {
@@ -15,7 +15,7 @@ export function outline(tokens: readonly Token[]): readonly Section[] {
     return id;
   };
   const add = (text: string, first?: Token, item?: Token): void => {
-    const names = leadingNames(first);
+    const names = sections.at(-1)?.anchor === GLOSSARY ? textOf(first).split(', ') : leadingNames(first);
     // No heading's anchor has a dot.
     const defines = item && names[0] && { names, anchor: identify(item, `item.${anchorOf(names[0])}`) };
     sections.at(-1)?.passages.push({ text, ...(defines && { defines }) });

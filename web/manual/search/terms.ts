@@ -4,8 +4,17 @@ import { stemmer } from 'stemmer';
 const STOP_WORDS = new Set(
   `a about am an and any anyone are as at be been but by can could did do does for from get got had happen happens has have
   holdfast how i if in into is it its just like look may me mean means much must my need of on or our please should so somebody someone
-  that the their them then there these they this to up us want was we were what when where which who why will with would
-  you your s`.split(/\s+/),
+  that the their them then there these they this to up us want was we were what when where which why will with would
+  you your s still between difference`.split(/\s+/),
+);
+
+/** These may be rare in the manual, yet they say little about a question's subject. */
+const VAGUE = new Set(
+  `actually after again all already also another back before belong best bring came come correct currently during each every exactly far give go
+  good know let lie make many new now often one only open other out possible really right run last next week night today yesterday safe same see show some take tell than thing think
+  too try use way whether while without work wrong`
+    .split(/\s+/)
+    .map(stemmer),
 );
 
 /** One thing that is written in several ways. */
@@ -14,6 +23,8 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\b(back|set)(?:s|ed|ing|ting)?[ -]up\b/g, '$1up'],
   [/\b(roll|put)(?:s|ed|ing|ting)?[ -]back\b/g, '$1back'],
   [/\b(?:log|sign)(?:s|ged|ging)?[ -]in\b/g, 'login'],
+  [/\bdr (secondar|primar)/g, '$1'],
+  [/\bdie[sd]\b/g, 'dead'],
   [/\bon[ -]call\b/g, 'oncall'],
   [/\b(?:turn|switch) off\b/g, 'disable'],
   [/\b(?:turn|switch) on\b/g, 'enable'],
@@ -23,11 +34,12 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
 
 /** A question with one word of a row also finds the others, which count less. */
 const SYNONYMS = `
-  down dead died crashed outage offline unreachable gone
+  down dead crashed outage offline unreachable gone
   lost lose loss forgot
   delete remove decommission
   recover undelete recovery
-  rollback downgrade revert undo
+  rollback revert undo
+  application app client
   upgrade update
   rotate renew replace change
   expire expiry
@@ -49,13 +61,22 @@ const SYNONYMS = `
   directory folder
   permission policy rights
   port firewall
-  sizing hardware memory ram cpu
+  memory ram
+  hardware cpu
   migrate move
   backup snapshot
   retention retain keep kept
   quorum majority
   docker container
-  go golang`
+  overwrite overwrote overwritten
+  leak stolen compromised exposed
+  break broken partition cut
+  admin administrator
+  leader active
+  size big large space
+  resync reindex sync
+  succeed success status
+  schedule interval frequency`
   .trim()
   .split('\n')
   .map((row) => row.trim().split(' ').map(stemmer));
@@ -76,6 +97,10 @@ export function termsOf(text: string): string[] {
     known.set(word, terms);
     return terms;
   });
+}
+
+export function isVague(term: string): boolean {
+  return VAGUE.has(term);
 }
 
 export function synonymsOf(term: string): readonly string[] {
