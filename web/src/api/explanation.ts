@@ -113,7 +113,7 @@ function otherwise({ status }: ServerError): Rule {
         [status],
         ANY,
         ERRORS,
-        'The server did not accept the request. Correct what its message names, and try again.',
+        'The server did not accept the request. Correct the cause below, and try again.',
       ]
     : [
         [status],

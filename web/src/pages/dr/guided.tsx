@@ -22,6 +22,7 @@ import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
 import { refresh } from '../../cluster/watch.ts';
 import { NO_FENCING } from '../../cluster/words.ts';
+import { ButtonLink } from '../../components/button.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -138,7 +139,11 @@ function Closed({ plan, isPrimary }: { readonly plan: Plan; readonly isPrimary: 
       {isPrimary ? (
         <RunsElsewhere plan={plan} />
       ) : (
-        <Notice tone={plan.possible === 'done' ? 'success' : 'warning'} title={plan.summary}>
+        <Notice
+          tone={plan.possible === 'done' ? 'success' : 'warning'}
+          title={plan.summary}
+          runbook={PURPOSES[plan.verb].runbook}
+        >
           {plan.obstacles
             .filter((line) => !plan.summary.includes(line))
             .map((line) => (
@@ -148,8 +153,7 @@ function Closed({ plan, isPrimary }: { readonly plan: Plan; readonly isPrimary: 
       )}
       <div className="form-actions">
         <WorkflowLinks without={plan.verb} />
-        <Link href="/dr/operations">Compare the operations</Link>
-        <ManualLink runbook={PURPOSES[plan.verb].runbook} />
+        <ButtonLink to="/dr/operations">Compare the operations</ButtonLink>
       </div>
       <TopologyCard />
     </>

@@ -8,11 +8,11 @@ import { PURPOSES } from './purposes.ts';
 import { workflowTexts } from './workflows.ts';
 
 export function RunsElsewhere({ plan: { verb: workflow, summary } }: { readonly plan: Plan }) {
-  const { noun, text, runsOn } = PURPOSES[workflow];
+  const { noun, text, runsOn, runbook } = PURPOSES[workflow];
   const here = useThisCluster().label;
   const hasSecondary = otherClusters(useCluster().dr).length > 0;
   return (
-    <Notice title={`A ${noun} runs on the ${runsOn}.`}>
+    <Notice title={`A ${noun} runs on the ${runsOn}.`} runbook={runbook}>
       <p>{text}</p>
       {runsOn === 'former primary' ? (
         <p>{summary}</p>
