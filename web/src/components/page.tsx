@@ -191,7 +191,7 @@ export function ErrorNotice({
         </p>
         {error.status !== 0 && (
           <p className="api-text error-lines">
-            <span className="muted">HTTP {error.status}</span>{' '}
+            <span className="muted block">HTTP {error.status}</span>
             {error.hasText && <samp>{errorLines(error).join('\n')}</samp>}
           </p>
         )}

@@ -8,7 +8,7 @@ import { Notice } from '../components/page.tsx';
 import { UiLink } from '../components/ui-link.tsx';
 
 export default function ServingNow() {
-  const { dr, reachable } = useCluster();
+  const { dr, reachable, screen } = useCluster();
   const [path] = useLocation();
   const { data } = useWhoServes();
   const others = data?.clusters.filter((cluster) => !cluster.this_cluster) ?? [];
@@ -19,12 +19,12 @@ export default function ServingNow() {
       <Notice
         tone="warning"
         title="No active primary was found in the replication set."
-        runbook="the-primary-is-down"
+        // A sealed node may be the primary, which needs an unseal and no failover.
+        runbook={screen === 'sealed' ? undefined : 'the-primary-is-down'}
       >
         {others.map((other) => (
           <p key={other.api_address}>
-            {clusterLabel(other)}: {SIGHTING[other.state].text.toLowerCase()}.{' '}
-            <UiLink address={other.api_address} />
+            {clusterLabel(other)}: {SIGHTING[other.state].text}. <UiLink address={other.api_address} />
           </p>
         ))}
       </Notice>

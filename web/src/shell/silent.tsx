@@ -49,7 +49,7 @@ function Answers({ who: { serving, clusters, summary } }: { readonly who: WhoSer
       {clusters.map((other) => (
         <p key={other.cluster_id}>
           {clusterLabel(other)} (<UiLink address={other.api_address} />
-          ): {SIGHTING[other.state].text.toLowerCase()}.{' '}
+          ): {SIGHTING[other.state].text}.{' '}
           {other.state === 'standby' && (
             <UiLink address={other.api_address} page="dr/failover">
               Fail over to {clusterLabel(other)}
