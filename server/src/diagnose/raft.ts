@@ -98,7 +98,7 @@ async function checkMembership(
       throw new Fault(`cannot use ${peersFile(folder)}: ${messageOf(error)}`);
     });
     return check.warn(
-      `${peersFile(folder)} exists: a start recovers the cluster with only ${listed.map((peer) => peer.id).join(', ')}`,
+      `${peersFile(folder)} exists: a start rebuilds the quorum with only ${listed.map((peer) => peer.id).join(', ')}`,
     );
   }
   if (self === undefined) return check.fail(REMOVED);

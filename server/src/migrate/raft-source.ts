@@ -70,6 +70,6 @@ export async function openRaftSource(
 
 function noCopy(path: string): Fault {
   return new Fault(
-    `${path} has no complete and intact copy of the data: use the directory of another voter, or recover this node with peers.json first`,
+    `${path} has no complete and intact copy of the data: use the directory of another voter, or rebuild the quorum on this node with peers.json first`,
   );
 }

@@ -22,9 +22,9 @@ export const TEXT = {
   ofEarlierEpoch:
     'this secondary is of an earlier epoch of its primary, which has been demoted since: it needs a new activation token',
   replaced:
-    'another cluster of this replication set was promoted; use update-primary to follow it, or provide the "force" argument if it is permanently lost: its unreplicated writes are lost with it, and it is fenced if it returns',
+    'another cluster of this replication set was promoted; rejoin with "holdfast operator dr follow", or provide the "force" argument if it is permanently lost: its unreplicated writes are lost with it, and it is fenced if it returns',
   disableReplaced:
-    'another cluster of this replication set serves; let this one follow it with update-primary (demote a primary first), and nothing is lost. With the "force" argument this one serves again as well: then two clusters accept writes (split brain), and neither has those of the other',
+    'another cluster of this replication set serves; rejoin this one with "holdfast operator dr follow", and nothing is lost. With the "force" argument this one serves again as well: then two clusters accept writes (split brain), and neither has those of the other',
   twoClusters: (other: string) =>
     `Two clusters take writes now (split brain): this one and ${other}. Neither gets the writes of the other. When this one becomes a secondary again, its unreplicated writes are first saved as a stranded set.`,
   replacesBranch: (records: number, written: string) =>
@@ -49,7 +49,7 @@ export const TEXT = {
     'the cluster that serves must authorize this one: give one of its tokens as "primary_token", or an activation token as "token". This is needed only because this cluster has no link to the primary; the replication status shows why',
   interrupted: (workflow: string, why: string) =>
     `the ${workflow} stopped: ${why}. Run the same command again to resume`,
-  targetBehind: 'the standby did not confirm the last WAL entries in time, so the primary keeps serving',
+  targetBehind: 'the DR secondary did not confirm the last WAL entries in time, so the primary keeps serving',
   lacksLastRecords:
     'this cluster lacks the last WAL entries of the primary, which has stopped: run "failover" on that one',
   noAuditDevice: (devices: string) =>
@@ -57,7 +57,7 @@ export const TEXT = {
   promotedBeside: (other: string, loss: string) =>
     `${other} still serves, and stops as soon as it learns of this promotion. ${loss} Its unreplicated writes are kept there as a stranded set when it follows this cluster.`,
   syncStopped:
-    'replication is stopped: repeated synchronizations did not reach the state of the primary; run merkle-check on both clusters, then recover',
+    'replication is stopped: repeated synchronizations did not reach the state of the primary; run merkle-check on both clusters, then restart replication with sys/replication/dr/secondary/recover',
   otherPackageKey:
     'this secondary has already received the replication keys under a different public key: revoke this id and generate a new token',
   unprovenCertificate:

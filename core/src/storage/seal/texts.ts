@@ -21,7 +21,7 @@ export const SEAL_TEXT = {
       ? 'the recovery keys of this cluster are strict and cannot decrypt its data: restore access to the key service'
       : `if the key service is lost, submit the recovery keys with ${RECOVER}`,
   strictStanza:
-    'the seal stanza sets recovery_strict, so this node does not decrypt with recovery keys: remove the setting to recover',
+    'the seal stanza sets recovery_strict, so this node does not decrypt with recovery keys: remove the setting to unseal with them',
   notStrict:
     'the seal stanza sets recovery_strict, but the recovery keys of this cluster were not created strict: a quorum of them can decrypt its storage and its backups',
   nothingToRecover: 'this cluster has a Shamir seal: submit its unseal keys without the recover option',

@@ -29,7 +29,7 @@ export type Objection = 'isolated' | 'recovered' | 'outdated' | 'duplicate';
 
 export const OBJECTIONS: { readonly [objection in Objection]: string } = {
   isolated: 'only one of the two nodes is an isolated copy',
-  recovered: 'only one of the two nodes took part in a recovery with peers.json',
+  recovered: 'only one of the two nodes took part in rebuilding the quorum with peers.json',
   outdated:
     'its storage directory is an outdated copy: the node ran at its former address after the copy was taken',
   duplicate: 'the same node is running in another process',

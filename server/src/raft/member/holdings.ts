@@ -45,7 +45,7 @@ export async function withLog(
 
 export function unreadableLog(folder: string, error: unknown): Fault {
   return new Fault(
-    `${messageOf(error)}. To recover without this Raft log, and so without any writes that only it has, move ${dataFolder(folder)} away`,
+    `${messageOf(error)}. To rebuild the quorum without this Raft log, and so without any writes that only it has, move ${dataFolder(folder)} away`,
   );
 }
 
@@ -56,7 +56,7 @@ export function acceptedPlan(survivors: readonly Survivor[], listed: readonly Li
   const { last, known, source, store } = plan;
   if (last >= known || listed.some(({ acceptLossAfter }) => acceptLossAfter === last)) return plan;
   throw new Fault(
-    `the recovery would lose acknowledged writes: commits ${last + 1} to ${known} of the Raft log cannot be applied to the data of any listed node. The most recent data is that of "${source}", last written at ${rfc3339(store.time)}. List a node with a complete copy, fail over, or restore a backup. To accept the loss, add "accept_loss_after": ${last} to an entry of peers.json on each node`,
+    `rebuilding the quorum would lose acknowledged writes: commits ${last + 1} to ${known} of the Raft log cannot be applied to the data of any listed node. The most recent data is that of "${source}", last written at ${rfc3339(store.time)}. List a node with a complete copy, fail over, or restore a backup. To accept the loss, add "accept_loss_after": ${last} to an entry of peers.json on each node`,
   );
 }
 

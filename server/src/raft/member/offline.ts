@@ -29,7 +29,7 @@ export async function openStoppedMember(
   // The copy of any other node may be consistent, and still lack any number of writes.
   if (data === undefined || !voters.some(({ member }) => member?.id === data.memberId)) {
     throw new Fault(
-      `${folder} does not belong to a voter, and its data may be incomplete: use the directory of a voter, or recover this node with peers.json first`,
+      `${folder} does not belong to a voter, and its data may be incomplete: use the directory of a voter, or rebuild the quorum on this node with peers.json first`,
     );
   }
   if (voters.length > 1) {

@@ -41,7 +41,7 @@ export class QuorumWatch {
       const silent = voters.filter(({ pin }) => !live.has(pin));
       log.write(
         'error',
-        `the Raft cluster has no quorum and cannot serve requests. Start the missing voters; if they are lost for good, recover with ${this.#peersFile} (docs/raft-recovery.md)`,
+        `the Raft cluster has no quorum and cannot serve requests. Start the missing voters; if they are lost for good, rebuild the quorum with ${this.#peersFile} (docs/raft-recovery.md)`,
         {
           voters: voters.length,
           needed: quorumOf(voters.length),

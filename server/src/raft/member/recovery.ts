@@ -86,7 +86,7 @@ export async function readRecoveryRequest(
     const hasCopy = data !== undefined && node?.member?.id === data.memberId;
     return await examined(options, listed, hasCopy ? data.memberId : undefined);
   } catch (error) {
-    throw new Fault(`cannot recover with ${path}: ${messageOf(error)}`);
+    throw new Fault(`cannot rebuild the quorum with ${path}: ${messageOf(error)}`);
   }
 }
 
@@ -106,7 +106,7 @@ export async function listedNodes(
   // Beside a node with a new ID, another new ID is no typo: the recovery waits for that node.
   if (unknown !== undefined && !isRenamed) {
     throw new Fault(
-      `"${unknown.id}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join after the recovery. If it is a survivor with a new node_id, start it first`,
+      `"${unknown.id}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join once the quorum is rebuilt. If it is a survivor with a new node_id, start it first`,
     );
   }
   return listed;
@@ -218,11 +218,9 @@ export class Recovery {
     const { log } = options.env;
     const nodes = roster.registry.nodes.map(({ id }) => id).sort();
     if (!isDeepStrictEqual(nodes, this.#ids)) {
-      log.write(
-        'warn',
-        'peers.json is outdated and was not applied: the cluster has already been recovered',
-        { nodes: nodes.join(', ') },
-      );
+      log.write('warn', 'peers.json is outdated and was not applied: the quorum has already been rebuilt', {
+        nodes: nodes.join(', '),
+      });
     }
     log.write('info', 'raft recovery deleted peers.json');
   }

@@ -104,7 +104,7 @@ export function nodeWithPin(registry: Registry, pin: string): NodeRecord | undef
 export function mustKeepId(node: NodeRecord, id: string, folder: string): void {
   if (node.id === id) return;
   throw new Fault(
-    `node_id is "${id}", but the Raft data in ${folder} belongs to node "${node.id}": set node_id back, or list the new ID in peers.json to recover`,
+    `node_id is "${id}", but the Raft data in ${folder} belongs to node "${node.id}": set node_id back, or list the new ID in peers.json and rebuild the quorum`,
   );
 }
 

@@ -35,7 +35,7 @@ export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string):
     [...answers.values()].some((one) => one?.isVacant && one.newest.id === newest.id);
   if (!hasEnded && !meetsEveryMajority(voters, (node) => answers.get(node) !== undefined))
     throw new Fault(
-      'too few voters of the last leader lease respond: start them, or recover with peers.json',
+      'too few voters of the last leader lease respond: start them, or rebuild the quorum with peers.json',
     );
 
   const term = { number: Math.max(newest.number, last?.term.number ?? 0) + 1, id };

@@ -5,7 +5,7 @@ import type { ShareConflict } from './share-conflict.ts';
 const LOST_REKEY = 'holdfast operator dr lost-rekey';
 const NAMES_SHOWN_MAX = 8;
 const WAY_OUT = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
-const READINESS = '"holdfast operator dr readiness"';
+const STATUS = '"holdfast operator dr status"';
 
 function listed(names: readonly string[]): string {
   const more = names.length - NAMES_SHOWN_MAX;
@@ -21,7 +21,7 @@ export const KEY_TEXT = {
   listed,
   keepUntil,
   unprotected: (names: readonly string[]) =>
-    `No DR secondary has confirmed the new key material of ${listed(names)}. A failover now would lose it, and what depends on it. ${READINESS} names it until a secondary has it.`,
+    `No DR secondary has confirmed the new key material of ${listed(names)}. A failover now would lose it, and what depends on it. ${STATUS} names it until a secondary has it.`,
   storedUnconfirmed: (names: readonly string[], wanted: number) =>
     `durability remote:${wanted} was not reached for the key material of ${listed(names)}. This cluster has stored it, and does not use it until the secondaries have it`,
   notForUse: (names: readonly string[], wanted: number) =>
@@ -37,9 +37,9 @@ export const KEY_TEXT = {
   rekeyWillLack: (clusters: readonly string[]) =>
     `Not reachable now: ${listed(clusters)}. A cluster without the rekey opens only with the old shares, so ${keepUntil(clusters)}.`,
   restoredShares: (clusters: readonly string[]) =>
-    `The key shares of the snapshot now apply here. Keep the other ones too, until ${listed(clusters)} can open with these: until then ${READINESS} names sys/rekey.`,
+    `The key shares of the snapshot now apply here. Keep the other ones too, until ${listed(clusters)} can open with these: until then ${STATUS} names sys/rekey.`,
   keepOldShares: (clusters: readonly string[]) =>
-    `A cluster without the rekey opens only with the old shares, so ${keepUntil(clusters)}. Until then ${READINESS} names sys/rekey.`,
+    `A cluster without the rekey opens only with the old shares, so ${keepUntil(clusters)}. Until then ${STATUS} names sys/rekey.`,
   noLostRekey: 'This cluster has not stopped at a lost rekey.',
   repeatCommand: 'Now repeat the command that stopped, such as "holdfast operator dr follow".',
   notTheirShare: (primary: string) => `this is not one of the key shares that open ${primary}`,

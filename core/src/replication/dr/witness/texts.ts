@@ -53,7 +53,7 @@ export const REASON = {
   notFollowing: 'this cluster is syncing, or another one was promoted',
   disarmed: 'the primary had not armed this cluster at its last heartbeat, so this cluster may lack writes',
   recovered:
-    'this cluster was recovered with peers.json after the primary had armed it, so it may lack writes',
+    'the quorum of this cluster was rebuilt with peers.json after the primary had armed it, so it may lack writes',
   besideUnfit: (why: string) => `the primary cannot serve clients, and ${why}`,
   unread: 'this node has not yet read the record in the witness',
   otherHolder: 'the witness names another primary than the one that this cluster follows',

@@ -201,7 +201,7 @@ async function readinessChecks(
       );
   if (active) {
     const { checks, summary, can_take_over } = await readiness.refreshed();
-    const refusal = stop('readiness', '', summary, 'Run "holdfast operator dr readiness" there.');
+    const refusal = stop('readiness', '', summary, 'Run "holdfast operator dr status" there.');
     return [
       ...(can_take_over === null ? [] : [can_take_over ? go('readiness', '', summary) : refusal]),
       ...findingsIn(checks),

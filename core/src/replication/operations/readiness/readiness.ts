@@ -152,7 +152,7 @@ function protectionCheck(protection: Protection): Check {
   const remedy =
     known === 0
       ? 'Add a DR secondary, or rejoin a former one with "holdfast operator dr follow".'
-      : 'Run "holdfast operator dr readiness" on each secondary, and revoke those that are permanently lost.';
+      : 'Run "holdfast operator dr status" on each secondary, and revoke those that are permanently lost.';
   return caughtUp > 0 && absent === '' ? go('link', '', reason) : warn('link', '', reason, remedy);
 }
 

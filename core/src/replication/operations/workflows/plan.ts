@@ -135,7 +135,7 @@ function refusalOf(situation: Situation): string | undefined {
   if (STEPS_OF[workflow].includes('join')) return undefined;
   if (role === 'fenced' || (role === 'replaced' && workflow === 'switchover')) {
     const lost = role === 'fenced' ? 'demote this cluster and force a failover' : 'force a failover';
-    return `${here} does not follow ${there}, which is the primary now. Run "failback" to take over without data loss. If ${there} is lost, ${lost}.`;
+    return `${here} does not follow ${there}, which is the primary now. Run "follow" and then "switchover" to take over without data loss. If ${there} is lost, ${lost}.`;
   }
   if (workflow === 'failover' || linked) return undefined;
   return `A switchover needs a link to ${there}, and ${here} has none. If that cluster is lost or demoted, run "failover".`;
