@@ -117,7 +117,8 @@ time and specify the aliases to keep.`,
     },
     force: {
       type: 'bool',
-      description: 'Where both sides have a secret of one MFA method, keeps that of to_entity_id.',
+      description:
+        'Overrides the refusal to merge entities that each have a secret of the same MFA method. Risk: only the secret of to_entity_id is kept.',
     },
   },
   operations: { update: { summary: 'Merge entities into one.', access: 'token', status: 204 } },

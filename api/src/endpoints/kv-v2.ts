@@ -42,7 +42,7 @@ export const kvV2Data = declare({
   synopsis: 'Reads, writes, patches and deletes versions of a secret.',
   description: `A write stores "data" as a new version and leaves the older ones readable. A patch merges "data" into the current
 version (JSON merge patch, RFC 7396: null removes a field) and stores the result as a new version. A delete marks the
-current version as deleted; undelete restores it.
+current version as deleted; undelete brings it back.
 
 With the option "cas" a write succeeds only when the current version is the one named; 0 means that the
 secret must not exist yet.
@@ -84,7 +84,7 @@ export const kvV2Delete = declare({
   path: 'delete/{path...}',
   synopsis: 'Marks versions as deleted.',
   description: `Marks the given versions as deleted. Reads no longer return them; their data stays and undelete
-restores it.`,
+brings it back.`,
   fields: { path: PATH, versions: VERSIONS },
   operations: { update: { summary: 'Mark versions as deleted.', access: 'token', status: 204 } },
 });

@@ -1,5 +1,6 @@
 /** sys/replication/dr/backup/*, and Vault's sys/storage/raft/snapshot-auto/* over the same configurations. */
 import { declare, type Field } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 import { SUDO_CONTROL } from './sys-states.ts';
 
 const NAME = { name: { type: 'string', in: 'path', description: 'Name of the backup.' } } as const;
@@ -151,8 +152,7 @@ export const sysBackupRun = declare({
     accept_window: {
       type: 'bool',
       default: false,
-      description:
-        'Accepts the present recovery window, which ends the warning about times that it has lost.',
+      description: OVERRIDES.acceptWindow,
     },
   },
   operations: { update: { summary: 'Start a backup.', ...SUDO_CONTROL } },
@@ -194,12 +194,11 @@ specify the destination by its fields and set force.`,
       pasted: true,
       description: 'Restores to the end of this file, instead of a time.',
     },
-    force: { type: 'bool', default: false, description: 'Allows a backup that has different unseal keys.' },
+    force: { type: 'bool', default: false, description: OVERRIDES.restore },
     keep_keys: {
       type: 'bool',
       default: false,
-      description:
-        'Allows a time before a rekey of this cluster, and keeps the current key shares. Excludes force.',
+      description: OVERRIDES.keepKeys,
     },
     dry_run: {
       type: 'bool',

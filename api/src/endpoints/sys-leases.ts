@@ -66,8 +66,8 @@ const REVOKE_PREFIX = {
   },
 } as const;
 const FORCE_SYNOPSIS = 'Force-revokes all leases under a prefix, ignoring engine errors.';
-const FORCE_DESCRIPTION = `Removes all leases whose IDs start with the prefix, even if their engines cannot revoke the secrets.
-Use it only for engines that cannot be repaired: their secrets may stay valid.`;
+const FORCE_DESCRIPTION = `Overrides the errors of the secrets engines, and removes all leases whose IDs start with the prefix.
+Use it only for engines that cannot be repaired. Risk: their credentials stay valid, and are no longer tracked.`;
 const REVOKE_FORCE = {
   update: {
     summary: 'Force-revoke all leases under a prefix.',

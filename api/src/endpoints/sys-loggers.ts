@@ -13,12 +13,12 @@ export const sysLoggers = declare({
   path: 'loggers',
   synopsis: 'Shows or sets the log level of this node.',
   description: `Levels are per subsystem. A level set here lasts until the server stops or reloads its
-configuration; a delete restores the configured level.`,
+configuration; a delete returns to the configured level.`,
   fields: { level: LEVEL },
   operations: {
     read: { summary: 'Show the level of every subsystem.', ...CONTROL },
     update: { summary: 'Set the level of all subsystems.', ...CONTROL, status: 204 },
-    delete: { summary: 'Restore the configured level.', ...CONTROL, status: 204 },
+    delete: { summary: 'Return to the configured level.', ...CONTROL, status: 204 },
   },
 });
 
@@ -31,6 +31,6 @@ export const sysLogger = declare({
   operations: {
     read: { summary: 'Show the level.', ...CONTROL },
     update: { summary: 'Set the level.', ...CONTROL, status: 204 },
-    delete: { summary: 'Restore the configured level.', ...CONTROL, status: 204 },
+    delete: { summary: 'Return to the configured level.', ...CONTROL, status: 204 },
   },
 });

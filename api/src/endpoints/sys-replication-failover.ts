@@ -1,5 +1,6 @@
 /** sys/replication/dr/*: readiness, the four workflows and their reports. `../failover.ts` has the types of the answers. */
 import { declare, type Field } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CLUSTER_ADDR, CONNECT, WITHOUT_WITNESS } from './sys-replication.ts';
 import { ALSO_SEALED, STATUS } from './sys-replication-status.ts';
@@ -19,7 +20,7 @@ const VERB = {
 
 const TAKE_OVER = {
   ...CLUSTER_ADDR,
-  force: { type: 'bool', default: false, description: 'Override the obstacles listed in the plan.' },
+  force: { type: 'bool', default: false, description: OVERRIDES.switchover },
 } as const satisfies Record<string, Field>;
 
 const JOIN = {
@@ -81,9 +82,14 @@ any origin that knows the cluster ID may read it. Any other cluster returns 404.
 export const sysReplicationDrFailover = declare({
   backend: 'sys',
   path: 'replication/dr/failover',
-  synopsis: 'Promotes this DR secondary after the loss of its primary.',
+  synopsis: 'Fails over to this DR secondary after the loss of its primary.',
   description: `Requires force while the primary is connected or a readiness check fails. ${REPEATABLE}`,
-  fields: { ...VERB, ...TAKE_OVER, ...WITHOUT_WITNESS },
+  fields: {
+    ...VERB,
+    ...TAKE_OVER,
+    force: { ...TAKE_OVER.force, description: OVERRIDES.failover },
+    ...WITHOUT_WITNESS,
+  },
   operations: { read: PLAN, update: { summary: 'Fail over to this cluster.', ...DR_OPERATION } },
 });
 
@@ -112,7 +118,7 @@ export const sysReplicationDrFollow = declare({
   description: `Run this on a fenced or demoted primary, and on its other DR secondaries. Unreplicated writes are kept as a
 stranded set. A fenced primary also accepts its own tokens. ${REPEATABLE}`,
   fields: { ...VERB, ...JOIN },
-  operations: { read: PLAN, update: { summary: 'Follow the current primary.', ...DR_OPERATION } },
+  operations: { read: PLAN, update: { summary: 'Rejoin as a DR secondary.', ...DR_OPERATION } },
 });
 
 export const sysReplicationDrReports = declare({

@@ -93,7 +93,8 @@ being resynchronized, lacks a mount, or knows of a newer primary, unless force i
     force: {
       type: 'bool',
       default: false,
-      description: 'Promote although the shared data is incomplete or outdated.',
+      description:
+        'Overrides the refusal to promote a secondary that is still syncing, lacks a mount, or knows of a newer primary. Risk: the new primary lacks those writes and mounts.',
     },
   },
   operations: { update: { summary: 'Promote a performance secondary.', ...CONTROL } },

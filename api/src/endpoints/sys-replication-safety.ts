@@ -1,5 +1,6 @@
 /** sys/replication/dr/*: what limits the loss of a failover, what repairs it afterwards, and the check before an enable. */
 import { declare } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CONNECT } from './sys-replication.ts';
 import { CONTROL, SUDO_CONTROL } from './sys-states.ts';
@@ -17,7 +18,7 @@ export const sysReplicationDrSafetySuspend = declare({
   backend: 'sys',
   path: 'replication/dr/safety/suspend',
   synopsis: 'Lets this primary write without its secondaries.',
-  description: `Suspends the write lease and synchronous mode until the missing secondaries have caught up. Response headers,
+  description: `${OVERRIDES.suspend} Response headers,
 status and metrics show it meanwhile. Make sure first that no secondary was promoted.`,
   fields: {
     mounts: {

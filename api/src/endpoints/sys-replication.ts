@@ -1,5 +1,6 @@
 /** sys/replication/*: disaster-recovery replication. */
 import { declare, type Field } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CONTROL, DR_OPERATION, SUDO_CONTROL } from './sys-states.ts';
 
@@ -20,7 +21,7 @@ const DISABLE_FORCE = {
     type: 'bool',
     default: false,
     description:
-      'Serve again even though another cluster has replaced this one. Both then accept writes (split brain).',
+      'Overrides the refusal to serve while another cluster does so in place of this one. Risk: both accept writes (split brain), and neither gets those of the other.',
   },
 } as const satisfies Record<string, Field>;
 
@@ -70,7 +71,7 @@ const REINDEX = {
     type: 'bool',
     default: false,
     description:
-      'Adopt damaged data of which no intact copy is found. Without it, such a reindex is refused.',
+      'Overrides the refusal to reindex damaged data that could not be repaired. Risk: unreadable entries of secrets engines are permanently deleted, even transit keys and certificate revocations.',
   },
   skip_flush: {
     type: 'bool',
@@ -157,7 +158,7 @@ export const sysReplicationDrPrimaryDisable = declare({
   synopsis: 'Ends DR replication on this primary.',
   description: `The id of the set, its CA and the list of secondaries are erased; the data stays and this cluster
 runs standalone. Secondaries can no longer connect. Enabling it again creates a new set. Refused on a primary that was
-replaced by another cluster, unless force is given: demote it and use update-primary instead. A fenced primary also
+replaced by another cluster, unless force is given: rejoin it with replication/dr/follow instead. A fenced primary also
 accepts a DR operation token.`,
   fields: { ...DR_OPERATION_TOKEN, ...DISABLE_FORCE },
   operations: { update: { summary: 'Disable DR replication.', ...LEAVING } },
@@ -242,7 +243,7 @@ export const sysReplicationDrStrandedSet = declare({
   },
 });
 
-const STRANDED_RECORDS_HELP = `For reading lost values; replication/dr/put-back writes them back. A write to a key-value mount comes with its request path and,
+const STRANDED_RECORDS_HELP = `For reading lost values; replication/dr/put-back puts them back. A write to a key-value mount comes with its request path and,
 where it was written, with its value as the mount stored it; of everything else (tokens, policies, mounts, keys)
 only the storage key is shown. Entries that were kept because the WAL did not go back far enough come last,
 without an index.`;
@@ -294,8 +295,7 @@ export const WITHOUT_WITNESS = {
   without_witness: {
     type: 'bool',
     default: false,
-    description:
-      'With automatic failover: promote although the witness is unreachable. Stop the primary first, or both clusters may accept writes.',
+    description: OVERRIDES.withoutWitness,
   },
 } as const satisfies Record<string, Field>;
 
@@ -314,8 +314,7 @@ loses.`,
     force: {
       type: 'bool',
       default: false,
-      description:
-        'Promote although data is still being synchronized, another cluster serves in place of this one, or no audit device can be opened. Writes may be lost.',
+      description: OVERRIDES.promote,
     },
     ...WITHOUT_WITNESS,
   },
@@ -354,7 +353,8 @@ stranded set first. Give a token, or an empty one to leave the primary and stay 
     force: {
       type: 'bool',
       default: false,
-      description: 'Allows joining another replication set, which replaces all data of this cluster.',
+      description:
+        'Overrides the refusal to join another replication set. Risk: all data, tokens and key shares of this cluster are replaced.',
     },
     ...CONNECT,
   },

@@ -1,5 +1,6 @@
 /** sys/storage/raft/snapshot-load: snapshots that are loaded beside the live data. */
 import { declare } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 
 const CONTROL = { access: 'token', outsideTransaction: true } as const;
 
@@ -27,7 +28,7 @@ export const sysSnapshotLoadId = declare({
       type: 'bool',
       in: 'query',
       default: false,
-      description: 'Unloads a snapshot that is still loading or in use.',
+      description: OVERRIDES.unload,
     },
   },
   operations: {

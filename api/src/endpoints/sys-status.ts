@@ -9,7 +9,7 @@ export const sysHealth = declare({
   path: 'health',
   inNamespaces: true,
   synopsis: 'Reports the state of this node as an HTTP status, for load balancers.',
-  description: `The status is 200 on the active node, 429 on a standby node, 472 on a DR secondary, 473 on a performance standby,
+  description: `The status is 200 on the active node, 429 on a standby node, 472 on a DR secondary, 473 on a performance standby node,
 474 on a Raft standby node without an active node, 501 before initialization, 503 when sealed or fenced, and 530 after removal
 from the Raft cluster. Query parameters replace each status. The body also has the replication mode and the last WAL index.`,
   fields: {
@@ -19,12 +19,12 @@ from the Raft cluster. Query parameters replace each status. The body also has t
     },
     perfstandbyok: {
       ...HEALTH_CODE,
-      description: 'A performance standby returns the status of an active node.',
+      description: 'A performance standby node returns the status of an active node.',
     },
     activecode: { ...HEALTH_CODE, description: 'Status of an active node.' },
     standbycode: { ...HEALTH_CODE, description: 'Status of a standby node.' },
     drsecondarycode: { ...HEALTH_CODE, description: 'Status of a node of a DR secondary.' },
-    performancestandbycode: { ...HEALTH_CODE, description: 'Status of a performance standby.' },
+    performancestandbycode: { ...HEALTH_CODE, description: 'Status of a performance standby node.' },
     sealedcode: { ...HEALTH_CODE, description: 'Status of a sealed node.' },
     uninitcode: { ...HEALTH_CODE, description: 'Status of a node that is not initialized.' },
     haunhealthycode: {

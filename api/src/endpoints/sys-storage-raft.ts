@@ -1,5 +1,6 @@
 /** sys/storage/raft/*: the nodes of a cluster whose storage type is raft. */
 import { declare } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 
@@ -226,8 +227,7 @@ given as X-Vault-Token.`,
       type: 'bool',
       in: 'query',
       default: false,
-      description:
-        'Restores a snapshot of this cluster from before a rekey, and keeps the current key shares.',
+      description: OVERRIDES.keepKeys,
     },
   },
   operations: {
@@ -241,7 +241,8 @@ export const sysStorageRaftSnapshotForce = declare({
   path: 'storage/raft/snapshot-force',
   synopsis: 'Restores a snapshot even if its unseal keys differ.',
   description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.
-It also takes a snapshot of Vault or OpenBao, as sys/storage/raft/snapshot-convert does.`,
+It also takes a snapshot of Vault or OpenBao, as sys/storage/raft/snapshot-convert does.
+${OVERRIDES.restore}`,
   fields: {},
   operations: { update: { summary: 'Restore a snapshot.', ...UPLOAD, status: 204 } },
 });

@@ -144,10 +144,10 @@ this to find out who still needs a key before you delete it permanently.`,
 export const transitKeySoftDeleteRestore = declare({
   backend: 'transit',
   path: 'keys/{name}/soft-delete-restore',
-  synopsis: 'Restores a soft-deleted key.',
+  synopsis: 'Undeletes a soft-deleted key.',
   description: 'Undoes soft-delete.',
   fields: { name: TRANSIT_KEY_NAME },
-  operations: { update: { summary: 'Restore a soft-deleted key.', access: 'token' } },
+  operations: { update: { summary: 'Undelete a soft-deleted key.', access: 'token' } },
 });
 
 export const transitKeyTrim = declare({
@@ -340,7 +340,12 @@ const RESTORE = {
     description: 'Required. The backup, as returned by backup/{name}.',
     sensitive: true,
   },
-  force: { type: 'bool', default: false, description: 'Replaces a key of the same name.' },
+  force: {
+    type: 'bool',
+    default: false,
+    description:
+      'Overrides the refusal to replace a key of the same name. Risk: data encrypted with a version that the backup lacks can no longer be decrypted.',
+  },
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitRestore = declare({
