@@ -39,7 +39,7 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCa
     [`${DR}/primary/carried-rekey`]: ['update', 'sudo'],
   },
   // `stranded/+` leaves out `stranded/ID/records`, which has the values.
-  'recover lost writes': {
+  'put back lost writes': {
     [`${DR}/revived*`]: ['read', 'update', 'sudo'],
     [`${DR}/put-back*`]: ['read', 'update', 'sudo'],
     [`${DR}/stranded`]: ['read', 'sudo'],

@@ -1,16 +1,19 @@
-/** Help texts: of the program, of a group and of a command, in the layout people know from Vault. */
+/**
+ * Help texts: of the program, of a group and of a command, in the layout people know from Vault. Programs read the lists below Vault's
+ * three headings, so our own headings are indented, and less than the commands.
+ */
+import { MANUAL_PATH } from '@holdfast/api/manual';
 import { type Command, flagGroups } from './command.ts';
-import { childrenOf, load, topLevel } from './commands/registry.ts';
+import { childrenOf, load } from './commands/registry.ts';
 import { flagHelp } from './flags/help.ts';
-
-const COMMON: readonly string[] = ['read', 'write', 'delete', 'list', 'login', 'server', 'status', 'unwrap'];
+import { COMMON, OTHER, SECTIONS, type Sections } from './help-sections.ts';
 
 export async function rootHelp(program: string): Promise<string> {
-  const others = topLevel().filter((name) => !COMMON.includes(name));
   return [
     `Usage: ${program} <command> [args]`,
-    `Common commands:\n${await listed(COMMON)}`,
-    `Other commands:\n${await listed(others)}`,
+    `Common commands:\n${await listed('', { '': COMMON }, 6)}`,
+    `Other commands:\n${await listed('', OTHER, 6)}`,
+    whereToStart(program),
   ].join('\n\n');
 }
 
@@ -19,14 +22,31 @@ export async function commandHelp(of: Command, program: string): Promise<string>
   const parts = [of.help.trim().replaceAll('{program}', program)];
   const groups = flagGroups(of);
   if (groups.length > 0) parts.push(flagHelp(groups));
-  const children = childrenOf(of.name);
-  if (children.length > 0) parts.push(`Subcommands:\n${await listed(children, 4)}`);
+  const prefix = `${of.name} `;
+  const children = childrenOf(of.name).map((name) => name.slice(prefix.length));
+  if (children.length > 0)
+    parts.push(`Subcommands:\n${await listed(prefix, SECTIONS[of.name] ?? { '': children }, 4)}`);
+  if (of.name in SECTIONS && prefix.startsWith('operator ')) parts.push(whereToStart(program));
   return `${parts.join('\n\n')}\n`;
 }
 
-async function listed(names: readonly string[], gap = 6): Promise<string> {
-  const commands = (await Promise.all(names.map(load))).filter((one) => !one.hidden);
-  const shortName = (one: Command): string => one.name.split(' ').at(-1) ?? '';
-  const width = Math.max(...commands.map((one) => shortName(one).length)) + gap;
-  return commands.map((one) => `    ${shortName(one).padEnd(width)}${one.synopsis}`).join('\n');
+function whereToStart(program: string): string {
+  return `In an incident, start with "${program} operator dr status".\nThe server has the manual at ${MANUAL_PATH}, also while it is sealed.`;
+}
+
+async function listed(prefix: string, sections: Sections, gap: number): Promise<string> {
+  const width =
+    Math.max(
+      ...Object.values(sections)
+        .flat()
+        .map((name) => name.length),
+    ) + gap;
+  const texts = Object.entries(sections).map(async ([heading, names]) => {
+    const commands = await Promise.all(names.map((name) => load(prefix + name)));
+    const lines = commands
+      .filter(({ hidden }) => !hidden)
+      .map(({ name, synopsis }) => `    ${name.slice(prefix.length).padEnd(width)}${synopsis}`);
+    return (heading === '' ? lines : [`  ${heading}:`, ...lines]).join('\n');
+  });
+  return (await Promise.all(texts)).join('\n\n');
 }

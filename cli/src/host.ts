@@ -12,10 +12,12 @@ export type Source = {
   readAll(): Promise<string>;
   /**
    * One line. A terminal shows what is typed only through `echo`. Reads a line of the stream when it is no terminal. Throws PromptInterrupted
-   * after Ctrl-C, and NoInput when the stream has ended.
+   * after Ctrl-C, and NoInput when the stream has ended. A terminal throws Unanswered if no key is pressed within `firstKeyMs`.
    */
-  readLine(echo?: Sink): Promise<string>;
+  readLine(echo?: Sink, firstKeyMs?: number): Promise<string>;
 };
+
+export type Caller = 'person' | 'script' | 'unknown';
 
 export type Host = {
   readonly env: Environment;
@@ -23,10 +25,14 @@ export type Host = {
   readonly stderr: Sink;
   readonly stdin: Source;
   readonly homeDirectory: string;
+  /** Who runs the command, given that all three streams are terminals. */
+  caller(): Promise<Caller>;
   /** Opens an address in the person's browser. Throws Error when there is none. */
   openBrowser(address: string): Promise<void>;
 };
 
 export class PromptInterrupted extends Error {}
+
+export class Unanswered extends Error {}
 
 export class NoInput extends Error {}

@@ -1,6 +1,6 @@
 /** The real terminal, environment and home folder. */
 import { homeFolder } from '@holdfast/server/process/home-folder';
-import { type Host, NoInput, PromptInterrupted, type Sink, type Source } from './host.ts';
+import { type Host, NoInput, PromptInterrupted, type Sink, type Source, Unanswered } from './host.ts';
 import { decoded } from './input/text-file.ts';
 
 /** Longest line taken at a prompt, in characters: no key and no password comes near. */
@@ -18,6 +18,7 @@ export function nodeHost(): Host {
     stderr: { write: (text) => void process.stderr.write(text), isTerminal: process.stderr.isTTY === true },
     stdin: nodeStdin(),
     homeDirectory: homeFolder(process.env),
+    caller: async () => (await import('./input/caller.ts')).callerOf(process.pid),
     openBrowser,
   };
 }
@@ -63,23 +64,32 @@ function nodeStdin(): Source {
       for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));
       return decoded(Buffer.concat(chunks), 'the standard input');
     },
-    readLine: (echo) => (process.stdin.isTTY === true ? rawLine(echo) : piped()),
+    readLine: (echo, firstKeyMs) => (process.stdin.isTTY === true ? rawLine(echo, firstKeyMs) : piped()),
   };
 }
 
 /** A line of the terminal in raw mode: the terminal itself echoes nothing, and Ctrl-C gives the terminal back as it was. */
-function rawLine(echo: Sink | undefined): Promise<string> {
-  const input = process.stdin;
+function rawLine(echo: Sink | undefined, firstKeyMs: number | undefined): Promise<string> {
+  // A value that was read up to Ctrl-D has ended the stream, but not the terminal.
+  const input = process.stdin.readableEnded
+    ? new (process.getBuiltinModule('node:tty').ReadStream)(0)
+    : process.stdin;
   return new Promise((resolve, reject) => {
     let line = '';
+    const giveUp = () => end(() => reject(new Unanswered('no key was pressed')));
+    const timer = firstKeyMs === undefined ? undefined : setTimeout(giveUp, firstKeyMs);
     const end = (finish: () => void): void => {
+      clearTimeout(timer);
       input.off('data', take);
       input.setRawMode(false);
-      input.pause();
+      if (input === process.stdin) input.pause();
+      else input.destroy();
       finish();
     };
     const take = (chunk: Buffer): void => {
-      for (const character of chunk.toString('utf8')) {
+      // An end of input from before the raw mode arrives as NUL, and is no key.
+      for (const character of chunk.toString('utf8').replaceAll('\0', '')) {
+        clearTimeout(timer);
         const finish = typed(character);
         if (finish !== undefined) {
           end(finish);

@@ -201,7 +201,9 @@ async function runProgram(
   const failed: Result = { kind: 'failed', text: `exit code ${code} on ${site.name}: ${said}` };
   if (MISTAKE.test(said)) return failed;
   if (code === 0) return { kind: 'succeeded', text: host.out() };
-  const finding = FINDINGS.find(([name, output]) => name.test(command) && output.test(host.out()));
+  const finding = FINDINGS.find(
+    ([name, output]) => name.test(command) && output.test(host.out() + host.err()),
+  );
   return finding ? { kind: 'finding', text: finding[1].source } : failed;
 }
 

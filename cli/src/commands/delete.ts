@@ -2,7 +2,9 @@
 import { sanitizePath } from '../client/address.ts';
 import { command } from '../command.ts';
 import { Failure } from '../failure.ts';
+import { confirm, yesFlag } from '../input/confirmation.ts';
 import { queryValues } from '../input/key-values.ts';
+import { questionBeforeDelete } from './replacements.ts';
 import { printWritten } from './write.ts';
 
 export const deletion = command({
@@ -12,7 +14,7 @@ export const deletion = command({
 Usage: {program} delete [options] PATH [K=V...]
 
   Deletes the data at a path. The command succeeds even if the path does not
-  exist.
+  exist. At a terminal it asks first for a stranded set or retained data.
 
   Delete a secret:
 
@@ -22,6 +24,7 @@ Usage: {program} delete [options] PATH [K=V...]
 
       $ {program} delete auth/userpass/users/student01
 `,
+  flags: yesFlag,
   output: ['field', 'format'],
   async run(call) {
     if (call.args.length < 1) throw new Failure(1, 'Not enough arguments (expected at least 1, got 0)');
@@ -29,6 +32,8 @@ Usage: {program} delete [options] PATH [K=V...]
     const path = sanitizePath(call.args[0] ?? '');
     const stdin = call.nonInteractive ? undefined : call.host.stdin;
     const query = await queryValues(stdin, call.args.slice(1), 'Failed to parse string list data');
+    const question = questionBeforeDelete(path);
+    if (question !== undefined) await confirm(call, client, question);
     return printWritten(
       call,
       path,

@@ -2,7 +2,7 @@ import { group } from '../command.ts';
 
 export const operator = group({
   name: 'operator',
-  synopsis: 'Perform operator-specific tasks',
+  synopsis: 'Operate clusters: status, failover, backups, seal and keys',
   help: `
 Usage: {program} operator <subcommand> [options] [args]
 
@@ -17,8 +17,8 @@ Usage: {program} operator <subcommand> [options] [args]
 
       $ {program} operator unseal
 
-  Generate a DR operation token on a DR secondary:
+  See the state of the whole deployment:
 
-      $ {program} operator generate-root -dr-token -init
+      $ {program} operator dr status
 `,
 });

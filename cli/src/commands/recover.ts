@@ -9,9 +9,11 @@ import { parseSecret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
+import { type ConfirmedCall, confirm } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
+import { missingPath, missingTime } from './recover/guidance.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
-import { type Order, planAndRecover } from './recover/plan.ts';
+import { type Order, planAndRecover, recoveryQuestion } from './recover/plan.ts';
 import { printWritten } from './write.ts';
 
 export const recover = command({
@@ -22,9 +24,16 @@ Usage: {program} recover [options] PATH
 
   Recovers a secret, key, issuer, role, policy, group, entity or setting while
   the cluster serves, and overwrites a newer value. A PATH that ends in a slash
-  is a folder, a mount or a namespace: the command shows a dry run and asks for
-  confirmation. It first names what regains access, and also lists what it
-  leaves out. Tokens and leases are never recovered.
+  is a folder, a mount or a namespace. Tokens and leases are never recovered.
+
+  At a terminal the command shows a dry run, with what regains access and what
+  is left out, and asks first. A script needs -yes for more than one item.
+
+  Without PATH it changes nothing and exits with 1. It lists the deleted mounts
+  and namespaces, or with -time every item deleted or changed since then:
+
+      $ {program} recover
+      $ {program} recover -time="10m ago"
 
   Recover a secret as of a time, in place or under a new name:
 
@@ -36,7 +45,7 @@ Usage: {program} recover [options] PATH
       $ {program} recover -time="10m ago" -missing-only secret/
 
   Recover a disabled mount or a deleted namespace as of just before its
-  deletion ("{program} operator dr deleted" lists them):
+  deletion:
 
       $ {program} recover payments/
 
@@ -56,8 +65,9 @@ Usage: {program} recover [options] PATH
   output: ['field', 'format'],
   async run(call) {
     const { from, yes, backup, 'dry-run': isDryRun, 'missing-only': isMissingOnly } = call.flags;
+    if (call.args.length === 0) throw await missingPath(call, sourceOf(call));
     const to = pathOf(exactly(1, call.args));
-    const order = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly, yes };
+    const order = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly };
     const given = sourceOf(call);
     const client = await call.connect();
     if (given && 'id' in given && !isDryRun && !isMissingOnly && !yes && !order.path.endsWith('/'))
@@ -75,8 +85,14 @@ function pathOf(text: string): string {
 }
 
 /** Uses the request of Vault's client, which needs no capability but `recover` on the path. */
-async function recoverApiPath(call: BaseCall, client: Client, id: string, order: Order): Promise<ExitCode> {
+async function recoverApiPath(
+  call: ConfirmedCall,
+  client: Client,
+  id: string,
+  order: Order,
+): Promise<ExitCode> {
   const { path, to } = order;
+  await confirm(call, client, recoveryQuestion(order));
   // There is no dry run, because the token may have one use. The warnings name what regains access.
   // A header holds bytes, and Go sends those of UTF-8.
   const source = ['X-Vault-Recover-Source-Path', Buffer.from(path).toString('latin1')] as const;
@@ -86,7 +102,7 @@ async function recoverApiPath(call: BaseCall, client: Client, id: string, order:
   const refusal = await written.catch((error: unknown) => error);
   if (!(refusal instanceof ApiError) || refusal.status > 405) return printWritten(call, to, written);
   // It may be no API path: a mount, or a secret as "kv get" names it.
-  return planAndRecover(call, client, id, order).catch((error: unknown) => {
+  return planAndRecover(call, client, id, { ...order, isItemConfirmed: true }).catch((error: unknown) => {
     if (!(error instanceof Failure) || !/permission denied|unsupported path/.test(error.message)) throw error;
     return printWritten(call, to, written);
   });
@@ -95,11 +111,7 @@ async function recoverApiPath(call: BaseCall, client: Client, id: string, order:
 async function lastDeletion(call: BaseCall, client: Client, { path, to }: Order): Promise<Deletion> {
   const { deleted } = await deletionsOf(client.forPreflight());
   const [last, earlier] = deleted.filter((one) => [path, `${path}/`].includes(one.path));
-  if (last === undefined)
-    throw new Failure(
-      1,
-      `Specify -time or -snapshot-id: ${path} is not a recently deleted mount or namespace. The token sees only those that it may read or recover.`,
-    );
+  if (last === undefined) throw missingTime(call, client, path, to, deleted);
   const when = `${last.path} was deleted at ${utcOf(last.time)}`;
   // Otherwise a repeated command would undo the writes since the first.
   if (last.in_use && path === to)

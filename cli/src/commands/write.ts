@@ -7,15 +7,18 @@ import { type Secret, saysSomething } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
+import { confirm, yesFlag } from '../input/confirmation.ts';
 import { keyValues } from '../input/key-values.ts';
 import { printSecret, printSecretField } from '../output/print.ts';
 import { awaitsMfa, completeMfa } from './login/mfa.ts';
+import { questionBeforeWrite } from './replacements.ts';
 
 export const forceFlag = flags({
   force: {
     kind: 'bool',
     aliases: ['f'],
-    usage: 'Allow a write without key=value pairs, for paths that need no data.',
+    usage:
+      'Overrides the need for key=value pairs, for paths that take no data. Risk: none of its own. It is not the field force=true, and skips no confirmation.',
   },
 });
 
@@ -43,14 +46,19 @@ Usage: {program} write [options] PATH [DATA K=V...]
   Send a command that takes no data:
 
       $ {program} write -f sys/replication/dr/primary/enable
+
+  At a terminal it asks first if the path replaces the data of a cluster, as
+  enabling a secondary does.
 `,
-  flags: forceFlag,
+  flags: { ...forceFlag, ...yesFlag },
   output: ['field', 'format'],
   async run(call) {
     const path = dataPath(call, call.flags.force);
     const stdin = call.nonInteractive ? undefined : call.host.stdin;
     const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data', contentAt(path));
     const client = await call.connect();
+    const question = questionBeforeWrite(path, data);
+    if (question !== undefined) await confirm(call, client, question);
     const written = client
       .write(path, data)
       .then((answer) => (answer && awaitsMfa(answer) ? completeMfa(call, client, answer) : answer));

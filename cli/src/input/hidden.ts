@@ -7,6 +7,8 @@ export type Prompt = {
   readonly text: string;
   /** Where the prompt itself goes; Vault is not of one mind about it. */
   readonly to: 'stdout' | 'stderr';
+  /** See `Source.readLine`. */
+  readonly firstKeyMs?: number | undefined;
 } & (
   | {
       /** "the unseal key" in the text of the failure. */
@@ -54,7 +56,7 @@ async function ask(host: Host, prompt: Prompt, isShown: boolean, blanksMax = 0):
   sink.write(prompt.text);
   try {
     for (let blanks = 0; ; blanks++) {
-      const line = (await host.stdin.readLine(isShown ? sink : undefined)).trim();
+      const line = (await host.stdin.readLine(isShown ? sink : undefined, prompt.firstKeyMs)).trim();
       if (line !== '' || blanks === blanksMax) return line;
     }
   } catch (error) {

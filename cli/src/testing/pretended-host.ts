@@ -1,5 +1,5 @@
 /** A terminal, an environment and a home folder that are not those of the machine. */
-import { type Host, NoInput, type Sink } from '../host.ts';
+import { type Caller, type Host, NoInput, type Sink, Unanswered } from '../host.ts';
 
 export type PretendedHost = Host & {
   readonly out: () => string;
@@ -15,6 +15,8 @@ export type Pretence = {
   readonly typed?: string;
   /** stdout is a terminal. */
   readonly person?: boolean;
+  /** Who runs the command at a terminal; a person by default. */
+  readonly caller?: Caller;
   /** What the browser does with an address. Without it there is none. */
   readonly browser?: (address: string) => void;
 };
@@ -31,13 +33,15 @@ export function pretendedHost(pretence: Pretence): PretendedHost {
     stdin: {
       isTerminal: pretence.typed !== undefined,
       readAll: async () => pretence.stdin ?? '',
-      readLine: async (echo) => {
+      readLine: async (echo, firstKeyMs) => {
+        if (firstKeyMs !== undefined && pretence.typed === '') throw new Unanswered();
         const line = lines.shift();
         if (line === undefined) throw new NoInput('inappropriate ioctl for device');
         if (pretence.typed !== undefined) echo?.write(line);
         return line;
       },
     },
+    caller: async () => pretence.caller ?? 'person',
     openBrowser: async (address) => {
       if (pretence.browser === undefined) throw new Error('no browser');
       pretence.browser(address);

@@ -13,7 +13,7 @@ export const kvDelete = command({
 Usage: {program} kv delete [options] PATH
 
   Soft-deletes the current version of a key, or the versions in -versions. "kv
-  undelete" restores them. In KV version 1 the key is deleted permanently.
+  undelete" brings them back. KV version 1 deletes the key permanently.
 
       $ {program} kv delete -mount=secret foo
       $ {program} kv delete -mount=secret -versions=3 foo

@@ -3,7 +3,9 @@ import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
+import { confirm, yesFlag } from '../../input/confirmation.ts';
 import { wrap } from '../../output/wrap.ts';
+import { FORCED_REVOCATION } from '../replacements.ts';
 
 export const leaseRevoke = command({
   name: 'lease revoke',
@@ -25,10 +27,12 @@ Usage: {program} lease revoke [options] ID
     force: {
       kind: 'bool',
       aliases: ['f'],
-      usage: 'Remove the leases even if their secrets cannot be revoked. For recovery; requires -prefix.',
+      usage:
+        'Overrides the errors of the secrets engine, and removes the leases anyway. Requires -prefix. Risk: their credentials stay valid, and are no longer tracked.',
     },
     prefix: { kind: 'bool', usage: 'Treat ID as a prefix and revoke all leases under it.' },
     sync: { kind: 'bool', usage: 'Wait for the revocation. A failed revocation is not retried.' },
+    ...yesFlag,
   }),
   async run(call) {
     const { force, prefix, sync } = call.flags;
@@ -39,6 +43,7 @@ Usage: {program} lease revoke [options] ID
       call.terminal.warn(
         wrap('Warning! Force-removing leases can cause Vault to become out of sync with secret engines!'),
       );
+      await confirm(call, client, FORCED_REVOCATION);
     }
     const verb = force ? 'revoke-force' : prefix ? 'revoke-prefix' : 'revoke';
     const failed = force

@@ -2,7 +2,7 @@ import { group } from '../../command.ts';
 
 export const dr = group({
   name: 'operator dr',
-  synopsis: 'Monitor and manage disaster recovery replication',
+  synopsis: 'Shows the deployment status; fails over, backs up and restores',
   help: `
 Usage: {program} operator dr <subcommand> [options] [args]
 
@@ -10,31 +10,23 @@ Usage: {program} operator dr <subcommand> [options] [args]
   switchovers, drills and backups. Everything is also available through "read"
   and "write" under sys/replication/dr.
 
-  Show the replication status of this cluster:
+  See who serves, what is wrong, and the next step:
 
       $ {program} operator dr status
-      $ {program} operator dr readiness
 
-  Promote this DR secondary after the primary has failed:
+  The primary is down. Fail over, on the DR secondary:
 
       $ {program} operator dr failover
 
-  Swap roles between this DR secondary and its running primary:
-
-      $ {program} operator dr switchover
-
-  Rejoin a former primary as a DR secondary, or make it the primary again:
+  The former primary is back. Rejoin it, on that cluster:
 
       $ {program} operator dr follow
-      $ {program} operator dr failback
 
-  After the rejoin, recover lost writes and revocations on the new primary:
+  Then, on the new primary, list the lost revocations and the lost writes:
 
       $ {program} operator dr revived
       $ {program} operator dr put-back
 
-  Make this cluster the warm standby of a Vault or OpenBao cluster:
-
-      $ {program} operator dr source enable -source-address=https://vault:8200
+  If something was deleted, do not fail over: use "{program} recover".
 `,
 });

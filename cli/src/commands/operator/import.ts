@@ -5,6 +5,7 @@ import { namespacePath } from '../../client/namespace.ts';
 import { type Call, command } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
+import { confirm, yesFlag } from '../../input/confirmation.ts';
 import { SOURCE_SERVER_FLAGS, sourceTls, sourceToken } from './source-server.ts';
 
 const importFlags = flags({
@@ -30,7 +31,7 @@ const importFlags = flags({
   overwrite: {
     kind: 'bool',
     usage:
-      'Overwrite changes made on this server, and disable imported mounts that no longer exist on the source server.',
+      'Overrides the protection of changes made on this server. Risk: those changes are lost, and imported mounts that the source server no longer has are disabled with their data.',
   },
   exclude: {
     kind: 'list',
@@ -38,6 +39,7 @@ const importFlags = flags({
       'Skip a namespace, a mount or a section, such as auth/ldap/ or team-a/database/; */database/ skips it in every namespace. May be given several times.',
   },
   verbose: { kind: 'bool', usage: 'List every item that is changed or not imported.' },
+  ...yesFlag,
 });
 
 type ImportCall = Call<typeof importFlags>;
@@ -84,6 +86,11 @@ Usage: {program} operator import -source-address=ADDRESS [options]
     const target = await call.connect();
     if (target.settings.generate !== undefined)
       throw new Failure(1, 'An import sends many requests. Use -dry-run to preview it.');
+    if (call.flags.overwrite && !call.flags['dry-run'])
+      await confirm(call, target, {
+        effect:
+          'This replaces items that were changed on this cluster with those of the source, and deletes imported mounts that the source no longer has.',
+      });
     const { moveIn } = await import('./import/move-in.ts');
     return moveIn(call, await sourceOf(call, target), target, {
       isDry: call.flags['dry-run'],

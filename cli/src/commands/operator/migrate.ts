@@ -4,6 +4,7 @@ import { messageOf } from '@holdfast/api/values';
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { flags } from '../../flags/flag.ts';
+import { confirm, yesFlag } from '../../input/confirmation.ts';
 
 export const migrate = command({
   name: 'operator migrate',
@@ -40,7 +41,8 @@ Usage: {program} operator migrate [options]
     },
     reset: {
       kind: 'bool',
-      usage: 'Discard what an earlier run wrote to the destination, and start over.',
+      usage:
+        'Overrides the resumption of an earlier run, and starts over. Risk: what that run wrote to the destination is discarded.',
     },
     'max-parallel': {
       kind: 'int',
@@ -53,6 +55,7 @@ Usage: {program} operator migrate [options]
       env: 'LOG_LEVEL',
       usage: 'trace, debug, info, warn or error.',
     },
+    ...yesFlag,
   }),
   async run(call) {
     exactly(0, call.args);
@@ -65,6 +68,10 @@ Usage: {program} operator migrate [options]
       terminal.error('-max-parallel must be at least 1');
       return 1;
     }
+    if (call.flags.reset)
+      await confirm(call, undefined, {
+        effect: `This discards what an earlier run wrote to the storage_destination of ${call.flags.config}.`,
+      });
     // Not a static import: clients start without loading any of the server.
     const { ConfigError, migrate: run } = await import('@holdfast/server/migrate/migrate');
     try {

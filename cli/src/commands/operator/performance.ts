@@ -7,7 +7,7 @@ export const performance = group({
 Usage: {program} operator performance <subcommand> [options] [args]
 
   Shows the status of performance replication, manages paths filters, and
-  recovers the writes that a promotion stranded. To change a cluster's role,
+  puts back the writes that a promotion stranded. To change a cluster's role,
   use "write" under sys/replication/performance.
 
   Enable a primary, and generate the activation token of a secondary:

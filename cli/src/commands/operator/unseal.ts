@@ -35,7 +35,7 @@ Usage: {program} operator unseal [options] [KEY]
 `,
   flags: flags({
     migrate: { kind: 'bool', usage: 'Submit the share for a seal migration.' },
-    recover: { kind: 'bool', usage: 'Decrypt with the recovery keys, because the key service is lost.' },
+    recover: { kind: 'bool', usage: 'Unseal with recovery keys, because the key service is lost.' },
     reset: { kind: 'bool', usage: 'Discard the shares entered so far.' },
   }),
   output: ['format'],

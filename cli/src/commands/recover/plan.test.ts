@@ -40,7 +40,9 @@ async function recover(args: readonly string[], more: Partial<Recovery>, deleted
   server.answer(`PUT /v1/${answer.path}?recover_snapshot_id=s`, write);
   server.answer('GET /v1/sys/recovery/deleted?snapshot_id=s', ok({ deleted }));
   const code = await run(host, 'holdfast', ['recover', '-snapshot-id=s', ...args, answer.path]);
-  return { code, before, out: host.out(), err: host.err(), asked: server.takeAsked() };
+  // The name for the confirmation costs no use of the token.
+  const asked = server.takeAsked().filter(({ path }) => path !== '/v1/sys/seal-status');
+  return { code, before, out: host.out(), err: host.err(), asked };
 }
 
 test('-missing-only writes nothing unless the dry run has confirmed it', async () => {

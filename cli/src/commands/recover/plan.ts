@@ -4,7 +4,7 @@ import { createdNamespaces, deletedEarlier, isIncomplete, written } from '@holdf
 import type { Client } from '../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure, hinting } from '../../failure.ts';
-import { askShown } from '../../input/hidden.ts';
+import { type ConfirmedCall, confirm, type Question, requireAnswer } from '../../input/confirmation.ts';
 import { printMapField, printTree } from '../../output/print.ts';
 import type { Struct } from '../../output/tree.ts';
 import { deletionsOf } from '../operator/dr/deleted.ts';
@@ -16,14 +16,15 @@ export type Order = {
   readonly to: string;
   readonly isDryRun: boolean;
   readonly isMissingOnly: boolean;
-  readonly yes: boolean;
+  /** The question for a single item has been asked. */
+  readonly isItemConfirmed?: true;
 };
 
 /** `earlier` is what the recovered namespaces had lost before the snapshot. `shown` is a dry run that the user has seen. */
 type Outcome = { readonly run: Recovery; readonly earlier: readonly Deletion[]; readonly shown?: Recovery };
 
 export async function planAndRecover(
-  call: BaseCall,
+  call: ConfirmedCall,
   client: Client,
   id: string,
   order: Order,
@@ -33,13 +34,23 @@ export async function planAndRecover(
   if (order.isDryRun || written(plan) === 0) return report(call, { run: plan, earlier });
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
-  if (!order.yes && (isWhole || plan.path.endsWith('/') || written(plan) > 1))
-    await confirm(call, { run: plan, earlier });
+  const question = { ...recoveryQuestion(order), preview: outcomeText(call.program, plan, earlier) };
+  if (!call.flags.yes && (isWhole || plan.path.endsWith('/') || written(plan) > 1))
+    await requireAnswer(call, client, question);
+  else if (!order.isItemConfirmed) await confirm(call, client, question);
   const run = await finished(call, client, `Error recovering ${order.path}`, {
     ...requestOf(id, order),
     plan_id: plan.id,
   });
   return report(call, { run, earlier, shown: plan });
+}
+
+export function recoveryQuestion({ to, isMissingOnly }: Order): Question {
+  return {
+    effect: `This recovers ${to} from the backup, and replaces ${isMissingOnly ? 'nothing' : 'any newer value'}.`,
+    verb: 'recover',
+    declined: 'Nothing was recovered. Confirm with "yes", or add -yes.',
+  };
 }
 
 async function dryRun(call: BaseCall, client: Client, id: string, order: Order): Promise<Recovery> {
@@ -95,14 +106,6 @@ async function finished(call: BaseCall, client: Client, failed: string, body: St
   }).catch(hinting(/./, 'The outcome is unknown. If the active node has changed, run the command again.'));
   if (run.state === 'failed') throw new Failure(2, `${failed}: ${run.error}`);
   return run;
-}
-
-async function confirm(call: BaseCall, { run, earlier }: Outcome): Promise<void> {
-  call.host.stderr.write(`${outcomeText(call.program, run, earlier)}\n\n`);
-  const prompt = { text: 'Type "yes" to recover: ', to: 'stderr', optional: true } as const;
-  const answer = call.nonInteractive ? '' : await askShown(call.host, prompt);
-  if (!/^y(?:es)?$/i.test(answer))
-    throw new Failure(1, 'Nothing was recovered. Confirm with "yes", or add -yes.');
 }
 
 function report({ terminal, field, program, host }: BaseCall, { run, earlier, shown }: Outcome): ExitCode {

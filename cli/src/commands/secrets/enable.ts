@@ -28,7 +28,12 @@ Usage: {program} secrets enable [options] TYPE
   flags: {
     ...configurationFlags,
     ...enableFlags,
-    ...flags({ 'force-no-cache': { kind: 'bool', usage: 'Disable caching for the engine.' } }),
+    ...flags({
+      'force-no-cache': {
+        kind: 'bool',
+        usage: 'Disable caching for the engine. It overrides no check, and loses nothing.',
+      },
+    }),
   },
   async run(call) {
     const { flags: given } = call;

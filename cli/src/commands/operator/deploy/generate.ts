@@ -30,10 +30,15 @@ Usage: {program} operator deploy generate [options] FILE
     'dry-run': { kind: 'bool', usage: 'Show the changes, and write nothing.' },
     overwrite: {
       kind: 'bool',
-      usage: 'Replace files that were edited by hand, and keep copies in secrets/replaced.',
+      usage:
+        'Overrides the protection of files that were edited by hand. Risk: the edits no longer apply. Copies are kept in secrets/replaced.',
     },
     renew: { kind: 'bool', usage: 'Renew the certificates of all nodes now.' },
-    'change-seal': { kind: 'bool', usage: 'Accept a changed seal, as one step of a seal migration.' },
+    'change-seal': {
+      kind: 'bool',
+      usage:
+        'Overrides the refusal of a changed seal, as one step of a seal migration. Risk: without that migration, the nodes no longer unseal.',
+    },
   }),
   async run({ args, flags: given, terminal }) {
     const { description, folder } = await givenDeployment(args, given.out);

@@ -1,5 +1,5 @@
 /** `operator dr deleted`: when mounts and namespaces were deleted. */
-import type { Deletions } from '@holdfast/api/recovery';
+import type { Deletion, Deletions } from '@holdfast/api/recovery';
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../../../arguments.ts';
 import type { Client, Query } from '../../../client/client.ts';
@@ -26,21 +26,25 @@ Usage: {program} operator dr deleted [options]
     exactly(0, call.args);
     const found = await deletionsOf(await call.connect());
     if (call.terminal.format !== 'table') return printTree(call.terminal, found);
-    const rows = found.deleted.map((one) => [
-      one.path,
-      one.type,
-      utcOf(one.time),
-      one.existed_at,
-      String(one.in_use),
-    ]);
     call.terminal.output(
-      rows.length === 0
+      found.deleted.length === 0
         ? 'No deletion of a mount or namespace is recorded.'
-        : table([['Path', 'Type', 'Deleted', 'Recover As Of', 'Path In Use'], ...rows]),
+        : deletionsTable(found.deleted),
     );
     return 0;
   },
 });
+
+export function deletionsTable(deleted: readonly Deletion[]): string {
+  const rows = deleted.map((one) => [
+    one.path,
+    one.type,
+    utcOf(one.time),
+    one.existed_at,
+    String(one.in_use),
+  ]);
+  return table([['Path', 'Type', 'Deleted', 'Recover As Of', 'Path In Use'], ...rows]);
+}
 
 export function deletionsOf(client: Client, query: Query = {}): Promise<Deletions> {
   return askData(client, 'Error reading the recent deletions', 'sys/recovery/deleted', undefined, query);

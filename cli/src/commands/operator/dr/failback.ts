@@ -8,8 +8,8 @@ export const drFailback = command({
 Usage: {program} operator dr failback [options]
 
   Run it on the former primary once it is running and unsealed. It rejoins as
-  a DR secondary, catches up, and then performs a switchover. It requires key
-  shares and a token that is valid on the current primary.
+  a DR secondary, catches up, and then performs a switchover. It needs the
+  on-call token, or else key shares and a token of the current primary.
 
       $ {program} operator dr failback -dry-run
       $ {program} operator dr failback

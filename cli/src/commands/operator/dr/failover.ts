@@ -1,3 +1,4 @@
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { command } from '../../../command.ts';
 import { WITHOUT_WITNESS_FLAG } from './without-witness.ts';
 import { runWorkflow, TAKE_OVER_FLAGS, WORKFLOW_FLAGS } from './workflow.ts';
@@ -9,9 +10,10 @@ export const drFailover = command({
 Usage: {program} operator dr failover [options]
 
   Run it on the DR secondary when the primary is down. It shows each cluster's
-  last contact with the primary and the possible data loss (RPO), prompts for
-  key shares, and promotes. It requires -force if a readiness check fails, or
-  if another cluster is still active, which risks split brain.
+  last contact with the primary and the possible data loss (RPO), asks for the
+  cluster name, and promotes. It needs the on-call token, or else key shares.
+  It requires -force if a readiness check fails, or if another cluster is still
+  active, which risks split brain.
 
       $ {program} operator dr failover -dry-run
       $ {program} operator dr failover
@@ -26,7 +28,12 @@ Usage: {program} operator dr failover [options]
   If interrupted, run the same command again to resume. It ends with a report,
   which "operator dr report" shows again.
 `,
-  flags: { ...WORKFLOW_FLAGS, ...TAKE_OVER_FLAGS, ...WITHOUT_WITNESS_FLAG },
+  flags: {
+    ...WORKFLOW_FLAGS,
+    ...TAKE_OVER_FLAGS,
+    ...WITHOUT_WITNESS_FLAG,
+    force: { kind: 'bool', usage: OVERRIDES.failover },
+  },
   output: ['format'],
   run: (call) => runWorkflow('failover', call),
 });

@@ -8,8 +8,8 @@ export const drFollow = command({
 Usage: {program} operator dr follow [options]
 
   Run it on a former primary and on its other DR secondaries. No data is
-  wiped: unreplicated writes are kept as stranded writes. It requires key
-  shares and a token that is valid on the current primary.
+  wiped: unreplicated writes are kept as stranded writes. It needs the on-call
+  token, or else key shares and a token that is valid on the current primary.
 
       $ {program} operator dr follow -dry-run
       $ {program} operator dr follow

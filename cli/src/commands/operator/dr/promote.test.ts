@@ -106,8 +106,7 @@ function withStatus(server: FakeServer, status: Readonly<Record<string, unknown>
 }
 
 const RUNS = { connection_state: 'ready', primary_sealed: false, primary_cluster_addr: 'https://a:8201' };
-const WARNING =
-  /The primary https:\/\/a:8201\s+is\s+still\s+running[\s\S]*vault write -f sys\/replication\/dr\/primary\/demote/;
+const WARNING = /The primary https:\/\/a:8201\s+is\s+still\s+running[\s\S]*vault operator dr switchover/;
 
 test('while the primary runs a person is warned and asked before anything happens', async () => {
   await using server = await secondary();

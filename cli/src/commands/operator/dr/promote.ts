@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandStatus, Reported, ReportedStatus } from '@holdfast/api/dr-status';
 import { CHECKS_THAT_REFUSE_PROMOTE, type Plan } from '@holdfast/api/failover';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { utcOf } from '@holdfast/api/time';
 import { splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
@@ -15,10 +16,12 @@ import { DR_STATUS, drStatusIn, isStatusClosed } from '../../../client/dr-status
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
+import { confirm } from '../../../input/confirmation.ts';
 import { askShown } from '../../../input/hidden.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
+import { PROMOTION } from '../../replacements.ts';
 import { askDr, checksText, plain } from './answers.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
 import { RoleChangeToken } from './role-change-token.ts';
@@ -40,6 +43,9 @@ export const drPromote = command({
   help: `
 Usage: {program} operator dr promote [options]
 
+  This is the low-level step of a failover. In an incident, prefer
+  "{program} operator dr failover", which shows a plan and checks more.
+
   Promotes this DR secondary to primary of its replication set. Prompts for a
   quorum of the primary's key shares, generates a DR operation token from them
   and promotes with it. Shares can also be piped, one per line.
@@ -57,7 +63,7 @@ Usage: {program} operator dr promote [options]
   from its clients. It stops accepting writes only once it can reach the new
   primary and learns of the promotion.
 
-  If the primary is still running, demote it first to avoid data loss. If
+  If the primary is still running, use "switchover" to avoid data loss. If
   another cluster is active, the command names it and asks for confirmation;
   in a script it only warns. It also shows failed host checks.
 `,
@@ -68,8 +74,7 @@ Usage: {program} operator dr promote [options]
     },
     force: {
       kind: 'bool',
-      usage:
-        'Promote even if this cluster is still syncing, was superseded by another cluster, or cannot open any audit device.',
+      usage: OVERRIDES.promote,
     },
     'primary-cluster-addr': { kind: 'string', usage: 'Cluster address that secondaries connect to.' },
     ...WITHOUT_WITNESS_FLAG,
@@ -93,6 +98,9 @@ Usage: {program} operator dr promote [options]
         ? warningOf(status, call.program)
         : await splitBrainWarning(token.reader, status);
       const isConfirmed = danger !== '' && (await warnOfPrimary(call, danger, call.flags.yes));
+      // Key shares show the intent, and the caller's own token has its question in RoleChangeToken.
+      if (!isConfirmed && flag !== '')
+        await confirm(call, client.with({ token: await token.prepared() }), PROMOTION);
       const address = call.flags['primary-cluster-addr'];
       const body = {
         dr_operation_token: await token.get({ isConfirmed }),
@@ -215,12 +223,12 @@ function warningOf(status: ReportedStatus, program: string): string {
       ? [
           `${primary} is the active primary. It stops once it learns of the promotion, and all of its writes will be missing here.`,
           wrap(
-            'To avoid data loss, first replicate from it with update-primary, then demote it and promote this cluster.',
+            `To avoid data loss, run "${program} operator dr follow" here, and then "${program} operator dr switchover".`,
           ),
         ]
       : [
           `${primary} is still running and connected. Writes that it acknowledges but has not replicated yet will be missing here.`,
-          `Demote it first to avoid data loss. On the primary:\n\n    ${program} write -f sys/replication/dr/primary/demote`,
+          `To swap the roles without data loss, run this here instead:\n\n    ${program} operator dr switchover`,
         ];
   return `${wrap(`WARNING! ${danger}`)}\n\n${advice}`;
 }

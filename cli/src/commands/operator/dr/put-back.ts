@@ -4,6 +4,7 @@ import type { Client } from '../../../client/client.ts';
 import { type Call, command, type ExitCode } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
+import { confirm, yesFlag } from '../../../input/confirmation.ts';
 import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { awaited, printAnswer, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
 
@@ -14,13 +15,15 @@ export const PUT_BACK_FLAGS = flags({
   all: { kind: 'bool', usage: 'Put back every write that is ready.' },
   cas: {
     kind: 'string',
-    usage: 'Overwrite the conflict at PATH if it still has this CAS value, as listed.',
+    usage:
+      'Overrides the conflict at PATH, if it still has this CAS value from the list. Risk: the stranded write replaces the newer change.',
   },
   id: {
     kind: 'string',
     usage: 'ID or ID prefix of the stranded writes; required if there are several sets.',
   },
   prefix: { kind: 'string', usage: 'Only paths with this prefix.' },
+  ...yesFlag,
 });
 
 export const drPutBack = command({
@@ -35,7 +38,7 @@ Usage: {program} operator dr put-back [options] [PATH...]
 
       $ {program} operator dr put-back
 
-  Put back selected writes, or all that are ready:
+  Put back selected writes, or all that are ready. At a terminal it asks first:
 
       $ {program} operator dr put-back secret/data/app sys/policies/acl/app
       $ {program} operator dr put-back -all
@@ -45,7 +48,7 @@ Usage: {program} operator dr put-back [options] [PATH...]
 
       $ {program} operator dr put-back -cas=5f1c0e9a7b3d2c48 secret/data/db
 
-  A deletion that was undone by a restore is reapplied only if you name its
+  A deletion that was undone by a restore is put back only if you name its
   path.
 
   The exit code is 2 if a selected write was not put back.
@@ -166,6 +169,11 @@ async function putBack(
   const body = { all, prefix, paths, cas: new Map(cas === '' ? [] : paths.map((path) => [path, cas])) };
   const results = (data: TreeMap, ...kinds: string[]) =>
     rowsOf(data.get('results')).filter((row) => kinds.includes(textOf(row.get('result'))));
+  const chosen = all ? `every ready write${prefix && ` under ${prefix}`}` : paths.join(', ');
+  const conflicts = cas === '' ? 'Conflicts are skipped.' : 'With -cas it overwrites a newer change.';
+  await confirm(call, client, {
+    effect: `This puts back ${chosen} of the stranded set ${id}, replacing the current values. ${conflicts}`,
+  });
   const answer = client.write(`${sets}/${id}`, body);
   const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),

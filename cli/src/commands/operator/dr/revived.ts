@@ -2,13 +2,16 @@
 import { type Call, command, type ExitCode } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
+import { confirm, yesFlag } from '../../../input/confirmation.ts';
 import { numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
+import { CHOSEN_REVOCATION } from '../../replacements.ts';
 import { printAnswer, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
 
 const COLUMNS = { id: 'ID', kind: 'Kind', name: 'Name', path: 'Path', action: 'Action' };
 
 export const REVIVED_FLAGS = flags({
   revoke: { kind: 'bool', usage: 'Revoke the credentials with these IDs; without IDs, all.' },
+  ...yesFlag,
 });
 
 export const drRevived = command({
@@ -24,11 +27,11 @@ Usage: {program} operator dr revived [options] [ID...]
   sudo capability.
 
   After a restore, the list also shows the deleted secrets and keys that the
-  restore recovered. Passing such an ID to -revoke deletes them again.
+  restore brought back. Passing such an ID to -revoke deletes them again.
 
       $ {program} operator dr revived
 
-  Reapply all lost revocations, or selected ones. One that needs a decision is
+  Repeat all lost revocations, or selected ones. One that needs a decision is
   applied only by its ID; the exit code is 2 if any was skipped:
 
       $ {program} operator dr revived -revoke
@@ -55,7 +58,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
         credentials.some((row) => row.get('kind') === 'lost-lease') &&
           'A lost-lease is a credential that a plugin issued in the lost writes. To keep it, put its lease back before you revoke.',
         !credentials.every(needsId) &&
-          `To reapply ${credentials.some(needsId) ? 'all but those below' : 'them'}:\n  ${call.program} operator ${type} revived -revoke`,
+          `To repeat ${credentials.some(needsId) ? 'all but those below' : 'them'}:\n  ${call.program} operator ${type} revived -revoke`,
         ...credentials
           .filter(needsId)
           .map(
@@ -67,6 +70,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
     });
     return 0;
   }
+  if (ids.length > 0) await confirm(call, client, CHOSEN_REVOCATION);
   const answer = client.write(`${path}/revoke`, { ids, all: ids.length === 0 });
   const done = await printAnswer(call, 'Error revoking revived credentials', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { ...COLUMNS, result: 'Result', reason: 'Reason' }),

@@ -35,7 +35,7 @@ export async function awaited<T>(
     if (!(error instanceof ApiError) || !error.message.includes('DR secondary mode')) throw error;
     throw new Failure(
       2,
-      `This server is a DR secondary. Run this on the primary; "${program} operator dr serving" shows which cluster that is.`,
+      `This server is a DR secondary. Run this on the primary; "${program} operator dr status" shows which cluster that is.`,
     );
   });
   return orFail(failure, explained).finally(() => clearInterval(progress));

@@ -6,6 +6,7 @@ import type {
   SuspensionStatus,
   WriteLeaseStatus,
 } from '@holdfast/api/dr-status';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
@@ -41,7 +42,7 @@ Usage: {program} operator dr safety [options] [MOUNT...]
 `,
   flags: flags({
     resume: { kind: 'bool', usage: 'End a suspension now.' },
-    suspend: { kind: 'bool', usage: 'Accept writes without the secondaries until they have caught up.' },
+    suspend: { kind: 'bool', usage: OVERRIDES.suspend },
   }),
   output: ['format'],
   async run(call) {

@@ -6,10 +6,12 @@ import { ApiError } from '../../../client/errors.ts';
 import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
+import { confirm, yesFlag } from '../../../input/confirmation.ts';
 import { goValue } from '../../../output/go-format.ts';
 import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, isMap, type Tree } from '../../../output/tree.ts';
+import { dropQuestion } from '../../replacements.ts';
 import { DR_TOKEN_FLAG } from './secret-flag.ts';
 import { strandedElsewhere } from './status.ts';
 import { strandedClient } from './stranded/client.ts';
@@ -28,13 +30,13 @@ Usage: {program} operator dr stranded [options] [ID]
       $ {program} operator dr stranded
       $ {program} operator dr stranded 122-9d10
 
-  "operator dr put-back -all" on the new primary reapplies them. Export the
+  "operator dr put-back -all" on the new primary puts them back. Export the
   stranded values:
 
       $ {program} operator dr stranded export -id=122-9d10 > lost.jsonl
 
-  Permanently delete a stranded set, once it holds nothing that you need. The
-  command does not ask for confirmation:
+  Permanently delete a stranded set, once it holds nothing that you need. At a
+  terminal the command asks first:
 
       $ {program} operator dr stranded -drop 122-9d10
 
@@ -49,6 +51,7 @@ Usage: {program} operator dr stranded [options] [ID]
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
     drop: { kind: 'bool', usage: 'Permanently delete the stranded set.' },
+    ...yesFlag,
   }),
   output: ['format'],
   async run(call) {
@@ -58,6 +61,7 @@ Usage: {program} operator dr stranded [options] [ID]
     const { client, base, explained } = await strandedClient(call);
     const path = id === '' ? base : `${base}/${id}`;
     if (call.flags.drop) {
+      await confirm(call, client, dropQuestion(id));
       const dropped = client.delete(path).catch((error: unknown) => {
         throw error instanceof ApiError && error.status === 404 ? nothingToDrop(id) : error;
       });

@@ -7,10 +7,11 @@ export const drSwitchover = command({
   help: `
 Usage: {program} operator dr switchover [options]
 
-  Run it on the DR secondary while the primary is running. It prompts for key
-  shares first. The primary then stops accepting writes, sends its last WAL
-  entries and becomes a DR secondary of this cluster. No data is lost, and the
-  report shows the downtime.
+  Run it on the DR secondary while the primary is running. It needs the on-call
+  token, or else key shares. The primary stops accepting writes, sends its last
+  WAL entries and becomes a DR secondary of this cluster. No data is lost, and
+  the report shows the downtime. To fail back, run it on the former primary
+  once that has rejoined.
 
       $ {program} operator dr switchover -dry-run
       $ {program} operator dr switchover

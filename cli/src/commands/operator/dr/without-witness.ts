@@ -1,11 +1,12 @@
 /** The override for a manual promotion that cannot claim the witness. */
+
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { flags } from '../../../flags/flag.ts';
 
 export const WITHOUT_WITNESS_FLAG = flags({
   'without-witness': {
     kind: 'bool',
-    usage:
-      'Promote although the witness of automatic failover is unreachable. A primary that still reaches it keeps writing (split brain), so stop the primary first.',
+    usage: OVERRIDES.withoutWitness,
   },
 });
 

@@ -4,6 +4,7 @@
  */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { Plan, Report, Sighting, WhoServes, Workflow } from '@holdfast/api/failover';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { placeOf, splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
@@ -44,7 +45,7 @@ export const WORKFLOW_FLAGS = flags({
 });
 
 export const TAKE_OVER_FLAGS = flags({
-  force: { kind: 'bool', usage: 'Override the blockers that the plan lists.' },
+  force: { kind: 'bool', usage: OVERRIDES.switchover },
   'primary-cluster-addr': { kind: 'string', usage: 'Cluster address that secondaries connect to.' },
 });
 

@@ -6,11 +6,15 @@ import {
   type ShownFilter,
 } from '@holdfast/api/paths-filter';
 import { atMostOne, exactly } from '../../../arguments.ts';
+import type { Client } from '../../../client/client.ts';
 import type { Secret } from '../../../client/secret.ts';
 import { type Call, command, type ExitCode, group } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
+import { type ConfirmedCall, confirm, whoConfirms, yesFlag } from '../../../input/confirmation.ts';
 import { table } from '../../../output/table.ts';
+import type { Struct } from '../../../output/tree.ts';
+import { askData } from '../dr/long-work.ts';
 import { printTyped } from './answer.ts';
 
 const FILTERS = 'sys/replication/performance/primary/paths-filter';
@@ -95,6 +99,7 @@ Usage: {program} operator performance filter set [options] -mode=MODE ID PATH...
 `,
   flags: flags({
     ...DRY_RUN,
+    ...yesFlag,
     mode: { kind: 'string', usage: 'Required. "allow" replicates only the paths, "deny" all other mounts.' },
   }),
   output: ['format'],
@@ -106,7 +111,9 @@ Usage: {program} operator performance filter set [options] -mode=MODE ID PATH...
       throw new Failure(1, 'Not enough arguments (expected an ID and at least one path)');
     // An unset shell variable must not shorten a deny list.
     if (paths.some((path) => path.trim() === '')) throw new Failure(1, 'A path is empty');
-    const answer = (await call.connect()).write(pathOf(id), { mode, paths, dry_run: dryRun });
+    const client = await call.connect();
+    if (!dryRun) await confirmRemovals(call, client, id, { mode, paths });
+    const answer = client.write(pathOf(id), { mode, paths, dry_run: dryRun });
     return printChange(call, id, answer, `Success! Set the filter of: ${id}`);
   },
 });
@@ -133,6 +140,22 @@ Usage: {program} operator performance filter delete [options] ID
     return printChange(call, id, answer, `Success! Deleted the filter (if it existed) of: ${id}`);
   },
 });
+
+async function confirmRemovals(
+  call: ConfirmedCall,
+  client: Client,
+  id: string,
+  wanted: Struct,
+): Promise<void> {
+  if ((await whoConfirms(call, client)) === 'script') return;
+  const failure = `Error changing the filter of ${id}`;
+  const { removed } = await askData<FilterDryRun>(client, failure, pathOf(id), { ...wanted, dry_run: true });
+  if (removed.length === 0) return;
+  const mounts = removed.map(({ path }) => path).join(', ');
+  await confirm(call, client, {
+    effect: `The secondary ${id} deletes its copy of ${mounts}, and revokes its leases and tokens from there.`,
+  });
+}
 
 /** Throws Failure 1 for an ID that would name another API path. */
 function pathOf(id: string): string {

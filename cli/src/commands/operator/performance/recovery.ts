@@ -43,7 +43,7 @@ Usage: {program} operator performance revived [options] [ID...]
 
       $ {program} operator performance revived
 
-  Reapply all lost revocations, or those with the given IDs. The exit code is 2
+  Repeat all lost revocations, or those with the given IDs. The exit code is 2
   if any was skipped:
 
       $ {program} operator performance revived -revoke

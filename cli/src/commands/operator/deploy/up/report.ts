@@ -18,7 +18,7 @@ export function nextSteps(run: Run): string {
   const { sites, keyThreshold, keyShares, witness, publicAddr, administrators } = description;
   const use = sites.some(({ sealType }) => sealType === 'shamir')
     ? 'unseal a node after each restart'
-    : 'recover the data if the seal is lost';
+    : 'unseal the nodes if the seal is lost';
   const lines = [
     `\nSuccess! ${sites[0].name} is the primary, ${sites[1].name} is its DR secondary, and the root token is revoked.`,
     `\nKey shares: ${dirname(run.pathOf(LAYOUT.keyShare(1)))}`,

@@ -39,23 +39,12 @@ Usage: {program} operator dr backup changes [options] [PREFIX]
     if (limit < 1) throw new Failure(1, '-limit must be at least 1');
     const client = await call.connect();
     const found = await withSnapshot(call, client, source, (snapshot_id) =>
-      changesOf(call, client, { snapshot_id, prefix }, call.flags).finally(() => showProgress(call.host, '')),
+      changesOf(call, client, { snapshot_id, prefix }, call.flags),
     );
     const changes = found.slice(0, limit).sort((a, b) => compareBytes(a.path, b.path));
     const complete = found.length <= limit;
     if (call.terminal.format !== 'table') return printTree(call.terminal, { changes, complete });
-    const rows = changes.map((one) => [
-      one.path,
-      one.kind,
-      one.change,
-      String(one.recoverable),
-      deletedText(one) || 'n/a',
-    ]);
-    call.terminal.output(
-      rows.length === 0
-        ? 'No changes were found.'
-        : table([['Path', 'Kind', 'Change', 'Recoverable', 'Deleted'], ...rows]),
-    );
+    call.terminal.output(changes.length === 0 ? 'No changes were found.' : changesTable(changes));
     if (!complete)
       call.terminal.warn(
         `More than ${limit} paths differ. Give a prefix, -created=false or a higher -limit.`,
@@ -64,8 +53,19 @@ Usage: {program} operator dr backup changes [options] [PREFIX]
   },
 });
 
+export function changesTable(changes: readonly RecoveryChange[]): string {
+  const rows = changes.map((one) => [
+    one.path,
+    one.kind,
+    one.change,
+    String(one.recoverable),
+    deletedText(one) || 'n/a',
+  ]);
+  return table([['Path', 'Kind', 'Change', 'Recoverable', 'Deleted'], ...rows]);
+}
+
 /** Stops at the first page that exceeds `limit`. */
-async function changesOf(
+export async function changesOf(
   { host, terminal }: BaseCall,
   client: Client,
   query: Query,
@@ -75,16 +75,15 @@ async function changesOf(
   let cursor = '';
   do {
     showProgress(host, `Comparing: ${found.length} found`);
-    const page: RecoveryChanges = await askData(
+    const page: RecoveryChanges = await askData<RecoveryChanges>(
       client,
       'Error listing the changes',
       'sys/recovery/changes',
       undefined,
       { ...query, ...(cursor && { cursor }) },
-    );
+    ).finally(() => showProgress(host, ''));
     found.push(...page.changes.filter(({ change }) => created || change !== 'created'));
     if (page.filtered && cursor === '' && terminal.format === 'table') {
-      showProgress(host, '');
       terminal.warn('Only the paths that this token may read or recover are listed.');
     }
     cursor = page.next;

@@ -1,10 +1,13 @@
 /** `operator dr backup restore`: brings the cluster to a moment of a backup. */
 
 import type { BackupRestored } from '@holdfast/api/backup';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import type { Client } from '../../../../client/client.ts';
 import { type BaseCall, command } from '../../../../command.ts';
 import { flags } from '../../../../flags/flag.ts';
+import { confirm, yesFlag } from '../../../../input/confirmation.ts';
 import { printTree } from '../../../../output/print.ts';
+import { restoreQuestion } from '../../../replacements.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
 import { askDr, watch } from '../long-work.ts';
@@ -18,9 +21,9 @@ export const backupRestore = command({
   help: `
 Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
-  WARNING: This replaces the live data of the cluster and its DR secondaries,
-  and does NOT ask for confirmation. Run it with -dry-run first. To get back
-  one secret, mount or namespace, use "{program} recover" instead.
+  WARNING: This replaces the live data of the cluster and its DR secondaries.
+  At a terminal it asks first; a script is not asked. Preview it with -dry-run.
+  For one secret, mount or namespace, use "{program} recover" instead.
 
   The server stages the restored data and verifies its Merkle root before it
   changes anything. Later writes are kept as stranded writes.
@@ -53,9 +56,10 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       nonEmpty: true,
       usage: 'Restore up to the end of this backup file, instead of -time.',
     },
-    force: { kind: 'bool', usage: 'Allow a backup whose unseal keys differ from those of the server.' },
-    'keep-keys': { kind: 'bool', usage: 'Allow a point before a rekey, and keep the current unseal keys.' },
+    force: { kind: 'bool', usage: OVERRIDES.restore },
+    'keep-keys': { kind: 'bool', usage: OVERRIDES.keepKeys },
     'dry-run': { kind: 'bool', usage: 'Show what would be restored, and change nothing.' },
+    ...yesFlag,
   }),
   output: ['format'],
   async run(call) {
@@ -72,6 +76,12 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       ...ofKeys,
       ...(await sourceIn(call, client, from, at)),
     };
+    const point = file
+      ? `the backup up to the file ${file}`
+      : at
+        ? `the backup as of ${at}`
+        : 'the latest backup';
+    if (!dry_run) await confirm(call, client, restoreQuestion(point, force));
     const patient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },
     });
@@ -109,7 +119,7 @@ function doneText({ program }: BaseCall, restored: BackupRestored, force: boolea
     `Checksum matches: Merkle root ${root} at WAL index ${index}.`,
     isReplaced
       ? (advice ?? 'The server is sealed. Unseal it with the keys that were valid at the restore point.')
-      : `"${program} operator dr stranded" lists the later writes.`,
+      : 'The later writes are kept as a stranded set.',
     ...(force && !isReplaced
       ? ['The unseal keys of the restore point are valid again, even if a later rekey replaced them.']
       : []),
@@ -118,7 +128,7 @@ function doneText({ program }: BaseCall, restored: BackupRestored, force: boolea
       ? []
       : [
           `"${program} operator dr revived" lists them, and revokes them with -revoke.`,
-          `"${program} operator dr put-back" reapplies selected later writes.`,
+          `"${program} operator dr put-back" lists the later writes, and puts back those that you select.`,
         ]),
   ].join('\n');
 }

@@ -1,6 +1,7 @@
 /** `operator dr backup run`: takes a backup now. */
 
 import type { BackupRow } from '@holdfast/api/backup';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
@@ -24,7 +25,7 @@ Usage: {program} operator dr backup run [options] [NAME]
     full: { kind: 'bool', usage: 'Take a full backup instead of an incremental backup.' },
     'accept-window': {
       kind: 'bool',
-      usage: 'Accept the present recovery window, and end the warning that it has shrunk.',
+      usage: OVERRIDES.acceptWindow,
     },
   }),
   output: ['format'],

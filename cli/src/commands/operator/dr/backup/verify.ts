@@ -10,7 +10,7 @@ import { nameIn, timeField, timeFlag, whenDone } from './client.ts';
 
 export const backupVerify = command({
   name: 'operator dr backup verify',
-  synopsis: 'Verifies a backup with a restore test',
+  synopsis: 'Runs a restore test, which changes no live data',
   help: `
 Usage: {program} operator dr backup verify [options] [NAME]
 

@@ -12,11 +12,11 @@ import { recordText } from './print.ts';
 
 export const drillVerify = command({
   name: 'operator dr drill verify',
-  synopsis: 'Verifies the signature of a drill record',
+  synopsis: 'Checks the signature of a drill record',
   help: `
 Usage: {program} operator dr drill verify [options] FILE
 
-  Verifies the signature of a drill record.
+  Checks the signature of a drill record. It runs no drill and no restore test.
 
   Fetches the public key from a cluster of the replication set. With
   -public-key no server is needed. The exit code is 2 if the signature is

@@ -1,13 +1,10 @@
 import { exactly } from '../../../../arguments.ts';
-import type { Client } from '../../../../client/client.ts';
-import { type BaseCall, command } from '../../../../command.ts';
+import { command } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { askShown } from '../../../../input/hidden.ts';
+import { requireAnswer, yesFlag } from '../../../../input/confirmation.ts';
 import { printWarnings } from '../../../../output/print.ts';
-import { wrap } from '../../../../output/wrap.ts';
-import { LINE } from '../secret-flag.ts';
 import { printOutcome, settledWithShares } from './progress.ts';
 import { addressesIn, credentialOf, SETTINGS_FLAGS, settingsOf } from './settings.ts';
 
@@ -35,7 +32,7 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
 
       $ {program} write -f sys/replication/dr/secondary/disable
 `,
-  flags: flags({ ...SETTINGS_FLAGS, yes: { kind: 'bool', usage: 'Skip the confirmation prompt.' } }),
+  flags: flags({ ...SETTINGS_FLAGS, ...yesFlag }),
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
@@ -46,7 +43,11 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
     if (addresses.length === 0) throw new Failure(1, 'Specify the source server with -source-address.');
     const client = await call.connect();
     const fields = { addresses, exclude: given.exclude, ...settingsOf(call), ...(await credentialOf(call)) };
-    if (!given.yes && !call.nonInteractive && host.stdin.isTerminal) await confirm(call, client, addresses);
+    if (!given.yes && !call.nonInteractive && host.stdin.isTerminal)
+      await requireAnswer(call, client, {
+        effect: `This replaces all data, tokens and key shares of the cluster with those of ${addresses.join(', ')}.`,
+        declined: 'Not enabled; nothing was changed.',
+      });
     const answer = await orFail(
       'Error enabling the warm standby',
       client.write('sys/replication/dr/source/enable', fields),
@@ -56,17 +57,3 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
     return printOutcome(call, quiet, await settledWithShares(call, quiet));
   },
 });
-
-async function confirm(
-  { host, terminal }: BaseCall,
-  client: Client,
-  addresses: readonly string[],
-): Promise<void> {
-  terminal.warn(
-    wrap(
-      `All data, tokens and key shares of ${client.addressText} will be replaced by those of ${addresses.join(', ')}.`,
-    ),
-  );
-  const answer = await askShown(host, { ...LINE, text: 'Type "yes" to continue: ' });
-  if (answer.toLowerCase() !== 'yes') throw new Failure(1, 'Not enabled; nothing was changed.');
-}

@@ -17,7 +17,7 @@ export const drStrandedExport = command({
 Usage: {program} operator dr stranded export [options] [ID]
 
   Prints every write of a stranded set as one line of JSON, including the
-  values of KV secrets. "operator dr put-back -all" reapplies them.
+  values of KV secrets. "operator dr put-back -all" puts them back.
 
       $ umask 077
       $ {program} operator dr stranded export -id=122-9d10 > lost.jsonl

@@ -1,14 +1,17 @@
 /** `operator raft snapshot restore FILE`: brings a server back to the state in a snapshot. */
 import { createReadStream } from 'node:fs';
 import { CONVERSION_PATH, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import type { Client } from '../../../../client/client.ts';
 import { parseSecret } from '../../../../client/secret.ts';
 import type { Answer } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
 import { Failure, hinting, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
+import { confirm, yesFlag } from '../../../../input/confirmation.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Terminal } from '../../../../terminal.ts';
+import { restoreQuestion } from '../../../replacements.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
 import { completeDryRun, followRestore, type Session, statusIn } from './conversion.ts';
 import { printConversion } from './conversion-report.ts';
@@ -17,13 +20,13 @@ import { isForeign, type SourceFile, sendFile, sourceFile } from './source-file.
 
 export const snapshotRestore = command({
   name: 'operator raft snapshot restore',
-  synopsis: 'Installs the provided snapshot, returning the server to the state defined in it',
+  synopsis: 'Replaces all data of the cluster with a snapshot',
   help: `
 Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
   Restores a server from a snapshot. The server verifies the whole file before
   it replaces any data. Writes after the snapshot are kept as stranded writes
-  ("{program} operator dr stranded").
+  ("{program} operator dr stranded"). At a terminal it asks first.
 
       $ {program} operator raft snapshot restore backup.snap
 
@@ -59,9 +62,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   flags: flags({
     force: {
       kind: 'bool',
-      usage: 'Allow a snapshot whose unseal keys differ from those of the server.',
+      usage: OVERRIDES.restore,
     },
-    'keep-keys': { kind: 'bool', usage: 'Allow a point before a rekey, and keep the current unseal keys.' },
+    'keep-keys': { kind: 'bool', usage: OVERRIDES.keepKeys },
     'dry-run': {
       kind: 'bool',
       usage: 'Report what a Vault or OpenBao snapshot would restore, and change nothing.',
@@ -79,6 +82,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       kind: 'bool',
       usage: 'Cancel the conversion in progress, and serve the former data. Takes no file.',
     },
+    ...yesFlag,
   }),
   output: ['format'],
   async run(call) {
@@ -106,6 +110,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     }
     const converts = force && (await isForeign(source));
     if (converts) terminal.warn(`WARNING! ${STOP_THE_SOURCE}.`);
+    await confirm(call, client, restoreQuestion(`the snapshot ${named}`, force));
     const done = client.settings.generate === undefined ? await doneText(client, source.path, force) : '';
     const { body } = await upload(
       session,

@@ -1,4 +1,6 @@
 /** `operator raft snapshot unload ID`: deletes the server's copy of a loaded snapshot. */
+
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
@@ -17,7 +19,7 @@ Usage: {program} operator raft snapshot unload [options] SNAPSHOT_ID
       $ {program} list sys/storage/raft/snapshot-load
       $ {program} operator raft snapshot unload SNAPSHOT_ID
 `,
-  flags: flags({ force: { kind: 'bool', usage: 'Also unload a snapshot that is loading or in use.' } }),
+  flags: flags({ force: { kind: 'bool', usage: OVERRIDES.unload } }),
   output: ['format'],
   async run(call) {
     const id = exactly(1, call.args).trim();

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from '../../run.ts';
+import { fakeServer } from '../../testing/fake-server.ts';
+import { pretendedHost } from '../../testing/pretended-host.ts';
+
+const time = '2026-03-01T03:12:08Z';
+const data = {
+  deleted: [
+    { path: 'again/', type: 'kv', time, existed_at: time, in_use: true },
+    { path: 'pay$x/', type: 'kv', time, existed_at: time, in_use: false },
+  ],
+  changes: [{ path: 'secret/app', kind: 'secret', change: 'deleted', recoverable: true }],
+  next: '',
+};
+
+for (const [args, status, expected] of [
+  [[], 200, /pay\$x\/ +kv +2026-03-01.*holdfast recover 'pay\$x\/'\n.*recover -time=/s],
+  [['-namespace=team'], 200, /recover -namespace=team\/ 'pay.*recover -namespace=team\/ -time/s],
+  [[], 403, /unknown what was deleted/],
+  [['-snapshot-id=s'], 200, /secret\/app +secret +deleted.*recover -snapshot-id=s PATH/s],
+  [['pay$x/db'], 200, /was deleted at 2026.*recover 'pay\$x\/'/s],
+  [['-from=again/a', 'again/b'], 200, /recover -dry-run -time="10m ago" -from=again\/a again\/b/],
+] as const)
+  test(`an incomplete recover [${args}] with status ${status} only reads, exits with 1, and says how to go on`, async () => {
+    await using server = await fakeServer();
+    for (const path of ['deleted', 'changes?snapshot_id=s'])
+      server.answer(`GET /v1/sys/recovery/${path}`, { status, body: JSON.stringify({ data }) });
+    const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+    assert.equal(await run(host, 'holdfast', ['recover', ...args]), 1);
+    assert.match(host.err(), expected);
+    assert.deepEqual(
+      server.takeAsked().map(({ method }) => method),
+      ['GET'],
+    );
+  });

@@ -1,0 +1,106 @@
+/** The question before a command replaces data. Scripts that ran without it still do (docs/force.md). */
+import { pastedText } from '@holdfast/api/text';
+import type { Client } from '../client/client.ts';
+import type { BaseCall } from '../command.ts';
+import { Failure, RequestError } from '../failure.ts';
+import { flags } from '../flags/flag.ts';
+import { type Caller, Unanswered } from '../host.ts';
+import { textOf } from '../output/tree.ts';
+import { wrap } from '../output/wrap.ts';
+import { askShown } from './hidden.ts';
+
+export type ConfirmedCall = BaseCall & { readonly flags: { readonly yes: boolean } };
+
+export type Question = {
+  /** What is replaced, in sentences. */
+  readonly effect: string;
+  /** The whole cluster is at stake, so the answer is its name, where the server tells it. */
+  readonly byName?: true;
+  /** A dry run, shown first. */
+  readonly preview?: string;
+  /** Ends the prompt in place of "continue". */
+  readonly verb?: string;
+  /** Replaces the message after any other answer. */
+  readonly declined?: string;
+};
+
+export const yesFlag = flags({
+  yes: { kind: 'bool', usage: 'Do not ask for confirmation at a terminal. It overrides no check.' },
+});
+
+const UNATTENDED_MS = 30_000;
+
+/** Asks unless a script runs the command. `client` is undefined for work without a server. Throws Failure 1 if the person declines. */
+export async function confirm(
+  call: ConfirmedCall,
+  client: Client | undefined,
+  question: Question,
+): Promise<void> {
+  const caller = await whoConfirms(call, client);
+  if (caller === 'script') return;
+  try {
+    await requireAnswer(call, client, question, caller === 'unknown' ? UNATTENDED_MS : undefined);
+  } catch (error) {
+    if (!(error instanceof Unanswered)) throw error;
+    call.terminal.warn('Nobody answered. Continuing as in a script; add -yes to skip the wait.');
+  }
+}
+
+export async function whoConfirms(call: ConfirmedCall, client: Client | undefined): Promise<Caller> {
+  const { host, nonInteractive, terminal } = call;
+  if (call.flags.yes || nonInteractive || client?.settings.generate !== undefined) return 'script';
+  if (!/^(?:|0|false)$/i.test(host.env['CI'] ?? '')) return 'script';
+  if (!host.stdout.isTerminal || !host.stderr.isTerminal || !host.stdin.isTerminal) return 'script';
+  const caller = await host.caller();
+  return caller === 'unknown' && (terminal.format !== 'table' || call.field !== '') ? 'script' : caller;
+}
+
+/** Asks whoever is there, also a pipe. Throws Failure 1 unless they agree, and Unanswered after `firstKeyMs`. */
+export async function requireAnswer(
+  { host, terminal, nonInteractive }: BaseCall,
+  client: Client | undefined,
+  { effect, byName, preview, verb = 'continue', declined }: Question,
+  firstKeyMs?: number,
+): Promise<void> {
+  const name = host.stdin.isTerminal ? await clusterName(client) : '';
+  const expected = (byName && name) || 'yes';
+  if (preview !== undefined) host.stderr.write(`${preview}\n\n`);
+  if (client !== undefined) terminal.warn(placeText(client, name));
+  terminal.warn(wrap(effect));
+  if (firstKeyMs !== undefined)
+    terminal.warn(
+      `This may be a script: unless you press a key, the command CONTINUES in ${firstKeyMs / 1000}s.`,
+    );
+  const prompt = {
+    text: `Type "${expected}" to ${verb}: `,
+    to: 'stderr',
+    optional: true,
+    firstKeyMs,
+  } as const;
+  const answer = nonInteractive ? '' : pastedText(await askShown(host, prompt)).toLowerCase();
+  // The typed text stays out of the message: it may be a key share or a token.
+  if (answer !== expected.toLowerCase() && !(expected === 'yes' && answer === 'y'))
+    throw new Failure(1, declined ?? `Nothing has changed. Confirm with "${expected}", or add -yes.`);
+  // A load balancer or an address list may have moved to another cluster while the question was open.
+  if (name !== '' && (await clusterName(client)) !== name)
+    throw new Failure(
+      1,
+      `Nothing has changed: the server no longer answers as ${name}. Check the address and your token.`,
+    );
+}
+
+function placeText({ addressText, namespace }: Client, name: string): string {
+  return `Cluster: ${name === '' ? addressText : `${name} (${addressText})`}${namespace && `, namespace ${namespace}`}`;
+}
+
+/** '' when unknown. A hardened listener shows the name only to a valid token, and spends no use of it. */
+async function clusterName(client: Client | undefined): Promise<string> {
+  try {
+    return textOf(
+      (await client?.forPreflight().inNamespace('').json('GET', 'sys/seal-status'))?.get('cluster_name'),
+    );
+  } catch (error) {
+    if (error instanceof RequestError) return '';
+    throw error;
+  }
+}
