@@ -1,24 +1,32 @@
-/** The alert rules, the runbook and the manual agree. `tests/acceptance/nodes/alerts.test.ts` runs the rules. */
+/** The alert rules and the manual agree. `tests/acceptance/nodes/alerts.test.ts` runs the rules. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { manualPath } from '@holdfast/api/manual';
+import { anchorOf } from './documents.ts';
 import { ROOT } from './layers.ts';
 
 const read = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'utf8');
 const metricsIn = (text: string): readonly string[] => text.match(/\b(?:vault|holdfast)_\w+/g) ?? [];
 
-test('each rule has one row in the runbook, and each row names rules', () => {
-  const rules = read('alerts.yml').match(/(?<=- alert: )\w+/g);
-  const rows = read('runbook.md').match(/^\| `Holdfast[^|]+(?=\| \S)/gm);
-  assert.ok(rules !== null);
-  assert.deepEqual(
-    rows
-      ?.join()
-      .match(/Holdfast\w+/g)
-      ?.sort(),
-    rules.sort(),
-  );
+test('each alert links to a section of its own, which has its severity and delay', () => {
+  const rules = read('alerts.yml').split('- alert: ').slice(1);
+  const sections = read('alerts.md').split(/^### /m).slice(1);
+  const nameOf = (text: string) => text.slice(0, text.indexOf('\n'));
+  assert.ok(rules.length > 0);
+  assert.deepEqual(sections.map(nameOf).sort(), rules.map(nameOf).sort());
+  const node = '{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}';
+  for (const rule of rules) {
+    const name = nameOf(rule);
+    assert.equal(/runbook_url: "(.*)"/.exec(rule)?.[1], node + manualPath('alerts', anchorOf(name)));
+    const delay = /^ +for: (\w+)/m.exec(rule)?.[1];
+    const start = `${name}\n\n*${rule.includes('severity: page') ? 'Pages' : 'Warns'} ${delay ? `after ${delay}` : 'at once'}.* `;
+    assert.ok(
+      sections.some((section) => section.startsWith(start)),
+      start,
+    );
+  }
 });
 
 test('each metric that the manual says to alert on has a rule', () => {

@@ -9,5 +9,5 @@ const page = (name: string) => readFileSync(join(ROOT, 'docs', name), 'utf8');
 
 test('the manual has the policy and the token of a generated deployment', () => {
   assert.equal(/policy write failover - <<'END'\n(.*?)^END$/ms.exec(page('guide.md'))?.[1], ON_CALL_POLICY);
-  assert.ok(page('runbook.md').includes(`token create -role=${ON_CALL} -ttl=${ON_CALL_TTL} `));
+  assert.ok(page('on-call-token.md').includes(`token create -role=${ON_CALL} -ttl=${ON_CALL_TTL} `));
 });

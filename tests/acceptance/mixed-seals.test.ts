@@ -40,11 +40,10 @@ async function sealChecks(site: Site): Promise<readonly Check[]> {
   return checks.filter(({ name }: Check) => name === 'seal');
 }
 
-/** The arguments of each command in that section of the runbook. */
+/** The arguments of each command in the procedure for a lost key service. */
 function runbookCommands(): readonly (readonly string[])[] {
-  const page = readFileSync(join(ROOT, 'docs/runbook.md'), 'utf8');
-  const [, section = ''] = /^## The key service is lost$(.*?)^## /ms.exec(page) ?? [];
-  return [...section.matchAll(/^ +holdfast (.+)$/gm)].map(([, line = '']) => line.split(' '));
+  const page = readFileSync(join(ROOT, 'docs/lost-key-service.md'), 'utf8');
+  return [...page.matchAll(/^ +holdfast (.+)$/gm)].map(([, line = '']) => line.split(' '));
 }
 
 test('a pair with a transit seal and a static seal', async (t) => {

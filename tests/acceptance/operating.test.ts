@@ -1,4 +1,4 @@
-/** docs/operating.md, docs/monitoring.md, docs/alerts.yml and docs/grafana.json name what a running pair really answers. */
+/** docs/operating.md, docs/metrics-reference.md, docs/alerts.yml and docs/grafana.json name what a running pair really answers. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -50,7 +50,7 @@ test('every metric of the alert rules and of the page for operators is there, on
   });
   await follow(a, b);
   const [, replicationMetrics = ''] =
-    /^### Replication metrics$(.*?)^#/ms.exec(read('docs/monitoring.md')) ?? [];
+    /^## Replication metrics$(.*?)^#/ms.exec(read('docs/metrics-reference.md')) ?? [];
   assert.match(replicationMetrics, /vault_replication_dr_lag_seconds/);
   const pages = [read('docs/alerts.yml'), replicationMetrics];
   // A lone node runs no etcd, and an idle one no workers: nodes/alerts.test.ts looks for those metrics. These have no hooks or plugins.

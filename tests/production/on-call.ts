@@ -1,5 +1,6 @@
 /** The operator on call for a production deployment, who has the CLI and the on-call token, and can call the key holders. */
 import assert from 'node:assert/strict';
+import { type RunbookSection, runbookPath } from '@holdfast/api/manual';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
 import { Cluster, eventually } from '../../tools/cluster/cluster.ts';
@@ -82,6 +83,11 @@ export class OnCall {
   /** Repeats an idempotent command until it succeeds with this output. */
   async watch(at: Target, command: string, expected: RegExp): Promise<void> {
     await poll(async () => assert.match(await this.run(at, command), expected));
+  }
+
+  /** Waits until the status names this section of the runbook. */
+  isSentTo(at: Target, section: RunbookSection): Promise<void> {
+    return this.watch(at, 'operator dr status', new RegExp(`^Runbook: +\\S+${runbookPath(section)}$`, 'm'));
   }
 
   /** Has an administrator run a command on the primary. */

@@ -1,7 +1,7 @@
 /** The procedures, in the order in which they run. Each starts with a protected pair, and leaves one. */
 import type { Cleanup } from '../acceptance/site.ts';
 import type { OnCall } from './on-call.ts';
-import { everyClusterIsLost, goBackInTime, itemWasDeleted } from './procedures/backups.ts';
+import { backupsAreFailing, everyClusterIsLost, goBackInTime, itemWasDeleted } from './procedures/backups.ts';
 import { diagnostics } from './procedures/diagnostics.ts';
 import {
   automaticFailover,
@@ -12,11 +12,12 @@ import {
 } from './procedures/failover.ts';
 import { guide } from './procedures/guide.ts';
 import { keyHasLeaked, keyServiceIsLost, siteIsUntrusted } from './procedures/keys.ts';
+import { nodeIsDown, secondaryIsBehind, serverIsSealed } from './procedures/nodes.ts';
 import { performancePrimaryIsLost } from './procedures/performance.ts';
 import { quorumIsLost } from './procedures/quorum.ts';
 
 export type Procedure = {
-  /** For a row of the runbook's first table, its situation. */
+  /** For a row of the runbook's table or one of its rare procedures, the text of the link. */
   readonly name: string;
   readonly run: (call: OnCall, t: Cleanup) => Promise<void>;
 };
@@ -29,6 +30,10 @@ export const PROCEDURES: readonly Procedure[] = [
   { name: 'The old primary is back', run: oldPrimaryIsBack },
   { name: 'Which cluster is the primary?', run: whichIsPrimary },
   { name: 'Diagnostic commands', run: diagnostics },
+  { name: 'A node is down', run: nodeIsDown },
+  { name: 'A server is sealed', run: serverIsSealed },
+  { name: 'The DR secondary is behind or not ready', run: secondaryIsBehind },
+  { name: 'Backups are failing', run: backupsAreFailing },
   { name: 'The primary is down', run: primaryIsDown },
   { name: 'Planned switchover', run: plannedSwitchover },
   { name: 'A cluster took over automatically', run: automaticFailover },
@@ -36,7 +41,7 @@ export const PROCEDURES: readonly Procedure[] = [
   { name: 'A Raft cluster has lost its quorum', run: quorumIsLost },
   { name: 'A key has leaked', run: keyHasLeaked },
   { name: 'A site is no longer trusted', run: siteIsUntrusted },
-  { name: 'The whole cluster must go back in time, or a wrong snapshot was restored', run: goBackInTime },
+  { name: 'The whole cluster must go back in time', run: goBackInTime },
   { name: 'Every cluster is lost', run: everyClusterIsLost },
   { name: 'The five-step guide', run: guide },
   // This one is last, because the pair then depends on a cluster that ends with the procedure.

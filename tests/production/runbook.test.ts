@@ -1,22 +1,21 @@
 /** The runbook and the guide on one production deployment. `PROCEDURES=REGEXP` selects procedures by name. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LAYOUT } from '../../server/src/deploy/layout.ts';
 import { countOf } from '../../tools/campaign.ts';
 import { insist } from '../../tools/cluster/site.ts';
-import { ROOT } from '../../tools/layers.ts';
 import { familyOf, procFile } from '../../tools/processes.ts';
+import { INCIDENTS, RARE_PROCEDURES } from '../../tools/runbook.ts';
 import { Prometheus } from '../acceptance/nodes/prometheus.ts';
 import type { Cleanup } from '../acceptance/site.ts';
 import { OnCall } from './on-call.ts';
 import { IN_CI, PROCEDURES, type Procedure } from './procedures.ts';
 
-const ROWS = readRows();
+const ROWS = new Map([...INCIDENTS, ...RARE_PROCEDURES].map(({ name, command }) => [name, command]));
 
 test('every row of the runbook has a procedure', () => {
-  assert.ok(ROWS.has('The primary is down'));
+  assert.ok(ROWS.has('The primary is down') && ROWS.has('A key has leaked'));
   assert.deepEqual(
     [...ROWS.keys()].filter((row) => !PROCEDURES.some(({ name }) => name === row)),
     [],
@@ -69,16 +68,4 @@ function selected(): readonly Procedure[] {
   const wanted = process.env['PROCEDURES'];
   if (wanted !== undefined) return PROCEDURES.filter(({ name }) => new RegExp(wanted).test(name));
   return PROCEDURES.slice(0, countOf('procedures of the runbook', PROCEDURES.length, IN_CI));
-}
-
-/** The situations of the first table, each with its command up to the first placeholder. */
-function readRows(): ReadonlyMap<string, string | undefined> {
-  const [table = ''] = /(?:^\|.*\n)+/m.exec(readFileSync(join(ROOT, 'docs/runbook.md'), 'utf8')) ?? [];
-  const rows = table.trim().split('\n').slice(2);
-  return new Map(
-    rows.map((row) => [
-      /^\| \[?([^\]|]+)/.exec(row)?.[1]?.trim() ?? row,
-      /`holdfast ([^`…]+)/.exec(row)?.[1],
-    ]),
-  );
 }

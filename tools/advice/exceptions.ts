@@ -90,7 +90,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^apt install \S+\.deb$/, why: INSTALLATION, runBy: [PACKAGES, "'dpkg', '--install'"] },
   { pattern: /^docker build /, why: INSTALLATION, runBy: [PACKAGES, 'buildImage(RELEASE'] },
   {
-    pattern: /^systemctl (enable --now holdfast|edit holdfast|reload holdfast|status)$/,
+    pattern: /^systemctl (enable --now holdfast|edit holdfast|reload holdfast|start holdfast|status)$/,
     why: 'needs systemd',
   },
   { pattern: /^(journalctl -u holdfast |grep -v \^\{)/, why: 'needs the journal of systemd' },

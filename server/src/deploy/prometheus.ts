@@ -3,11 +3,14 @@ import { basename } from 'node:path';
 import { stringify } from 'yaml';
 import { hostPortText } from '../config/address.ts';
 import { asset } from './assets.ts';
-import type { Description, Site } from './description.ts';
+import { apiAddr, type Description, type Site } from './description.ts';
 import { GENERATED_NOTICE, HELM, LAYOUT } from './layout.ts';
 
+/** The expression of the rule in alerts.yml that gives each node its URL, and its indentation. */
+const NODE_URLS = /(?<=record: holdfast:node\n +expr: \|\n)( +).*\n(?:\1.*\n)*/;
+
 export function prometheusFiles(description: Description): Readonly<Record<string, string>> {
-  const files: Record<string, string> = { [LAYOUT.alerts]: asset('alerts') };
+  const files: Record<string, string> = { [LAYOUT.alerts]: alertRules(description) };
   const onHosts = description.sites
     .filter(({ kubernetes }) => kubernetes === undefined)
     .map(({ name, hosts, ports }) => ({
@@ -24,6 +27,30 @@ export function prometheusFiles(description: Description): Readonly<Record<strin
       );
   }
   return files;
+}
+
+/**
+ * An alert links to the manual on a node, because the load balancer has no backend while the primary is down. If no node is up,
+ * the best guess is a site that this Prometheus does not scrape, and then the site that began as the DR secondary.
+ */
+function alertRules({ sites }: Description): string {
+  const up = ({ name }: Site) => `up{job="holdfast",site="${name}"}`;
+  const atFirstHost = (series: string, site: Site) =>
+    `label_replace(${series}, "url", "${apiAddr(site, site.hosts[0] ?? '')}", "", "")`;
+  const running = (site: Site) =>
+    site.kubernetes
+      ? atFirstHost(`${up(site)} == 1`, site)
+      : `label_replace(${up(site)} == 1, "url", "https://$1:${site.ports.api}", "instance", "(.+):[0-9]+")`;
+  const [first, second] = sites;
+  const lines = [
+    running(first),
+    `or ${running(second)}`,
+    `or on () ${atFirstHost(`absent(${up(first)})`, first)}`,
+    `or on () ${atFirstHost('vector(0)', second)}`,
+  ];
+  return asset('alerts').replace(NODE_URLS, (_, indent) =>
+    lines.map((line) => `${indent}${line}\n`).join(''),
+  );
 }
 
 function pods({ name, ports }: Site, namespace: string): object {

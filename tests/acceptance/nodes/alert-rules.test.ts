@@ -1,13 +1,16 @@
-/** The rules of automatic failover, the recovery window and expiry with their real durations, which promtool evaluates over given series. */
+/** The rules with their real durations, and their links to the manual, which promtool evaluates over given series. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { LAYOUT } from '../../../server/src/deploy/layout.ts';
+import { ON_KUBERNETES, workspace } from '../../../server/src/deploy/testing/example.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needPrometheus } from '../../../tools/need.ts';
 
+const SHIPPED = join(ROOT, 'docs/alerts.yml');
 const TOKEN = 'holdfast_on_call_token_expiry_time';
 const CERTIFICATE = 'holdfast_listener_certificate_expiry_time';
 /** Samples of an expiry time that is `days` away at minute 15. */
@@ -34,8 +37,6 @@ const CASES = [
 ] as const;
 
 test('an automatic failover alerts with its first sample, and the other rules once their cause has lasted', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-rules-'));
-  t.after(() => rmSync(folder, { recursive: true }));
   const tests = CASES.map(([alert, metric, values, firing, quiet]) => {
     const expect = (value: number) => (minute: number) => ({
       expr: `count(ALERTS{alertname="Holdfast${alert}",alertstate="firing"}) or vector(0)`,
@@ -48,9 +49,64 @@ test('an automatic failover alerts with its first sample, and the other rules on
       promql_expr_test: [...firing.map(expect(1)), ...quiet.map(expect(0))],
     };
   });
+  evaluate(t, SHIPPED, tests);
+});
+
+test('an alert links to a node that is up, and prefers a DR secondary', (t) => {
+  const secondary = { series: 'vault_core_replication_dr_secondary{instance="b:8210"}', values: '1x5' };
+  evaluate(t, SHIPPED, [
+    linksTo('https://b:8200', [up('a:8210'), up('b:8210'), up('c:8210'), secondary]),
+    linksTo('https://c:8200', [lost('a:8210'), lost('b:8210'), up('c'), secondary]),
+    linksTo('http://127.0.0.1:8200', [lost('a:8210')]),
+  ]);
+});
+
+test('in a generated deployment, an alert links to the API of the surviving site', async (t) => {
+  const [onHosts, mixed] = [workspace(t), workspace(t)];
+  await onHosts.generate({ more: 'ports { api = 9200 }' });
+  evaluate(t, onHosts.path(LAYOUT.alerts), [
+    linksTo('https://[fd00::3]:9200', [lost('a1.test:8210'), up('[fd00::3]:8210', 'b')]),
+    linksTo('https://a2.test:9200', [up('a2.test:8210'), lost('10.1.0.1:8210', 'b')]),
+    linksTo('https://10.1.0.1:9200', [lost('a1.test:8210'), lost('10.1.0.1:8210', 'b')]),
+  ]);
+  await mixed.generate({ second: ON_KUBERNETES });
+  evaluate(t, mixed.path(LAYOUT.alerts), [
+    linksTo('https://b.test:8200', [up('b/holdfast-0', 'b')]),
+    linksTo('https://b.test:8200', [lost('a1.test:8210')]),
+    linksTo('https://a1.test:8200', [lost('b/holdfast-0', 'b')]),
+  ]);
+});
+
+function up(instance: string, site = 'a'): object {
+  return { series: `up{job="holdfast",instance="${instance}",site="${site}"}`, values: '1x5' };
+}
+
+/** The node goes down in the minute in which `linksTo` looks at the alert. */
+function lost(instance: string, site = 'a'): object {
+  return { ...up(instance, site), values: '1 1 1 0' };
+}
+
+function linksTo(url: string, series: readonly object[]): object {
+  const alert = {
+    exp_labels: { instance: 'x', severity: 'page' },
+    exp_annotations: {
+      summary: 'The disk of x has no room for writes',
+      runbook_url: `${url}/ui/manual/alerts.html#holdfastdiskfull`,
+    },
+  };
+  return {
+    interval: '1m',
+    input_series: [...series, { series: 'vault_storage_disk_full{instance="x"}', values: '1x5' }],
+    alert_rule_test: [{ eval_time: '3m', alertname: 'HoldfastDiskFull', exp_alerts: [alert] }],
+  };
+}
+
+function evaluate(t: TestContext, rules: string, tests: readonly object[]): void {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-rules-'));
+  t.after(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'tests.yml');
-  writeFileSync(file, JSON.stringify({ rule_files: [join(ROOT, 'docs/alerts.yml')], tests }));
+  writeFileSync(file, JSON.stringify({ rule_files: [rules], tests }));
   const promtool = join(dirname(needPrometheus()), 'promtool');
   const { status, stdout, stderr } = spawnSync(promtool, ['test', 'rules', file], { encoding: 'utf8' });
   assert.equal(status, 0, stdout + stderr);
-});
+}

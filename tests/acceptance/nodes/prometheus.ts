@@ -131,10 +131,11 @@ export class Prometheus {
   async #alerts(): Promise<readonly { readonly name: string; readonly state: string }[]> {
     await pause(POLL_MS);
     const rules = (await this.#get('rules')).groups.flatMap((group: AnyJson) => group.rules);
-    return rules.flatMap(({ name, lastError, alerts }: AnyJson) => {
+    return rules.flatMap(({ name, lastError, alerts = [] }: AnyJson) => {
       assert.equal(lastError, undefined, name);
       return alerts.map(({ labels, state, annotations }: AnyJson) => {
         assert.doesNotMatch(annotations.summary, /error expanding|<no value>| {2}/);
+        assert.match(annotations.runbook_url, /^https?:\/\/[^/ ]+\/ui\/manual\//);
         return { name: `${name.replace('Holdfast', '')} ${labels.instance ?? labels.cluster}`, state };
       });
     });

@@ -97,7 +97,7 @@ test('the vault command operates a Raft cluster', async (t) => {
 
   await t.test('the active node has the documented metrics', async () => {
     const read = (name: string) => readFileSync(join(ROOT, 'docs', name), 'utf8');
-    const documented = /^### Autopilot metrics$(.*?)^#/ms.exec(read('monitoring.md'))?.[1];
+    const documented = /^## Autopilot metrics$(.*?)^#/ms.exec(read('metrics-reference.md'))?.[1];
     const names = `${documented}${read('alerts.yml')}`.match(/\bvault_(?:autopilot|raft|etcd)_\w+/g) ?? [];
     assert.ok(names.length >= 9);
     let missing: readonly string[] = names;

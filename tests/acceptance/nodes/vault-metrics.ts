@@ -1,5 +1,5 @@
 /**
- * The metrics that public rules and dashboards for Vault use (docs/monitoring.md names them), with the type and the labels that
+ * The metrics that public rules and dashboards for Vault use (docs/metrics-reference.md names them), with the type and the labels that
  * Vault 2.0.1 gives them on Raft storage. Those of the WAL, `num_entities`, `set_policy`, `by_auth` and `by_ttl` are as the dashboards and
  * guides use them.
  */

@@ -1,5 +1,6 @@
 /** Recoveries from the backups that `deploy up` has configured. */
 import assert from 'node:assert/strict';
+import { chmodSync, statSync } from 'node:fs';
 import { until } from '../../../tools/cluster/node.ts';
 import type { OnCall } from '../on-call.ts';
 import { Writers } from '../writers.ts';
@@ -57,6 +58,18 @@ export async function goBackInTime(call: OnCall): Promise<void> {
   await call.run(primary, 'operator dr put-back -all');
   for (const { id } of (await call.json(primary, 'operator dr stranded')).sets)
     await call.run(primary, `operator dr stranded -drop ${id}`);
+}
+
+export async function backupsAreFailing(call: OnCall): Promise<void> {
+  const { primary, deployment } = call;
+  const { mode } = statSync(deployment.backupDirectory);
+  chmodSync(deployment.backupDirectory, 0o500);
+  // Both runs only spare the wait for the schedule.
+  assert.notEqual((await call.attempt(primary, 'operator dr backup run -full')).status, 0);
+  await call.isSentTo(primary, 'backups-are-failing');
+  await call.watch(primary, 'operator dr doctor', /^backups +warn/m);
+  chmodSync(deployment.backupDirectory, mode);
+  await call.run(primary, 'operator dr backup run -full');
 }
 
 export async function everyClusterIsLost(call: OnCall): Promise<void> {

@@ -1,0 +1,35 @@
+/** Outages that need no failover. */
+import assert from 'node:assert/strict';
+import type { OnCall } from '../on-call.ts';
+import { poll } from '../waiting.ts';
+
+export async function nodeIsDown(call: OnCall): Promise<void> {
+  const { primary, secondary, writers } = call;
+  const lost = await primary.active();
+  await lost.stop('SIGKILL');
+  await writers.nextWrite();
+  await call.isSentTo(secondary, 'a-node-is-down');
+  await primary.resume([lost]);
+}
+
+export async function serverIsSealed(call: OnCall): Promise<void> {
+  const { primary, secondary } = call;
+  const sealed = await primary.active();
+  await call.run(sealed, 'operator seal');
+  await call.isSentTo(secondary, 'a-server-is-sealed');
+  let output = '';
+  for (const share of call.shares) output = await call.run(sealed, `operator unseal ${share}`, { token: '' });
+  assert.match(output, /^Sealed +false$/m);
+}
+
+export async function secondaryIsBehind(call: OnCall): Promise<void> {
+  const { primary, secondary, writers } = call;
+  await secondary.stop('SIGKILL');
+  await writers.nextWrite();
+  await call.isSentTo(primary, 'the-dr-secondary-is-behind-or-not-ready');
+  await poll(async () =>
+    assert.match((await call.attempt(primary, 'operator dr doctor')).stdout, /^readiness +stop/m),
+  );
+  await secondary.resume();
+  await call.watch(primary, 'operator dr doctor', /^nodes +go/m);
+}
