@@ -128,24 +128,29 @@ const PLUGINS_MODULE = join(ROOT, 'tests', 'plugins', 'go');
 export function needPlugin(name: string, { isOptimized = false } = {}): string {
   const sources = globSync(`${name}/*.go`, { cwd: PLUGINS_MODULE }).sort();
   const main = sources.length > 0 ? `./${name}` : `github.com/hashicorp/${name}/cmd/${name}`;
-  const flags = [
-    '-buildvcs=false',
-    '-ldflags=-s -w',
-    `-gcflags=all=${isOptimized ? '' : '-N -l '}-dwarf=false`,
-  ];
+  const flags = goFlags(isOptimized);
   const hash = createHash('sha256').update(flags.join());
   for (const file of ['go.mod', ...sources]) hash.update(readFileSync(join(PLUGINS_MODULE, file)));
   const folder = join(tmpdir(), `holdfast-plugins-${hash.digest('hex').slice(0, 16)}`);
   const program = join(folder, name);
   if (existsSync(program)) return program;
-  needPrograms('go');
   mkdirSync(folder, { recursive: true });
   const beside = `${program}-${process.pid}`;
-  // Test files take turns, so that the SDK is compiled once.
-  const go = [PLUGINS_MODULE, 'env', 'CGO_ENABLED=0', 'go', '-C', PLUGINS_MODULE];
-  runInstaller('flock', [...go, 'build', ...flags, '-o', beside, main]);
+  buildGoProgram(main, beside, flags);
   renameSync(beside, program);
   return program;
+}
+
+/** Compiles a package or a file with the modules of tests/plugins/go, which include Vault's SDK and client. */
+export function buildGoProgram(main: string, program: string, flags = goFlags(false)): void {
+  needPrograms('go');
+  // Test files take turns, so that the SDK is compiled once.
+  const go = [PLUGINS_MODULE, 'env', 'CGO_ENABLED=0', 'go', '-C', PLUGINS_MODULE];
+  runInstaller('flock', [...go, 'build', ...flags, '-o', program, main]);
+}
+
+function goFlags(isOptimized: boolean): readonly string[] {
+  return ['-buildvcs=false', '-ldflags=-s -w', `-gcflags=all=${isOptimized ? '' : '-N -l '}-dwarf=false`];
 }
 
 const LIBFAKETIME = [
@@ -182,6 +187,11 @@ export function needOpenBao(): string {
 /** The folder for PYTHONPATH that has pkilint, the linter of certificates. */
 export function needPkilint(): string {
   return pythonPackage('pkilint', 'pkilint', '0.13.3');
+}
+
+/** The folder for PYTHONPATH that has hvac, the client library. */
+export function needHvac(): string {
+  return pythonPackage('hvac', 'hvac', '2.4.0');
 }
 
 /** The folder for PYTHONPATH that has moto, a stand-in for AWS. The extra "server" would bring the tools of every service. */

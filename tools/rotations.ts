@@ -141,6 +141,7 @@ export const ROTATIONS: readonly Rotation[] = [
     'hosts/acme': PKI,
     'hosts/aws-auth': [auth('aws/'), api('aws-auth'), server('outside/aws/'), cli('login/aws')],
     'hosts/pki-lint': PKI,
+    'hosts/sdks': [...APPROLE, docs('sdks.md'), ['tests/plugins/go/go.mod']],
     'hosts/ssh': [engines('ssh/'), api('ssh'), cli('ssh'), support('hosts/sshd')],
     identity: IDENTITY,
     jwt: JWT,
