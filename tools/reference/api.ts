@@ -4,6 +4,7 @@ import { pathNames, shownDefault } from '@holdfast/core/model/logical/openapi';
 import { type LackingField, lackingFields } from '../coverage/vault-fields.ts';
 import type { Page } from '../documents.ts';
 import { AREAS, type Area, areaOf } from './areas.ts';
+import { type Example, endpointAt, exampleText } from './examples.ts';
 import { code, linkTo, page, paragraphs, preformatted, prose, sentences, table } from './markdown.ts';
 
 const METHODS = [
@@ -36,7 +37,24 @@ const FIXED_MOUNTS: readonly string[] = ['sys', 'token', 'identity', 'cubbyhole'
 /** A shorter table of fields is easier to read twice than to look up. */
 const SHARED_FIELDS_MIN = 8;
 
-const CONVENTIONS = `## Requests
+const CONVENTIONS = `## Examples
+
+An example shows a curl command and the response of a real server. To run one, set these variables in your shell:
+
+| Variable | Value |
+|---|---|
+| \`VAULT_ADDR\` | The server, such as \`https://vault.example.com:8200\` |
+| \`VAULT_CACERT\` | The PEM file of its CA. Omit \`--cacert\` if your system trusts that CA. |
+| \`VAULT_TOKEN\` | A token with [access](#access) to the path |
+| \`DR_TOKEN\` | For a DR secondary: the on-call token, or a DR operation token |
+
+Other variables, such as \`LEASE_ID\`, stand for a value of your own or from an earlier response. A [hardened listener](../hardening.md) also asks
+for a token on the replication status and key ceremonies.
+
+Tokens, keys, IDs, times and counters in the responses are placeholders, and \`…\` marks an omission. For client libraries, see
+[Python, Go and Node.js](../sdks.md).
+
+## Requests
 
 Every path begins with \`/v1/\`. Send the token in \`X-Vault-Token\`, and fields as a JSON object, or as query parameters of \`GET\` and
 \`LIST\`. \`PUT\` is the same as \`POST\`, and \`GET\` with \`?list=true\` the same as \`LIST\`. \`PATCH\` takes the content type
@@ -91,21 +109,23 @@ type Section = {
   readonly first: Endpoint;
   readonly all: readonly Endpoint[];
   readonly rows: Rows;
+  readonly examples: readonly Example[];
 };
 
-export function apiPages(endpoints: readonly Endpoint[]): readonly Page[] {
+export function apiPages(endpoints: readonly Endpoint[], examples: readonly Example[]): readonly Page[] {
+  const byEndpoint = Map.groupBy(examples, ({ path }) => endpointAt(path, endpoints));
   const byArea = Map.groupBy(endpoints, areaOf);
   const lacking = lackingFields(endpoints);
   const contents = [...Map.groupBy(AREAS, ({ kind }) => kind)].flatMap(([kind, areas]) => [
     `## ${kind}`,
     areas.map(({ name, title }) => `- [${title}](api/${name}.md)`).join('\n'),
   ]);
-  const introduction = `Every endpoint of the HTTP API, with its methods and request fields. A running server describes its own mounts with
+  const introduction = `Every endpoint of the HTTP API, with its methods and request fields. The most used ones have an [example](#examples). A running server describes its own mounts with
 [\`path-help\`](cli/general.md#path-help), and as OpenAPI at \`sys/internal/specs/openapi\`. [API coverage](../coverage.md) lists the paths of Vault that
 are missing.`;
   return [
     page('api', 'API reference', [introduction, ...contents, CONVENTIONS]),
-    ...[...byArea].map(([area, own]) => areaPage(area, own, lacking)),
+    ...[...byArea].map(([area, own]) => areaPage(area, own, lacking, byEndpoint)),
   ];
 }
 
@@ -113,6 +133,7 @@ function areaPage(
   { name, title, mount, backend }: Area,
   endpoints: readonly Endpoint[],
   lacking: readonly LackingField[],
+  examples: ReadonlyMap<Endpoint, readonly Example[]>,
 ): Page {
   const isLegacy = ({ path }: Endpoint) => Number(LEGACY.test(path));
   const sorted = endpoints.toSorted((a, b) => isLegacy(a) - isLegacy(b) || a.path.length - b.path.length);
@@ -129,17 +150,29 @@ function areaPage(
     .flatMap((all) =>
       all
         .slice(0, 1)
-        .map((first) => ({ heading: mount + first.path, first, all, rows: requestRows(first, lacking) })),
+        .map((first) => ({
+          heading: mount + first.path,
+          first,
+          all,
+          rows: requestRows(first, lacking),
+          examples: all.flatMap((one) => examples.get(one) ?? []),
+        })),
     )
     .sort((a, b) => (sortKey(a.first) < sortKey(b.first) ? -1 : 1));
   return page(`api/${name}`, `API: ${title}`, [
     sentences([
       !FIXED_MOUNTS.includes(backend) && `The paths assume a mount at ${code(mount)}.`,
       'The [API reference](../api.md#requests) explains types and access.',
+      sections.some((one) => one.examples.length > 0) &&
+        'To run the examples, [set their variables](../api.md#examples).',
     ]),
     table(
-      ['Path', 'Purpose'],
-      sections.map(({ heading, first }) => [linkTo(heading), prose(first.synopsis)]),
+      ['Path', 'Purpose', 'Example'],
+      sections.map((one) => [
+        linkTo(one.heading),
+        prose(one.first.synopsis),
+        one.examples.length > 0 ? 'yes' : '',
+      ]),
     ),
     ...sections.map((section, at) => sectionText(mount, section, sections.slice(0, at))),
   ]);
@@ -152,7 +185,7 @@ function sortKey({ path }: Endpoint): string {
 
 function sectionText(
   mount: string,
-  { heading, first, all, rows }: Section,
+  { heading, first, all, rows, examples }: Section,
   earlier: readonly Section[],
 ): string {
   const others = all
@@ -182,6 +215,7 @@ function sectionText(
       ],
     ),
     twin === undefined ? '' : `The request has the same fields as ${linkTo(twin.heading)}.`,
+    ...examples.map(exampleText),
   ]);
 }
 

@@ -9,19 +9,25 @@ import { declared } from '../endpoints.ts';
 import { ROOT } from '../layers.ts';
 import { apiPages } from './api.ts';
 import { cliPages } from './cli.ts';
+import { type Example, recordedExamples } from './examples.ts';
 import { FOLDER } from './markdown.ts';
 
-export type Sources = { readonly endpoints: readonly Endpoint[]; readonly commands: readonly Command[] };
+export type Sources = {
+  readonly endpoints: readonly Endpoint[];
+  readonly commands: readonly Command[];
+  readonly examples: readonly Example[];
+};
 
 export async function loadSources(): Promise<Sources> {
   return {
     endpoints: [...new Set((await declared()).map(({ endpoint }) => endpoint))],
     commands: await Promise.all(commandNames().map(load)),
+    examples: recordedExamples(),
   };
 }
 
-export function referencePages({ endpoints, commands }: Sources): readonly Page[] {
-  return [...apiPages(endpoints), ...cliPages(commands)];
+export function referencePages({ endpoints, commands, examples }: Sources): readonly Page[] {
+  return [...apiPages(endpoints, examples), ...cliPages(commands)];
 }
 
 export function writePages(pages: readonly Page[]): void {

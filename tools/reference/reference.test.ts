@@ -7,6 +7,7 @@ import { anchorOf } from '../documents.ts';
 import { ROOT } from '../layers.ts';
 import { areaOf } from './areas.ts';
 import { helpText } from './cli.ts';
+import { endpointAt, exampleText } from './examples.ts';
 import { FOLDER, prose, table } from './markdown.ts';
 import { loadSources, referencePages, writePages } from './pages.ts';
 
@@ -54,6 +55,21 @@ test('merging sections loses no path or field', () => {
     );
   });
   assert.deepEqual(missing, []);
+});
+
+test('every recorded example is shown under the endpoint that serves it', () => {
+  const at = (path: string) => endpointAt(path, sources.endpoints);
+  assert.match(at('sys/mounts/pki/tune').path, /\/tune$/);
+  assert.throws(() => at('sys/nothing'), /no endpoint/);
+  assert.ok(sources.examples.length > 60);
+  for (const example of sources.examples) {
+    const endpoint = at(example.path);
+    const { name, mount } = areaOf(endpoint);
+    const section = textOf(`api/${name}`)
+      .split('\n## ')
+      .find((text) => text.includes(exampleText(example)));
+    assert.ok(section?.includes(`\`${mount}${endpoint.path}\``), example.path);
+  }
 });
 
 test('an unsupported field is marked only where Vault has it', () => {
