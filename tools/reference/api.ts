@@ -98,8 +98,8 @@ refuse a request that does not fit the state.`;
 /** A field that its handler checks, with an error text of its own, says so in its first sentence. */
 const REQUIRED = /^Required(?=[.,]| (?:for|in|unless|with|without) )/;
 
-/** Old names, which do not head a section that has another path. */
-const LEGACY = /blacklist|whitelist|mount-filter|^replication\/(?:primary|secondary)/;
+/** Old or rarely used names, which do not head a section that has another path. */
+const LEGACY = /blacklist|whitelist|mount-filter|^root\/rotate|^replication\/(?:primary|secondary)/;
 
 type Rows = readonly (readonly string[])[];
 
@@ -148,15 +148,13 @@ function areaPage(
   );
   const sections = [...alike.values()]
     .flatMap((all) =>
-      all
-        .slice(0, 1)
-        .map((first) => ({
-          heading: mount + first.path,
-          first,
-          all,
-          rows: requestRows(first, lacking),
-          examples: all.flatMap((one) => examples.get(one) ?? []),
-        })),
+      all.slice(0, 1).map((first) => ({
+        heading: mount + first.path,
+        first,
+        all,
+        rows: requestRows(first, lacking),
+        examples: all.flatMap((one) => examples.get(one) ?? []),
+      })),
     )
     .sort((a, b) => (sortKey(a.first) < sortKey(b.first) ? -1 : 1));
   return page(`api/${name}`, `API: ${title}`, [
