@@ -80,6 +80,13 @@ export function primaryProblems(primary: Site, facts: Facts): readonly Problem[]
   return problems;
 }
 
+/** One slow write, or a verification that is under way, must not displace the next step of an incident. */
+export function storageNotes(site: Site): readonly string[] {
+  return checksOf(site)
+    .filter(({ name, subject, state }) => name === 'storage' && subject !== 'raft' && state === 'warn')
+    .map(({ reason }) => `${nameOf(site)}: ${reason}`);
+}
+
 /** False for what another rule reports with more context, and for routine reminders. */
 function isNews({ name, subject, state }: Reported<Check>, site: Site, primary: Site | undefined): boolean {
   const active = site.nodes.find((node) => node.state === 'active');
@@ -96,7 +103,7 @@ function isNews({ name, subject, state }: Reported<Check>, site: Site, primary: 
     case 'keys':
       return subject !== '';
     case 'storage':
-      return subject !== 'raft' && !(state === 'stop' && active?.damaged);
+      return subject !== 'raft' && state === 'stop' && !active?.damaged;
     case 'seal':
       return !isEcho || subject === '';
     case 'auto-failover':

@@ -148,7 +148,7 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
     return { ...base, kind: 'sealed', text: `${name} is sealed.`, next: unsealStep(sealed, facts) };
   if (lacksMajority || inState(site, 'no-quorum').length > 0) {
     const missing = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
-    const text = `Start ${missing}, or repair the network between the nodes. Only if they are lost for good, fail over or rebuild the quorum as the runbook describes.`;
+    const text = `Start ${missing}, or repair the network between the nodes. Only if they are lost for good, ${isOutage ? 'fail over or ' : ''}rebuild the quorum as the runbook describes.`;
     return { ...base, kind: 'quorum', text: `${name} has no Raft quorum.`, next: { text } };
   }
   const node = site.nodes.find(({ state }) => state !== 'down') ?? facts.asked;

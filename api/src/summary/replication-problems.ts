@@ -5,7 +5,7 @@ import { isRunning, listOf, NO_FAILOVER, responds } from './node-problems.ts';
 import { type Problem, stepOn } from './problem.ts';
 
 const UNKNOWN_LOSS =
-  'Writes and revocations that only it has are missing on the primary, and it cannot take over.';
+  'That cluster cannot take over, and the primary may lack its last writes and revocations.';
 
 export function replicationProblems(primary: Site, { sites, lost }: Facts): readonly Problem[] {
   const others = sites.filter((site) => site !== primary && isMember(site, primary));

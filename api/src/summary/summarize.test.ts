@@ -79,6 +79,12 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   healthy: [of(a(), b()), 'ok'],
   'no drill yet': [of(a(), b(check('drill'))), 'ok'],
   'a revoked secondary that still runs': [of(a(), b(), { ...site('c', 'standby'), epoch: 2 }), 'ok'],
+  'one slow write': [of(a(check('storage')), b()), 'ok'],
+  'quorum of the secondary lost': [
+    of(a(ALONE), site('b', 'unreachable', undefined, { state: 'no-quorum' }, DOWN, DOWN)),
+    'warning quorum',
+    /for good, rebuild/,
+  ],
   'a retired cluster': [of(a(), b(), dead('c')), 'ok'],
   'primary down': [
     of(dead('a'), b(CUT)),

@@ -2,7 +2,7 @@
 import type { Cluster } from '../failover.ts';
 import { runbookPath } from '../manual.ts';
 import { isUp } from '../node-health.ts';
-import { checkProblems, primaryProblems } from './check-problems.ts';
+import { checkProblems, primaryProblems, storageNotes } from './check-problems.ts';
 import {
   addressOf,
   checksOf,
@@ -83,7 +83,7 @@ export function summarize(facts: Facts): Summary {
       return { ...problem, section, runbook: (manualHost ?? facts.asked).api_address + runbookPath(section) };
     }),
     unchecked: gaps.map(({ text }) => text),
-    notes: primary ? notesOf(primary, facts) : [],
+    notes: [...(primary ? notesOf(primary, facts) : []), ...sites.flatMap(storageNotes)],
   };
 }
 
@@ -182,7 +182,16 @@ function gapProblems(gaps: readonly Gap[]): readonly Problem[] {
   const next = gaps.find((gap) => gap.next)?.next;
   if (next === undefined) return [];
   const text = 'Part of the deployment could not be checked.';
-  return [{ kind: 'unchecked', severity: 'unknown', text, risk: 'Unknown.', next }];
+  return [
+    {
+      kind: 'unchecked',
+      severity: 'unknown',
+      text,
+      risk: 'Unknown.',
+      next,
+      ...(next !== USE_TOKEN && { section: 'a-node-is-down' }),
+    },
+  ];
 }
 
 function notesOf(primary: Site, { lost }: Facts): readonly string[] {

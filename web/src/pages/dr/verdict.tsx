@@ -2,6 +2,7 @@
 import './dr.css';
 import { sysReplicationDrVerdict } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { CheckName, Readiness, Workflow } from '@holdfast/api/failover';
+import { useLocation } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { shortLabel } from '../../cluster/names.ts';
@@ -64,6 +65,8 @@ export function WorkflowLinks({ without }: { readonly without?: Workflow }) {
   const { dr } = useCluster();
   const here = useThisCluster().label;
   const now = useNow();
+  // There the summary has the next step, which is no failover while the primary serves.
+  const leads = useLocation()[0] !== '/dr-secondary';
   if (dr === undefined) return null;
   return applicableWorkflows(dr, contactOf(dr, now))
     .filter((verb) => verb !== without)
@@ -71,7 +74,7 @@ export function WorkflowLinks({ without }: { readonly without?: Workflow }) {
       <ButtonLink
         key={verb}
         to={`/dr/${verb}`}
-        kind={at === 0 && verb !== 'switchover' ? 'primary' : 'secondary'}
+        kind={leads && at === 0 && verb !== 'switchover' ? 'primary' : 'secondary'}
       >
         {workflowTexts(verb, here, shortLabel(dr.serving, 'the primary')).title}
       </ButtonLink>
