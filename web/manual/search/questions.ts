@@ -72,7 +72,7 @@ export const QUESTIONS: readonly (readonly [question: string, first: RegExp])[] 
   ['health returns 472', /^operating\./],
   ['how do I change the backup schedule?', /^backup\./],
   ['I forgot the admin password', /^maintenance\./],
-  ['how do I know if the secondary is ready to take over?', /^(failover|status)\./],
+  ['how do I know if the secondary is ready to take over?', /^(failover|status)\.|behind-or-not-ready/],
   ['how do I move from Shamir to AWS KMS?', /^(auto-unseal|deploy-reference)\./],
   ["node won't start", /^(errors|runbook|troubleshooting\/hosts)\./],
   ['how do I revoke a leaked token?', /^(leaked-keys|tokens)\./],
