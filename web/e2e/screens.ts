@@ -272,7 +272,10 @@ const FRANKFURT: readonly Screen[] = [
     name: 'overview',
     route: '/',
     at: 'frankfurt',
-    act: (visitor) => visitor.see('does not expire'),
+    act: async (visitor) => {
+      await visitor.see('does not expire');
+      await visitor.page.getByRole('region', { name: 'Deployment' }).locator('.tag').first().waitFor();
+    },
   },
   {
     name: 'session-menu',

@@ -228,7 +228,7 @@ function Steps(props: StepsProps) {
         )}
       </Card>
       <Card
-        title={needsAdmission ? 'Authorize on both clusters' : 'Get the key shares'}
+        title={needsAdmission ? 'Authorize on both clusters' : 'Authorize with a token or key shares'}
         actions={
           lacks === undefined &&
           trial.answer !== undefined && (
