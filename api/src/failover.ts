@@ -167,3 +167,6 @@ export type LostWrites = {
   readonly records: number;
   readonly summary: string;
 };
+
+/** How the remedy of the link check begins when the primary has refused the link. */
+export const PRIMARY_IS_UP = 'The primary is up';

@@ -5,6 +5,23 @@ import { isObject } from './values.ts';
 const UNFIT = ['audit', 'commits', 'storage', 'disk', 'witness', 'secondary', 'primary'] as const;
 const SEAL_STATES = ['waiting', 'sealed-by-operator', 'migration', 'misconfigured'] as const;
 
+/** What `sys/health?faults=true` can list. */
+export const NODE_FAULTS = [
+  'etcd-corrupt',
+  'size-limit',
+  'seal',
+  'hook',
+  'certificate',
+  'performance-fenced',
+  'performance-link',
+  'audit',
+  'writes-refused',
+  'writes-lost',
+  'requests',
+] as const;
+
+export type NodeFault = (typeof NODE_FAULTS)[number];
+
 export type NodeHealth = {
   readonly api_address: string;
   readonly state:
@@ -23,6 +40,9 @@ export type NodeHealth = {
   readonly raft?: true;
   readonly unfit?: (typeof UNFIT)[number];
   readonly damaged?: true;
+  readonly isolated?: true;
+  /** Absent up to release 0.3.0. */
+  readonly faults?: readonly NodeFault[];
   /** Why a node with an auto seal is sealed. */
   readonly seal_state?: (typeof SEAL_STATES)[number];
 };
@@ -33,6 +53,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHealth {
   const health = fieldsOf(body);
   const state = stateOf(status, health);
+  const faults = health['faults'];
   const id = health['cluster_id'];
   const epoch: unknown = Object(health['replication_dr_epoch']).counter;
   const unfit = UNFIT.find((cause) => cause === Object(health['unfit']).cause);
@@ -46,6 +67,8 @@ export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHe
     ...('removed_from_cluster' in health && { raft: true }),
     ...(unfit && { unfit }),
     ...(health['storage_damaged'] === true && { damaged: true }),
+    ...(health['isolated_copy'] === true && { isolated: true }),
+    ...(Array.isArray(faults) && { faults: NODE_FAULTS.filter((fault) => faults.includes(fault)) }),
     ...(seal_state && { seal_state }),
   };
 }

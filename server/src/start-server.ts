@@ -35,6 +35,7 @@ import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, withManual } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
+import { faultReader } from './process/faults.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
 import { memoryLimit } from './process/memory-limit.ts';
@@ -93,6 +94,7 @@ export async function startServer(options: {
     threadsOf,
     log,
     metrics: registry,
+    faults: faultReader(registry, clock),
     ...(config.entryBytesMax !== undefined && { entryBytesMax: config.entryBytesMax }),
   };
   let handler: Vault | undefined;

@@ -1,6 +1,7 @@
 /** On-call resolves a series of faults by doing only what `operator dr status` says. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { IS_SHORT } from '../../tools/campaign.ts';
 import { startProduction } from '../../tools/cluster/production.ts';
 import { insist, type Site } from '../../tools/cluster/site.ts';
 import { violations } from '../../web/e2e/accessibility.ts';
@@ -40,6 +41,7 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   const nodeDown = new RegExp(`Problem: The node ${dub.node.address} of dublin does not respond`);
   await says(fra, nodeDown);
   await says(dub, nodeDown, 2);
+  if (IS_SHORT) return;
 
   await dublin.stop(
     'SIGKILL',

@@ -21,6 +21,10 @@ from the Raft cluster. Query parameters replace each status. The body also has t
       ...HEALTH_CODE,
       description: 'A performance standby node returns the status of an active node.',
     },
+    faults: {
+      ...HEALTH_CODE,
+      description: 'Set to true to list the alert conditions of this node by name, for `operator dr status`.',
+    },
     activecode: { ...HEALTH_CODE, description: 'Status of an active node.' },
     standbycode: { ...HEALTH_CODE, description: 'Status of a standby node.' },
     drsecondarycode: { ...HEALTH_CODE, description: 'Status of a node of a DR secondary.' },

@@ -83,6 +83,15 @@ function faultsOf(node: NodeHealth, site: Site): readonly Problem[] {
       severity: serves && node.unfit !== 'disk' ? 'critical' : 'warning',
       text: `${unfit.text} ${where}.`,
     });
+  if (node.isolated)
+    problems.push({
+      kind: 'storage',
+      alert: 'HoldfastIsolatedCopy',
+      severity: 'warning',
+      text: `The server runs as an isolated copy ${where}.`,
+      risk: 'Its writes are neither replicated nor backed up.',
+      next: { text: 'Unless you are testing a disk image, read raft/isolated in its data directory.' },
+    });
   if (node.damaged) {
     const path = `sys/replication/${site.state === 'standby' ? 'dr/secondary/' : ''}merkle-check`;
     problems.push({

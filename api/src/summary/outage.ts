@@ -4,6 +4,7 @@
  * Invariant: a failover is advised only if no other cluster that may be the primary responds, and the DR secondary has itself
  * reported that it can take over and will not do so automatically.
  */
+import { PRIMARY_IS_UP } from '../failover.ts';
 import { utcOf } from '../time.ts';
 import { checksOf, type Facts, nameOf, type Site } from './facts.ts';
 import { NO_SERVICE, responds } from './node-problems.ts';
@@ -65,6 +66,16 @@ export function outageProblems({ sites }: Facts): readonly Problem[] {
       {
         text: 'Do not fail over. Check again in a few seconds, and then check the route to the API of the primary.',
       },
+      'Clients may get no secrets.',
+    );
+  // Only the link check tells a refusal from silence.
+  const refusal = checksOf(best).find(
+    (check) => check.name === 'link' && check.remedy?.startsWith(PRIMARY_IS_UP),
+  );
+  if (refusal)
+    return down(
+      `${name} does not respond here, but it is up and refuses ${nameOf(best)}. ${refusal.reason}`,
+      stepOn(best, 'Do not fail over while it may serve. Find out why it refuses the link.', 'doctor'),
       'Clients may get no secrets.',
     );
   const failed = checksOf(best).find(({ state }) => state === 'stop');

@@ -30,6 +30,8 @@ export const PROBLEM_SECTIONS = {
   witness: 'automatic-failover-is-not-armed',
   'not-armed': 'automatic-failover-is-not-armed',
   readiness: 'the-dr-secondary-is-behind-or-not-ready',
+  // Some of these outlast their cause, so they must not displace a step of an incident.
+  alert: 'requests-fail',
   token: 'the-on-call-token',
   'no-secondary': 'the-dr-secondary-is-behind-or-not-ready',
   'no-backup': 'backups-are-failing',
@@ -54,6 +56,8 @@ export type Problem = {
   readonly next: NextStep;
   /** In place of the section of its kind. */
   readonly section?: RunbookSection;
+  /** Its entry in docs/alerts.md is linked in place of a section. */
+  readonly alert?: string;
 };
 
 /** The `operator dr` commands that a summary advises, each with the label and the path of its page. */

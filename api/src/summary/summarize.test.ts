@@ -25,6 +25,7 @@ function site(name: string, state: Site['state'], status?: ReportedStatus, ...no
       api_address: `https://${name}${at + 1}`,
       state: at === 0 ? 'active' : 'standby',
       raft: true,
+      faults: [],
       ...nodes[at],
     })),
     status: status && { verdict: { checks: [] }, ...status },
@@ -77,6 +78,29 @@ const NO_ANSWER = { asked: nodeHealthOf('https://asked') };
 /** The facts, the health followed by the kind of each problem, and the command or else the text of the next step. */
 const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   healthy: [of(a(), b()), 'ok'],
+  'a browser cannot read the other site': [
+    { ...of(a(), site('b', 'standby')), readsOtherSites: false },
+    'unknown',
+  ],
+  'a node of 0.3.0': [
+    of(a(), { ...b(), nodes: [{ api_address: 'https://b1', state: 'active' }] }),
+    'unknown',
+  ],
+  'seal of a standby node failing': [
+    of(a({}, {}, { faults: ['seal'] }), b()),
+    'warning seal',
+    /^Do not restart/,
+  ],
+  'one audit device failing': [of(a({}, { faults: ['audit'] }), b()), 'warning alert', /collector/],
+  'isolated copy': [of(a({}, { isolated: true }), b()), 'warning storage', /raft.isolated/],
+  'primary hidden, link refused': [
+    of(
+      dead('a'),
+      b({ verdict: { checks: [{ name: 'link', state: 'warn', remedy: 'The primary is up but rejects' }] } }),
+    ),
+    'critical primary-down',
+    /doctor/,
+  ],
   'no drill yet': [of(a(), b(check('drill'))), 'ok'],
   'a revoked secondary that still runs': [of(a(), b(), { ...site('c', 'standby'), epoch: 2 }), 'ok'],
   'one slow write': [of(a(check('storage')), b()), 'ok'],
@@ -259,6 +283,23 @@ test('the runbook link leads to a node that responds', () => {
     links,
     ['asked', 'b1'].map((host) => `https://${host}/ui/manual/runbook.html#the-primary-is-down`),
   );
+});
+
+test('a fault links to its alert, and an unknown one is dropped', () => {
+  const node = nodeHealthOf('https://a1', 200, '{"sealed":false,"faults":["hook","other"]}');
+  assert.deepEqual(
+    summarize(of(a({}, node), b())).problems.map(({ runbook }) => runbook),
+    ['https://asked/ui/manual/alerts.html#holdfasthookfailing'],
+  );
+});
+
+test('an automatic failover is noted while its alert lasts', () => {
+  const facts = of(
+    a({ auto_failover: { last_failover: { time: '1970-01-01T00:00:00Z', from: 'b', to: 'a' } } }),
+    b(),
+  );
+  assert.match(summarize(facts).notes.join(), /^a took over from b automatically/);
+  assert.deepEqual(summarize({ ...facts, now: 3_600_000 }).notes, []);
 });
 
 test('an address is one word for the shell', () => {

@@ -1,7 +1,8 @@
 /** Who serves, what is wrong, what is at risk, and the one next step. The CLI and the Web UI both decide here. Pure. */
 import type { Cluster } from '../failover.ts';
-import { runbookPath } from '../manual.ts';
+import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
 import { isUp } from '../node-health.ts';
+import { utcOf } from '../time.ts';
 import { checkProblems, primaryProblems, storageNotes } from './check-problems.ts';
 import {
   addressOf,
@@ -12,6 +13,7 @@ import {
   type Site,
   servingSite,
 } from './facts.ts';
+import { faultProblems } from './fault-problems.ts';
 import { hiddenNodes, isRunning, listOf, nodeProblems, responds } from './node-problems.ts';
 import { outageProblems } from './outage.ts';
 import { type NextStep, PROBLEM_SECTIONS, type Problem, type Severity, stepOn } from './problem.ts';
@@ -23,16 +25,18 @@ export type Summary = {
   /** One line for each. */
   readonly sites: readonly string[];
   /** The worst first. Its `next` is the one next step. `runbook` is a URL. */
-  readonly problems: readonly (Required<Problem> & { readonly runbook: string })[];
+  readonly problems: readonly (Problem & { readonly section: RunbookSection; readonly runbook: string })[];
   readonly unchecked: readonly string[];
   /** What needs no action now. */
   readonly notes: readonly string[];
 };
 
-/** Without `next`, the gap is the normal limit of a browser. */
+/** Without `next`, the gap is the normal limit of a browser or an older server. */
 type Gap = { readonly text: string; readonly next: NextStep | undefined };
 
 const SEVERITIES: readonly Severity[] = ['critical', 'warning', 'unknown'];
+/** As long as the alert HoldfastAutoFailover lasts. */
+const TAKEOVER_NOTE_MS = 3_600_000;
 const KINDS = Object.keys(PROBLEM_SECTIONS);
 const USE_TOKEN = { text: 'Check again with a valid on-call token.' };
 const ROLES: Readonly<Record<Site['state'], string>> = {
@@ -57,6 +61,7 @@ export function summarize(facts: Facts): Summary {
     ...sites.flatMap((site) => [
       ...nodeProblems(site, facts, primary === undefined),
       ...checkProblems(site, primary, facts),
+      ...faultProblems(site),
     ]),
     ...addressProblems(facts, primary),
   ];
@@ -69,7 +74,7 @@ export function summarize(facts: Facts): Summary {
     ({ state }) => state !== 'down',
   );
   return {
-    health: problems[0]?.severity ?? (primary ? 'ok' : 'unknown'),
+    health: problems[0]?.severity ?? (primary && gaps.length === 0 ? 'ok' : 'unknown'),
     serving: primary
       ? {
           cluster_name: primary.cluster_name,
@@ -80,10 +85,14 @@ export function summarize(facts: Facts): Summary {
     sites: sites.toSorted((one, other) => Number(other === primary) - Number(one === primary)).map(siteLine),
     problems: problems.map((problem) => {
       const section = problem.section ?? PROBLEM_SECTIONS[problem.kind];
-      return { ...problem, section, runbook: (manualHost ?? facts.asked).api_address + runbookPath(section) };
+      const path = problem.alert ? manualPath('alerts', problem.alert.toLowerCase()) : runbookPath(section);
+      return { ...problem, section, runbook: (manualHost ?? facts.asked).api_address + path };
     }),
     unchecked: gaps.map(({ text }) => text),
-    notes: [...(primary ? notesOf(primary, facts) : []), ...sites.flatMap(storageNotes)],
+    notes: [
+      ...(primary ? [...takeoverNotes(primary, facts), ...notesOf(primary, facts)] : []),
+      ...sites.flatMap(storageNotes),
+    ],
   };
 }
 
@@ -146,6 +155,12 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
   const gaps = sites
     .filter((site) => (isWarm ? site.isAsked : site.state === 'serving' || site.state === 'standby'))
     .flatMap((site) => siteGap(site, facts) ?? []);
+  const older = sites.flatMap(({ nodes }) => nodes).filter((node) => isUp(node) && node.faults === undefined);
+  if (older.length > 0)
+    gaps.push({
+      text: `The seals, hooks and error rates of ${listOf(older)}: on that version, only the alerts cover them.`,
+      next: undefined,
+    });
   if (primary?.status === undefined) return gaps;
   if (facts.backups === undefined && !checksOf(primary).some(({ name }) => name === 'backup'))
     gaps.push({ text: 'Backups: their status could not be read.', next: USE_TOKEN });
@@ -192,6 +207,13 @@ function gapProblems(gaps: readonly Gap[]): readonly Problem[] {
       ...(next !== USE_TOKEN && { section: 'a-node-is-down' }),
     },
   ];
+}
+
+function takeoverNotes({ status }: Site, { now }: Facts): readonly string[] {
+  const last = status?.auto_failover?.last_failover;
+  return last?.time && now - Date.parse(last.time) < TAKEOVER_NOTE_MS
+    ? [`${last.to} took over from ${last.from} automatically at ${utcOf(last.time)}.`]
+    : [];
 }
 
 function notesOf(primary: Site, { lost }: Facts): readonly string[] {

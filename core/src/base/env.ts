@@ -66,6 +66,8 @@ export type Env = {
   readonly libraries: Libraries;
   readonly log: Log;
   readonly metrics: Metrics;
+  /** The names of the alert conditions that the metrics show now. Absent where metrics cannot be read. */
+  readonly faults?: () => readonly string[];
   readonly budget: BackgroundBudget;
   /** The background jobs of this node. `Jobs` keeps it current. */
   readonly jobs: Set<Readonly<JobStatus>>;

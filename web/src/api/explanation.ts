@@ -7,7 +7,9 @@ import { deniedText } from './denied.ts';
 import type { ServerError } from './server-error.ts';
 
 /** A section of the runbook, or another page of the manual. */
-export type Topic = { readonly runbook: RunbookSection } | { readonly page: string };
+export type Topic =
+  | { readonly runbook: RunbookSection }
+  | { readonly page: string; readonly anchor?: string };
 
 export type Explanation = { readonly text: string; readonly topic: Topic };
 

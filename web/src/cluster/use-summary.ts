@@ -73,7 +73,11 @@ function auditedOnce(read: Read): Read {
 async function ownHealth(): Promise<NodeHealth> {
   try {
     const signal = AbortSignal.timeout(HEALTH_MS_MAX);
-    const response = await fetch('/v1/sys/health', { credentials: 'omit', cache: 'no-store', signal });
+    const response = await fetch('/v1/sys/health?faults=true', {
+      credentials: 'omit',
+      cache: 'no-store',
+      signal,
+    });
     return nodeHealthOf(location.origin, response.status, await response.text());
   } catch {
     return nodeHealthOf(location.origin);

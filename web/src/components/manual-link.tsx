@@ -20,7 +20,7 @@ export function ManualLink({
   const [path, label] =
     'runbook' in topic
       ? [runbookPath(topic.runbook), `Runbook: ${wordsOf(topic.runbook)}`]
-      : [manualPath(topic.page), `Manual: ${wordsOf(topic.page)}`];
+      : [manualPath(topic.page, topic.anchor), `Manual: ${wordsOf(topic.page)}`];
   const origin = peer?.apiAddress.replace(/\/+$/, '') ?? '';
   return (
     <a className={className} href={origin + path} target="_blank" rel="noreferrer noopener">

@@ -173,7 +173,12 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   const given = [isUnfit ? fields.unfitcode : undefined, first, ...names.map((name) => fields[name])].find(
     (code) => code !== undefined,
   );
-  return { status: given === undefined ? status : Number(given), bare: healthJson(core, standing) };
+  const faults = flagValue(fields.faults) ? core.env.faults?.() : undefined;
+  const body = healthJson(core, standing);
+  return {
+    status: given === undefined ? status : Number(given),
+    bare: faults ? { ...body, faults: [...faults] } : body,
+  };
 };
 
 export const healthRoute = systemRoute(sysHealth, { read });

@@ -6,6 +6,7 @@ import { useLocation } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { shortLabel } from '../../cluster/names.ts';
+import { useSeenServing } from '../../cluster/seen-serving.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useOutageTitle, useUnknownSince } from '../../cluster/use-outage.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -67,9 +68,10 @@ export function WorkflowLinks({ without }: { readonly without?: Workflow }) {
   const now = useNow();
   // There the summary has the next step, which is no failover while the primary serves.
   const leads = useLocation()[0] !== '/dr-secondary';
+  const isServed = useSeenServing();
   if (dr === undefined) return null;
   return applicableWorkflows(dr, contactOf(dr, now))
-    .filter((verb) => verb !== without)
+    .filter((verb) => verb !== without && !(isServed && verb === 'failover'))
     .map((verb, at) => (
       <ButtonLink
         key={verb}

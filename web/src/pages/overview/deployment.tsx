@@ -1,9 +1,9 @@
 /** What the first page of every role begins with: who serves, what is wrong, what is at risk, and the one next step. */
 import './deployment.css';
-import type { RunbookSection } from '@holdfast/api/manual';
-import type { NextStep } from '@holdfast/api/summary/problem';
 import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
 import { useLocation } from 'wouter';
+import type { Topic } from '../../api/explanation.ts';
+import { useReportServing } from '../../cluster/seen-serving.ts';
 import { useSummary } from '../../cluster/use-summary.ts';
 import type { Words } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -19,6 +19,7 @@ const HEALTH: Readonly<Record<Summary['health'], Words>> = {
 
 export default function Deployment() {
   const summary = useSummary();
+  useReportServing(Boolean(summary?.serving));
   if (summary === undefined)
     return (
       <Card title="Deployment">
@@ -31,7 +32,7 @@ export default function Deployment() {
     ? [
         { term: 'Problem', value: <strong>{first.text}</strong> },
         { term: 'At risk', value: first.risk },
-        { term: 'Next step', value: <Step next={first.next} runbook={first.section} /> },
+        { term: 'Next step', value: <Step problem={first} /> },
       ]
     : [];
   return (
@@ -59,13 +60,11 @@ function listed(term: string, lines: readonly string[]): readonly Row[] {
   return lines.length === 0 ? [] : [{ term, value: lines.map((line) => <p key={line}>{line}</p>) }];
 }
 
-function Step({
-  next: { text, command, page },
-  runbook,
-}: {
-  readonly next: NextStep;
-  readonly runbook: RunbookSection;
-}) {
+function Step({ problem }: { readonly problem: Summary['problems'][number] }) {
+  const { text, command, page } = problem.next;
+  const target: Topic = problem.alert
+    ? { page: 'alerts', anchor: problem.alert.toLowerCase() }
+    : { runbook: problem.section };
   const [path] = useLocation();
   const isElsewhere = page !== undefined && /^https?:\/\//.test(page.address);
   const isOtherPage = page?.address === '' && page.path !== '' && path !== `/${page.path}`;
@@ -89,7 +88,7 @@ function Step({
             {page.label}
           </a>
         )}
-        <ManualLink className="button secondary" runbook={runbook}>
+        <ManualLink className="button secondary" {...target}>
           Open the runbook
         </ManualLink>
       </div>

@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { type Contact, contactOf } from '../../cluster/contact.ts';
+import { useSeenServing } from '../../cluster/seen-serving.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { Notice } from '../../components/page.tsx';
@@ -45,22 +46,24 @@ export function PrimaryOutage() {
   const { dr } = useCluster();
   const here = useThisCluster().label;
   const now = useNow();
+  const isServed = useSeenServing();
   const isKnown = useUnknownSince() === undefined;
   if (!isKnown || dr?.mode !== 'secondary' || dr.role === 'replaced') return null;
   const contact = contactOf(dr, now);
   const isStarting = contact.kind === 'never' && dr.lastError === '';
   if (contact.kind === 'alive' || contact.kind === 'none' || isStarting) return null;
+  const isLinkCut = isServed && (contact.kind === 'silent' || contact.kind === 'never');
   return (
     <Notice
       tone={contact.kind === 'demoted' ? 'warning' : 'danger'}
       title={contactTitle(dr, contact, here)}
       runbook={
-        contact.kind === 'revoked' || contact.kind === 'replaced'
+        isLinkCut || contact.kind === 'revoked' || contact.kind === 'replaced'
           ? 'the-dr-secondary-is-behind-or-not-ready'
           : 'the-primary-is-down'
       }
     >
-      <p>{WHAT_NOW[contact.kind]}</p>
+      <p>{isLinkCut ? 'A primary still serves clients, so do not fail over.' : WHAT_NOW[contact.kind]}</p>
       {dr.autoFailover?.armed && (
         <p>Automatic failover is armed: if the primary is lost, this cluster takes over by itself.</p>
       )}

@@ -1,4 +1,4 @@
-/** `operator dr status`: the summary of the deployment, then the state of this cluster and what may be done now. */
+/** `operator dr status`: the state of this cluster, then the summary of the deployment, which so stays on the screen. */
 
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
@@ -9,7 +9,6 @@ import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
 import type { Secret } from '../../../client/secret.ts';
 import { type BaseCall, command } from '../../../command.ts';
-import { variable } from '../../../environment.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
@@ -23,7 +22,7 @@ import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
-import { summarizeDeployment } from './status/deployment.ts';
+import { summarizeDeployment, timeoutOr } from './status/deployment.ts';
 import { summaryText } from './status/print.ts';
 
 const FAILED = 'Error reading replication status';
@@ -43,10 +42,9 @@ Usage: {program} operator dr status [options]
 
       $ {program} operator dr status
 
-  With -detailed, or in a pipe, tables follow with the role of this cluster,
-  its replication lag (RPO), and the operations that are allowed now:
-
-      $ {program} operator dr status -detailed
+  Read the summary at the end. The tables above it have the role of this
+  cluster, its replication lag (RPO), and the operations that are allowed now.
+  The summary lists up to five problems, or all with -detailed.
 
   The exit code is 0 if the node gave its status, whatever the health, and 2
   otherwise. Scripts find the health in data.summary of -format=json.
@@ -56,27 +54,25 @@ Usage: {program} operator dr status [options]
     exactly(0, call.args);
     const { terminal, program } = call;
     const client = await call.connect();
-    const showsTables = terminal.detailed || !call.host.stdout.isTerminal;
-    const secret = await readStatus(call, client, showsTables);
+    const secret = await readStatus(call, client);
     if (secret?.data === undefined) throw new Failure(2, `${FAILED}: data from server response is empty`);
     const data = drStatusIn(secret);
     remember(call, client, clustersIn(data));
     const [found, tables] = await Promise.all([
       summarizeDeployment(call, client, data),
-      terminal.format === 'table' && showsTables && tablesText(client, data, program),
+      terminal.format === 'table' && tablesText(client, data, program),
     ]);
     if (terminal.format !== 'table')
       return printSecret(terminal, { ...secret, data: new Map(secret.data).set('summary', found) });
-    terminal.output(summaryText(found, program, terminal.detailed));
-    terminal.output(`\n${tables || 'Add -detailed for the lag, the checks and the allowed operations.'}`);
+    terminal.output(`${tables}\n\n${summaryText(found, program, terminal.detailed)}`);
     return 0;
   },
 });
 
 /** The failure of a sealed, dead or hanging node ends with what the other nodes say. */
-async function readStatus(call: BaseCall, client: Client, showsTables: boolean): Promise<Secret | undefined> {
+async function readStatus(call: BaseCall, client: Client): Promise<Secret | undefined> {
   const { transport } = client.settings;
-  const timeoutMs = variable(call.host.env, 'CLIENT_TIMEOUT') ? transport.timeoutMs : STATUS_MS_MAX;
+  const timeoutMs = timeoutOr(call, client, STATUS_MS_MAX);
   try {
     return await client.with({ transport: { ...transport, timeoutMs } }).read(DR_STATUS);
   } catch (error) {
@@ -86,7 +82,7 @@ async function readStatus(call: BaseCall, client: Client, showsTables: boolean):
       throw new Failure(2, `${FAILED}: ${error.message}`);
     const [found, hint] = await Promise.all([
       summarizeDeployment(call, client, error),
-      showsTables ? whoServesHint(call, client, error) : '',
+      whoServesHint(call, client, error),
     ]);
     const text = summaryText(found, call.program, call.terminal.detailed);
     throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}\n\n${text}`);

@@ -1,6 +1,6 @@
 /** The checks of a secondary's data and link: what it has, and how certain that is. Pure. */
 
-import type { Check } from '@holdfast/api/failover';
+import { type Check, PRIMARY_IS_UP } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { hearsPrimary, servingOf, silentMs } from '../../dr/facts/serving.ts';
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
@@ -14,9 +14,8 @@ const LAG_MS_MAX = 5000;
 const COMPARISON_AGE_MS_MAX = 60_000;
 const FOLLOW = 'Run "holdfast operator dr follow" on this cluster.';
 const LINK_REMEDIES = {
-  busy: 'The primary is up but cannot serve this cluster now. Remove the cause that the error names.',
-  rejected:
-    'The primary is up but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.',
+  busy: `${PRIMARY_IS_UP} but cannot serve this cluster now. Remove the cause that the error names.`,
+  rejected: `${PRIMARY_IS_UP} but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.`,
   unreachable:
     'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.',
 };

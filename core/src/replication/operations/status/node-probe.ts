@@ -29,7 +29,7 @@ export class NodeProbe {
     const { signal, end } = createScope();
     this.#env.timers.sleep(RESPONSE_MS_MAX, signal).then(end, () => undefined);
     try {
-      const url = `${address.replace(/\/+$/, '')}/v1/sys/health`;
+      const url = `${address.replace(/\/+$/, '')}/v1/sys/health?faults=true`;
       const { status, body } = await orAborted(
         this.#outside.http({ method: 'GET', url, unverified: true }, signal),
         signal,

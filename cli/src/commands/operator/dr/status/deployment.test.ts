@@ -5,7 +5,7 @@ import { type FakeServer, fakeServer } from '../../../../testing/fake-server.ts'
 import { pretendedHost } from '../../../../testing/pretended-host.ts';
 
 const DR = 'GET /v1/sys/replication/dr';
-const HEALTH = 'GET /v1/sys/health';
+const HEALTH = 'GET /v1/sys/health?faults=true';
 const json = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
 
 /** The secondary `b` has no link to `a`, which serves. Like release 0.3.0, it reports no health of nodes. */
@@ -60,12 +60,11 @@ test('only a batch token goes to another site, at a confirmed address with the e
   }
 });
 
-test('a terminal gets the tables only with -detailed, and JSON gains the summary', async () => {
+test('a terminal gets the tables and then the summary, and JSON gains the summary', async () => {
   await using a = await fakeServer();
   await using b = await fakeServer();
   cutOff(a, b);
-  assert.doesNotMatch((await status(b)).text, /^Mode/m);
-  assert.match((await status(b, '', '-detailed')).text, /^Health:.*\nMode +secondary\n/s);
+  assert.match((await status(b)).text, /^Key .*\nMode +secondary\n.*\nHealth:/s);
   const { data } = JSON.parse((await status(b, '', '-format=json')).text);
   assert.deepEqual([data.mode, data.summary.problems[0].kind], ['secondary', 'link-down']);
 });

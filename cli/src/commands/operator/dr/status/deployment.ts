@@ -8,6 +8,7 @@ import type { Client } from '../../../../client/client.ts';
 import { isStatusClosed } from '../../../../client/dr-status.ts';
 import { ApiError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
+import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
 import { plain } from '../answers.ts';
 import { recall, rememberSites } from '../known-clusters.ts';
@@ -19,6 +20,11 @@ const READ_MS_MAX = 6000;
 
 const readNothing: Read = async () => undefined;
 
+/** VAULT_CLIENT_TIMEOUT replaces each deadline: over a slow route, a live primary would otherwise look dead. */
+export function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
+  return variable(call.host.env, 'CLIENT_TIMEOUT') ? client.settings.transport.timeoutMs : defaultMs;
+}
+
 /** `outcome` is that of reading the status from `given`. */
 export async function summarizeDeployment(
   call: BaseCall,
@@ -28,12 +34,14 @@ export async function summarizeDeployment(
   const { transport, token, list, address: own } = given.settings;
   const client = given.forPreflight().with({
     address: list?.current ?? own,
-    transport: { ...transport, timeoutMs: READ_MS_MAX, maxRetries: 0 },
+    transport: { ...transport, timeoutMs: timeoutOr(call, given, READ_MS_MAX), maxRetries: 0 },
     warn: () => undefined,
   });
   const isWeb = (address: string) => /^https?:$/.test(URL.parse(address)?.protocol ?? '');
   const health = async (address: string) =>
-    isWeb(address) ? healthOf(anonymousAt(client, address, HEALTH_MS_MAX), address) : nodeHealthOf(address);
+    isWeb(address)
+      ? healthOf(anonymousAt(client, address, timeoutOr(call, given, HEALTH_MS_MAX)), address)
+      : nodeHealthOf(address);
   const status = outcome instanceof RequestError ? undefined : outcome;
   const hasResponded = status !== undefined || outcome instanceof ApiError;
   const facts = await collectFacts({
@@ -84,7 +92,7 @@ function readerOf(client: Client): Read {
 
 async function healthOf(client: Client, address: string): Promise<NodeHealth> {
   try {
-    const { status, body } = await client.request('GET', 'sys/health');
+    const { status, body } = await client.request('GET', 'sys/health', { query: { faults: 'true' } });
     return nodeHealthOf(address, status, body);
   } catch (error) {
     if (error instanceof ApiError) return nodeHealthOf(address, error.status, error.body);

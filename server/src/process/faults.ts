@@ -1,0 +1,58 @@
+/** The alert conditions of this node that no readiness check covers, from the metrics that docs/alerts.yml watches. */
+import { NODE_FAULTS, type NodeFault } from '@holdfast/api/node-health';
+import type { Clock } from '@holdfast/core/base/env';
+import type { MetricsRegistry, Series } from './metrics.ts';
+
+/** Anybody may ask, and a reading walks every series. */
+const REUSE_MS = 2000;
+const RECENT_MS = 300_000;
+const CERTIFICATE_MS_MIN = 86_400_000;
+const ERROR_SHARE_MAX = 0.05;
+const ETCD_SHARE_MAX = 0.8;
+
+export function faultReader(registry: MetricsRegistry, clock: Clock): () => readonly NodeFault[] {
+  let last: { readonly time: number; readonly faults: readonly NodeFault[] } | undefined;
+  return () => {
+    const time = clock.monotonic();
+    if (last === undefined || time - last.time >= REUSE_MS)
+      last = { time, faults: faultsIn(registry.series(), clock) };
+    return last.faults;
+  };
+}
+
+function faultsIn(all: readonly Series[], clock: Clock): readonly NodeFault[] {
+  const named = (name: string) => all.filter(({ source }) => source === name);
+  const is = (name: string, wanted: number) => named(name).some(({ value }) => value === wanted);
+  const hasRisen = (name: string) =>
+    named(name).some(({ total, updated }) => total.sum > 0 && clock.monotonic() - updated < RECENT_MS);
+  const responses = named('vault.core.response_status_code');
+  const errors = latest(
+    responses.filter(({ labels }) => labels['type'] === '5xx' && labels['code'] !== '501'),
+  );
+  const limit = named('vault.etcd.limit_bytes')[0]?.value ?? Number.POSITIVE_INFINITY;
+  const found: Readonly<Record<NodeFault, boolean>> = {
+    'etcd-corrupt': is('vault.etcd.corrupt_alarm', 1),
+    'size-limit':
+      is('vault.etcd.nospace_alarm', 1) ||
+      named('vault.etcd.used_bytes').some(({ value }) => value > limit * ETCD_SHARE_MAX),
+    seal: is('vault.seal.can_unseal', 0) || is('vault.seal.healthy', 0),
+    hook: is('vault.replication.hook.failing', 1),
+    certificate: named('holdfast.listener.certificate_expiry_time').some(
+      ({ value }) => value * 1000 - clock.now() < CERTIFICATE_MS_MIN,
+    ),
+    'performance-fenced': is('vault.replication.performance.fenced', 1),
+    'performance-link': is('vault.replication.performance.connected', 0),
+    audit: ['sink.failure', 'log_request_failure', 'log_response_failure'].some((name) =>
+      hasRisen(`vault.audit.${name}`),
+    ),
+    'writes-refused': is('vault.storage.disk.full', 1) || hasRisen('vault.storage.writes_refused'),
+    'writes-lost': named('vault.storage.lost_records').some(({ total }) => total.sum > 0),
+    requests: errors > Math.max(1, latest(responses) * ERROR_SHARE_MAX),
+  };
+  return NODE_FAULTS.filter((fault) => found[fault]);
+}
+
+/** The count in the running interval and the one before it. */
+function latest(counters: readonly Series[]): number {
+  return counters.reduce((sum, { current, previous }) => sum + current.sum + (previous?.sum ?? 0), 0);
+}
