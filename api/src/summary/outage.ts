@@ -60,7 +60,7 @@ export function outageProblems({ sites }: Facts): readonly Problem[] {
       text,
       stepOn(best, `Ask ${nameOf(best)} whether it can take over, with the on-call token.`, 'status'),
     );
-  if (status.connection_state === 'ready' && status.serving?.silent === false && !isDemoted)
+  if (status.connection_state === 'ready' && status.serving?.silent !== true && !isDemoted)
     return down(
       `${name} does not respond here, but ${nameOf(best)} is still connected to it.`,
       {

@@ -144,6 +144,8 @@ class Stage {
         .map((name) => ` [${name}: ${headers[name]}]`);
       return `> ${method} ${path}${body === '' ? '' : ` ${body}`}${extra.join('')}\n`;
     });
+    // These requests run in parallel.
+    if (args.join(' ').startsWith('operator dr status')) asked.sort();
     const output = `${asked.join('')}${lines('2', host.err())}${lines('1', host.out())}${code === 0 ? '' : `= ${code}\n`}`;
     return output.replaceAll(this.server.address, 'http://vault.test').replaceAll(this.folder, '$TMP');
   }
