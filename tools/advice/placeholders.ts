@@ -89,7 +89,7 @@ const NAMES: Table<never> = [
   [/(?<=revoke-secondary id=)(ID|…|‹id›)/, 'dublin'],
   [/(?<=secondary-token id=)…/, 'another'],
   [/‹shellWord.leader›/, 'https://leader:8200'],
-  [/‹last.path›/, 'payments/'],
+  [/‹original›/, 'payments/'],
   [/‹first.existed_at› ‹paths›/, '2026-03-01T03:12:00Z payments/'],
   [/‹tls.caCert.*›/, 'ca.pem'],
   [/(?<=-dr-token=|dr_operation_token=)(…|\$\w+|[A-Z_]+\b)/, OPERATION_TOKEN],

@@ -11,6 +11,7 @@ import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { type ConfirmedCall, confirm } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
+import { shellWord } from './recover/arguments.ts';
 import { missingPath, missingTime } from './recover/guidance.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
 import { type Order, planAndRecover, recoveryQuestion } from './recover/plan.ts';
@@ -113,11 +114,12 @@ async function lastDeletion(call: BaseCall, client: Client, { path, to }: Order)
   const [last, earlier] = deleted.filter((one) => [path, `${path}/`].includes(one.path));
   if (last === undefined) throw missingTime(call, client, path, to, deleted);
   const when = `${last.path} was deleted at ${utcOf(last.time)}`;
+  const original = shellWord(last.path);
   // Otherwise a repeated command would undo the writes since the first.
   if (last.in_use && path === to)
     throw new Failure(
       2,
-      `${when}, but exists again. To recover it under another name, run:\n${call.program} recover -from=${last.path} NEW_PATH/`,
+      `${when}, but exists again. To recover it under another name, run:\n${call.program} recover -from=${original} NEW_PATH/`,
     );
   const also = earlier ? ` An earlier one needs -time=${earlier.existed_at}.` : '';
   if (call.terminal.format === 'table') call.terminal.warn(`${when}.${also}`);

@@ -9,6 +9,7 @@ const data = {
   deleted: [
     { path: 'again/', type: 'kv', time, existed_at: time, in_use: true },
     { path: 'pay$x/', type: 'kv', time, existed_at: time, in_use: false },
+    { path: '-yes/', type: 'kv', time, existed_at: time, in_use: false },
   ],
   changes: [{ path: 'secret/app', kind: 'secret', change: 'deleted', recoverable: true }],
   next: '',
@@ -20,6 +21,7 @@ for (const [args, status, expected] of [
   [[], 403, /unknown what was deleted/],
   [['-snapshot-id=s'], 200, /secret\/app +secret +deleted.*recover -snapshot-id=s PATH/s],
   [['pay$x/db'], 200, /was deleted at 2026.*recover 'pay\$x\/'/s],
+  [['--', '-yes/db'], 200, /holdfast recover -- -yes\/\n/],
   [['-from=again/a', 'again/b'], 200, /recover -dry-run -time="10m ago" -from=again\/a again\/b/],
 ] as const)
   test(`an incomplete recover [${args}] with status ${status} only reads, exits with 1, and says how to go on`, async () => {

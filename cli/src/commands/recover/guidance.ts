@@ -2,11 +2,11 @@
 import type { Deletion } from '@holdfast/api/recovery';
 import { utcOf } from '@holdfast/api/time';
 import type { Client } from '../../client/client.ts';
-import { quoted } from '../../client/curl.ts';
 import type { BaseCall } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { changesOf, changesTable } from '../operator/dr/backup/changes.ts';
 import { deletionsOf, deletionsTable } from '../operator/dr/deleted.ts';
+import { pathArguments, shellWord } from './arguments.ts';
 import { type Source, withSnapshot } from './loaded.ts';
 import { paragraphs } from './report.ts';
 
@@ -35,10 +35,10 @@ export function missingTime(
   deleted: readonly Deletion[],
 ): Failure {
   const parent = deleted.find((one) => !one.in_use && path.startsWith(one.path));
-  const paths = path === to ? shellWord(path) : `-from=${shellWord(path)} ${shellWord(to)}`;
+  const paths = pathArguments(path, to);
   const recover = commandIn(call, client);
   const next = parent
-    ? `${parent.path} was deleted at ${utcOf(parent.time)}. To recover it with all that it held, run:\n  ${recover} ${shellWord(parent.path)}`
+    ? `${parent.path} was deleted at ${utcOf(parent.time)}. To recover it with all that it held, run:\n  ${recover} ${pathArguments(parent.path)}`
     : paragraphs(
         `Give a time at which it was intact, and preview the result:\n  ${recover} -dry-run -time="10m ago" ${paths}`,
         searchText(recover),
@@ -67,7 +67,7 @@ async function deletedText(call: BaseCall, client: Client): Promise<string> {
     deletionsTable(deleted.slice(0, ROWS_MAX)),
     deleted.length > ROWS_MAX ? `"${call.program} operator dr deleted" lists the earlier ones.` : '',
     last
-      ? `To recover ${last.path} as of just before its deletion, run:\n  ${commandIn(call, client)} ${shellWord(last.path)}`
+      ? `To recover ${last.path} as of just before its deletion, run:\n  ${commandIn(call, client)} ${pathArguments(last.path)}`
       : '',
     search,
   );
@@ -96,9 +96,4 @@ async function changedText(call: BaseCall, client: Client, source: Source): Prom
 
 function commandIn({ program }: BaseCall, { namespace }: Client): string {
   return [program, 'recover', namespace && `-namespace=${shellWord(namespace)}`].filter(Boolean).join(' ');
-}
-
-/** Tenants choose the names, and an operator pastes the command into a shell. */
-function shellWord(word: string): string {
-  return /^[\w./@:-]+$/.test(word) ? word : quoted(word);
 }

@@ -13,6 +13,7 @@ import {
 import { utcOf } from '@holdfast/api/time';
 import { table } from '../../output/table.ts';
 import { hanging } from '../operator/dr/answers.ts';
+import { pathArguments } from './arguments.ts';
 
 const MISSING_ONLY =
   'Items with the result "update" lose their later changes. To recover only what was deleted, add -missing-only.';
@@ -45,7 +46,7 @@ export function earlierText(program: string, { path, to }: Recovery, earlier: re
   const first = firstOfSeries(earlier);
   if (first === undefined) return '';
   const rows = earlier.map((one) => [one.path, one.type, utcOf(one.time), one.existed_at]);
-  const paths = to && to !== path ? `-from=${path} ${to}` : path;
+  const paths = pathArguments(path, to || path);
   return paragraphs(
     'These were deleted earlier, so the snapshot does not have them:',
     table([['Path', 'Type', 'Deleted', 'Recover As Of'], ...rows]),
