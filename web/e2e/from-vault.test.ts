@@ -43,6 +43,8 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.fill('Token of the former data', site.rootToken);
     await visitor.press('Cancel the restore');
     await logIn(visitor, site.rootToken);
+    // The login returns to the restore page, which has no banner.
+    await visitor.follow('Overview');
     await visitor.follow('Show the cause');
     await visitor.see('an operator cancelled it');
 

@@ -175,10 +175,12 @@ describe('a session', () => {
 
   test('a seal shows on every open page by itself, and nobody is logged in afterwards', async () => {
     await logIn(visitor, keys.rootToken);
+    await visitor.walk('/secrets');
     await pair.a.call('POST', 'sys/seal', {}, { token: keys.rootToken });
     await visitor.heading('Unseal');
     await unseal(visitor, keys);
     await visitor.heading('Log in');
+    assert.equal(new URL(visitor.page.url()).searchParams.get('next'), '/secrets');
   });
 
   test('by keyboard alone: log in, go to a page, open a dialog, and leave it', async () => {
@@ -201,7 +203,7 @@ describe('a session', () => {
       }
       assert.fail(`no Tab leads to ${name}`);
     };
-    await visitor.page.reload();
+    await visitor.go('/login');
     await visitor.heading('Log in');
     await tabTo(/^Skip to the page$/);
     await tabTo(/^Token$/);
