@@ -133,7 +133,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'secondary/decrypt.tsx': { screens: ['dr-operation-token-decrypt'], sendsNothing: true },
   'secondary/manage-secondary.tsx': {
     screens: ['dr-manage'],
-    buttons: ['Restart replication (Recover)', 'Reindex', 'Check the index'],
+    buttons: ['Recover', 'Reindex', 'Check the index'],
     unguarded: 'a token that somebody holds',
   },
   'secondary/operation-token-field.tsx': { screens: ['dr-promote'], buttons: ['Promote cluster'] },

@@ -211,7 +211,7 @@ describe('the Mount Filter guide in a browser', () => {
 
   test('the primary is recovered, reindexed, and leaves its set', async () => {
     await eu.walk('/replication/performance/manage');
-    for (const command of ['Restart replication (Recover)', 'Reindex']) {
+    for (const command of ['Recover', 'Reindex']) {
       await eu.press(command);
       await eu.confirm(command);
       await eu.dialog.waitFor({ state: 'detached' });

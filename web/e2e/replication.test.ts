@@ -14,7 +14,7 @@ const STATUS = '**/v1/sys/replication/status';
 
 /** By the buttons that give them. */
 const COMMANDS = {
-  'Restart replication (Recover)': 'recover',
+  Recover: 'recover',
   Reindex: 'reindex',
   'Check the index': 'merkle-check',
 } as const;
@@ -156,9 +156,9 @@ describe('replication', () => {
 
   test('restart, reindex and check on the primary', async () => {
     await a.go('/replication/dr/manage');
-    await a.press('Restart replication (Recover)');
+    await a.press('Recover');
     await a.see('No data is changed.');
-    await a.confirm('Restart replication (Recover)');
+    await a.confirm('Recover');
     await a.dialog.waitFor({ state: 'detached' });
     // What was begun as ordered is no warning.
     await a.page.locator('main .notice.success', { hasText: 'Server message' }).waitFor();
@@ -188,7 +188,7 @@ describe('replication', () => {
     );
     await b.fill('DR Operation Token', token);
     for (const [button, confirm] of [
-      ['Restart replication (Recover)', 'Restart replication (Recover)'],
+      ['Recover', 'Recover'],
       ['Reindex', 'Reindex'],
       ['Check the index', 'Check'],
     ] as const) {

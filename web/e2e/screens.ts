@@ -310,7 +310,7 @@ const FRANKFURT: readonly Screen[] = [
     [
       ['demote', 'Demote cluster'],
       ['disable', 'Disable replication'],
-      ['recover', 'Restart replication (Recover)'],
+      ['recover', 'Recover'],
       ['reindex', 'Reindex'],
     ] as const
   ).map(

@@ -7,6 +7,7 @@ const WELL: HealthFacts = {
   isOutage: false,
   hasLostWrites: false,
   isSealWell: true,
+  deployment: undefined,
   roles: [{ text: 'DR primary', tone: 'success' }],
 };
 
@@ -17,6 +18,8 @@ test('a cluster is healthy only while its status is known and shows no problem',
   assert.equal(of({ isOutage: true, hasLostWrites: true }), 'Unhealthy');
   assert.equal(of({ roles: [...WELL.roles, { text: 'cut off', tone: 'danger' }] }), 'Unhealthy');
   assert.equal(of({ roles: [{ text: 'unprotected', tone: 'warning' }] }), 'Needs attention');
+  assert.equal(of({ deployment: 'warning' }), 'Needs attention');
+  assert.equal(of({ deployment: 'critical' }), 'Unhealthy');
   assert.equal(of({ isSealWell: false }), 'Needs attention');
   assert.equal(of({ isSealWell: undefined }), 'Health unknown');
   assert.equal(of({ hasLostWrites: true }), 'Needs attention');

@@ -1,4 +1,5 @@
 /** The health of the cluster in a word, for the header. Pure. */
+import type { Summary } from '@holdfast/api/summary/summarize';
 import type { Words } from './words.ts';
 
 export type HealthFacts = {
@@ -10,14 +11,23 @@ export type HealthFacts = {
   readonly isSealWell: boolean | undefined;
   /** Its DR role and its performance role. */
   readonly roles: readonly Words[];
+  /** Where the page shows the summary of the deployment, the header must not contradict it. */
+  readonly deployment: Summary['health'] | undefined;
 };
 
 const UNKNOWN: Words = { text: 'Health unknown', tone: 'neutral' };
 
-export function healthWords({ isKnown, isOutage, hasLostWrites, isSealWell, roles }: HealthFacts): Words {
+export function healthWords(facts: HealthFacts): Words {
+  const { isKnown, isOutage, hasLostWrites, isSealWell, roles, deployment } = facts;
   if (!isKnown) return UNKNOWN;
-  if (isOutage || roles.some(({ tone }) => tone === 'danger')) return { text: 'Unhealthy', tone: 'danger' };
-  if (hasLostWrites || isSealWell === false || roles.some(({ tone }) => tone === 'warning'))
+  if (isOutage || deployment === 'critical' || roles.some(({ tone }) => tone === 'danger'))
+    return { text: 'Unhealthy', tone: 'danger' };
+  if (
+    hasLostWrites ||
+    deployment === 'warning' ||
+    isSealWell === false ||
+    roles.some(({ tone }) => tone === 'warning')
+  )
     return { text: 'Needs attention', tone: 'warning' };
   return isSealWell ? { text: 'Healthy', tone: 'success' } : UNKNOWN;
 }

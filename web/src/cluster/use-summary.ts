@@ -3,10 +3,12 @@ import type { ReportedStatus } from '@holdfast/api/dr-status';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
 import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';
 import { type Summary, summarize } from '@holdfast/api/summary/summarize';
-import { useEffect, useRef, useState } from 'react';
+import { useEffect, useRef } from 'react';
 import { readerUntil } from '../api/reader.ts';
 import { currentToken } from '../session/session.ts';
+import { useStore } from '../session/use-store.ts';
 import { useLookout } from './lookout.ts';
+import { summaryStore } from './summary-store.ts';
 import { useCluster } from './use-cluster.ts';
 
 const ROUND_MS = 3_000;
@@ -15,7 +17,7 @@ const HEALTH_MS_MAX = 6_000;
 /** Undefined before the first round, and while the server does not respond. */
 export function useSummary(): Summary | undefined {
   const { reachable, dr, screen } = useCluster();
-  const [summary, setSummary] = useState<Summary>();
+  useEffect(() => () => summaryStore.set(undefined), []);
   // The browser may reach a primary that this cluster does not.
   const seen = useLookout(dr?.serving?.isSilent === true)?.clusters;
   const sightings = useRef(seen);
@@ -28,7 +30,7 @@ export function useSummary(): Summary | undefined {
   ]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new situation needs new audited reads
   useEffect(() => {
-    if (!reachable) return setSummary(undefined);
+    if (!reachable) return summaryStore.set(undefined);
     const abort = new AbortController();
     const read = auditedOnce(readerUntil(abort.signal));
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -45,7 +47,7 @@ export function useSummary(): Summary | undefined {
         sightings: sightings.current,
       });
       if (abort.signal.aborted) return;
-      setSummary(summarize(facts));
+      summaryStore.set(summarize(facts));
       timer = setTimeout(() => void round(), ROUND_MS);
     };
     void round();
@@ -54,7 +56,7 @@ export function useSummary(): Summary | undefined {
       clearTimeout(timer);
     };
   }, [reachable, screen, situation]);
-  return summary;
+  return useStore(summaryStore);
 }
 
 /** An idle page must not fill the audit log. */

@@ -4,6 +4,7 @@ import { reaches } from '../api/reach.ts';
 import { useRead } from '../api/use-read.ts';
 import { healthWords } from '../cluster/health.ts';
 import { performanceWords } from '../cluster/performance.ts';
+import { summaryStore } from '../cluster/summary-store.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 import { useOutageTitle, useUnknownSince } from '../cluster/use-outage.ts';
 import { roleWords } from '../cluster/words.ts';
@@ -20,6 +21,7 @@ export function RoleTag() {
   const { seal, dr, performance, health, reachable, screen, locked } = useCluster();
   const isShown = useIsOperator() || screen !== 'app';
   const outage = useOutageTitle();
+  const summary = useStore(summaryStore);
   const unknownSince = useUnknownSince();
   const hasKeyService = seal?.auto !== undefined && seal.initialized && !seal.sealed;
   const { answer, error } = useRead(
@@ -41,6 +43,7 @@ export function RoleTag() {
     hasLostWrites: dr?.lostWrites !== undefined,
     isSealWell: !hasKeyService || (checked && checked.data['healthy'] === true),
     roles,
+    deployment: summary?.health,
   });
   return (
     <>
@@ -53,7 +56,9 @@ export function RoleTag() {
       {seal.initialized && !seal.sealed && (
         <span
           className={`health ${state.tone}`}
-          title={outage ?? 'From the checks of the seal and the replication status'}
+          title={
+            outage ?? summary?.problems[0]?.text ?? 'From the checks of the seal and the replication status'
+          }
         >
           {state.text}
         </span>

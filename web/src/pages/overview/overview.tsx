@@ -102,7 +102,7 @@ function ClusterOverview() {
               />
             )}
             <div className="form-actions">
-              <ButtonLink to={dr?.mode === 'primary' ? '/replication/dr' : '/replication'} kind="primary">
+              <ButtonLink to={dr?.mode === 'primary' ? '/replication/dr' : '/replication'}>
                 Replication
               </ButtonLink>
             </div>

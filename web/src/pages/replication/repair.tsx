@@ -1,4 +1,4 @@
-/** Restart and reindex, for a cluster with a login. The restart also carries Vault's label, which its guides name. */
+/** Restart and reindex, for a cluster with a login. The restart's button and dialog keep Vault's labels, which are released. */
 import { sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
 import type { ReactNode } from 'react';
 import { type Answer, call } from '../../api/call.ts';
@@ -37,10 +37,10 @@ export function RepairCard({
           text="Closes all replication connections and opens them again. Use it when one hangs."
         >
           <ActionButton
-            label="Restart replication (Recover)"
+            label="Recover"
             why={whyNot(whyNotRecover, RECOVER)}
-            title="Restart replication?"
-            confirm="Restart replication (Recover)"
+            title="Begin recovery?"
+            confirm="Recover"
             act={async () => {
               onAnswer(undefined);
               onAnswer(await call(sysReplicationRecover, 'update'));

@@ -40,9 +40,9 @@ const REPAIRS: readonly Action[] = [
     command: 'recover',
     title: 'Restart replication',
     text: 'Closes the replication connection and opens it again.',
-    label: 'Restart replication (Recover)',
-    question: 'Restart replication?',
-    confirm: 'Restart replication (Recover)',
+    label: 'Recover',
+    question: 'Begin recovery?',
+    confirm: 'Recover',
     children: <p>No data is changed. This cluster reconnects and catches up automatically.</p>,
   },
   {
