@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { writePages } from './pages.ts';
+import { createSearch } from './search/search.ts';
 
 const ODD = '<x> {{ name }} {% raw %}';
 const PAGE = [
@@ -34,4 +35,17 @@ test("a page keeps its text, gets GitHub's anchors, and builds with a broken lin
   ]) {
     assert.ok(html.includes(part), part);
   }
+});
+
+test('the words of a link in the index of tasks find its target, and not the index', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-manual-'));
+  const sources = new Map([
+    ['tasks.html', '# Tasks\n\n- [Change the threshold](deep/keys.md#rekey)'],
+    ['deep/keys.html', '# Keys\n\n## Rekey\n\nYou get new shares.'],
+  ]);
+  const search = createSearch(await writePages(folder.path, sources));
+  assert.deepEqual(
+    search('threshold').map(({ href }) => href),
+    ['deep/keys.html#rekey'],
+  );
 });

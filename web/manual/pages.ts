@@ -5,6 +5,7 @@ import { Eleventy } from '@11ty/eleventy';
 import { MANUAL_PATH } from '@holdfast/api/manual';
 import { ROOT } from '../../tools/layers.ts';
 import { layout } from './layout.ts';
+import { linkLabels } from './links.ts';
 import { configureMarkdown } from './markdown.ts';
 import { HOME, navigationOf, placeOf } from './navigation.ts';
 import { type Page, type Section, searchable } from './search/content.ts';
@@ -48,12 +49,16 @@ export async function writePages(folder: string, sources: Sources): Promise<read
   eleventy.disableLogger();
   await eleventy.write();
   const entries = groups.flatMap((group) => group.entries);
+  const labels = linkLabels(sources);
   return [...sources.keys()].map((path) => {
     const sections = (outlines.get(path) ?? []).map((section) => {
-      const entry = entries.find(
-        ({ href }) => href === (section.level === 1 ? path : `${path}#${section.anchor}`),
-      );
-      return { ...section, ...(entry && { summary: `${entry.label}. ${entry.summary}` }) };
+      const target = section.level === 1 ? path : `${path}#${section.anchor}`;
+      const entry = entries.find(({ href }) => href === target);
+      return {
+        ...section,
+        ...(entry && { summary: `${entry.label}. ${entry.summary}` }),
+        labels: [...(labels.get(target) ?? [])],
+      };
     });
     // The lists of the home page count for the pages that they lead to.
     const isList = ({ heading }: Section) => path === HOME && groups.some(({ title }) => title === heading);

@@ -13,37 +13,39 @@ export type Section = {
   readonly level: number;
   /** What docs/index.md says of it. */
   readonly summary?: string;
+  /** The texts of the links that lead to it. */
+  readonly labels?: readonly string[];
   readonly passages: readonly Passage[];
 };
 
-/** The first section has the page's title. */
-export type Page = { readonly path: string; readonly weight: number; readonly sections: readonly Section[] };
+/** The first section has the page's title. `prior` is added to the score of each section. */
+export type Page = { readonly path: string; readonly prior: number; readonly sections: readonly Section[] };
 
 /** The anchor of the section whose table rows define words. */
 export const GLOSSARY = 'glossary';
 
-/** Pages for developers, which are found by their titles only. */
-const INTERNAL = /^(?:decisions\/|formats\/|internals\/|ARCHITECTURE|CONTRIBUTING|STYLE|CHANGELOG)/;
+/** Pages for developers, and the index of tasks, whose links count for the sections that they lead to. */
+const TITLE_ONLY = /^(?:decisions\/|formats\/|internals\/|ARCHITECTURE|CONTRIBUTING|STYLE|CHANGELOG|tasks\.)/;
 
 const ONLY_LINKS = /^(?:See also|Related pages)$/;
 
-/** The first match applies. Any other page has the weight 1. */
-const WEIGHTS: readonly (readonly [RegExp, number])[] = [
-  [INTERNAL, 0.15],
-  [/^reference\//, 0.35],
+/** The first match applies. Any other page has the prior 0. */
+const PRIORS: readonly (readonly [RegExp, number])[] = [
+  [TITLE_ONLY, -6],
+  [/^reference\//, -3],
   // These use the words of DR for something else, so a question means them only if it names them.
   [
-    /^(?:README|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|migrat|import|etcd/,
-    0.7,
+    /^(?:README|index|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|migrat|import|etcd/,
+    -1,
   ],
-  [/^troubleshooting\/|^alerts\.|-reference\./, 0.85],
+  [/^troubleshooting\/|^alerts\.|-reference\./, -0.4],
   [/^(?:concepts|install|deploy|monitoring|backup|failover|runbook)\./, 1.2],
-  [/^maintenance\./, 1.1],
+  [/^maintenance\./, 0.6],
 ];
 
 export function searchable(path: string, sections: readonly Section[]): Page {
-  const weight = WEIGHTS.find(([pattern]) => pattern.test(path))?.[1] ?? 1;
-  if (!INTERNAL.test(path))
-    return { path, weight, sections: sections.filter(({ heading }) => !ONLY_LINKS.test(heading)) };
-  return { path, weight, sections: sections.slice(0, 1).map((title) => ({ ...title, passages: [] })) };
+  const prior = PRIORS.find(([pattern]) => pattern.test(path))?.[1] ?? 0;
+  if (!TITLE_ONLY.test(path))
+    return { path, prior, sections: sections.filter(({ heading }) => !ONLY_LINKS.test(heading)) };
+  return { path, prior, sections: sections.slice(0, 1).map((title) => ({ ...title, passages: [] })) };
 }

@@ -22,7 +22,7 @@ export function createSearch(pages: readonly Page[]): Search {
   return (typed) => {
     const question = essence(typed.slice(0, QUESTION_LENGTH_MAX));
     const words = lookUp(question);
-    const forms = new Set(words.flatMap((word) => [...word.forms]));
+    const forms = new Set(words.flatMap((word) => [...word.forms.keys()]));
     return rank(question, words)
       .filter(
         (match, _, all) =>

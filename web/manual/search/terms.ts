@@ -5,7 +5,7 @@ const STOP_WORDS = new Set(
   `a about am an and any anyone are as at be been but by can could did do does for from get got had happen happens has have
   holdfast how i if in into is it its just like look may me mean means much must my need of on or our please should so somebody someone
   that the their them then there these they this to up us want was we were what when where which why will with would
-  you your s still between difference`.split(/\s+/),
+  you your s still between difference vs versus hashicorp`.split(/\s+/),
 );
 
 /** These may be rare in the manual, yet they say little about a question's subject. */
@@ -19,10 +19,11 @@ const VAGUE = new Set(
 
 /** One thing that is written in several ways. */
 const SPELLINGS: readonly (readonly [RegExp, string])[] = [
-  [/\b(fail|switch)(?:s|es|ed|ing)?[ -](over|back)\b/g, '$1$2'],
-  [/\b(back|set)(?:s|ed|ing|ting)?[ -]up\b/g, '$1up'],
+  [/\b(fail|switch|cut)(?:s|es|ed|ing)?[ -](over|back)\b/g, '$1$2'],
+  [/\b(back|set|clean)(?:s|ed|ing|ting)?[ -]up\b/g, '$1up'],
   [/\b(roll|put)(?:s|ed|ing|ting)?[ -]back\b/g, '$1back'],
   [/\b(?:log|sign)(?:s|ged|ging)?[ -]in\b/g, 'login'],
+  [/\b(step|shut)(?:s|ped|ping|ting)?[ -]down\b/g, '$1down'],
   [/\bdr (secondar|primar)/g, '$1'],
   [/\bdie[sd]\b/g, 'down'],
   [/\b(?:failed|broken|dead) (?:node|server|host|machine)/g, 'down node'],
@@ -31,56 +32,17 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\b(?:turn|switch) on\b/g, 'enable'],
   [/\bdata ?cent(?:er|re)s?\b/g, 'site'],
   [/\b(?:cannot|\w+n['’]t)\b/g, 'not'],
+  [/\bnot supported\b/g, 'unsupported'],
+  [/\b(?:requests|reads|writes|operations) per second\b/g, 'throughput'],
+  [/\bkeeps (?=\w+ing\b)/g, ''],
+  [/\block(?:s|ed)? out\b/g, 'lockout'],
+  [/\bsingle sign[ -]on\b/g, 'sso'],
+  [/\b(?:two|multi|second)[ -]factor\b/g, 'mfa'],
+  [/\bactive directory\b/g, 'ldap'],
+  [/\bintegrated storage\b/g, 'raft'],
+  [/\bdisaster recovery\b/g, 'dr'],
+  [/\bhigh(?:ly)? availab\w+/g, 'ha'],
 ];
-
-/** A question with one word of a row also finds the others, which count less. */
-const SYNONYMS = `
-  down dead crashed outage offline unreachable gone
-  lost lose loss forgot
-  delete remove decommission
-  recover undelete recovery
-  rollback revert undo
-  application app client
-  upgrade update
-  rotate renew replace change
-  expire expiry
-  pause suspend disable stop
-  setup configure config enable
-  create generate make
-  add join
-  lag behind delay
-  latency rtt distance slow
-  node server host machine
-  certificate cert tls ssl
-  automatic auto
-  kubernetes k8s helm
-  postgresql postgres
-  metrics prometheus scrape
-  test verify check
-  drill rehearse practice
-  corrupt damage
-  directory folder
-  permission policy rights
-  port firewall
-  memory ram
-  hardware cpu
-  migrate move
-  backup snapshot
-  retention retain keep kept
-  quorum majority
-  docker container
-  overwrite overwrote overwritten
-  leak stolen compromised exposed
-  break broken partition cut
-  admin administrator
-  leader active
-  size big large space
-  resync reindex sync
-  succeed success status
-  schedule interval frequency`
-  .trim()
-  .split('\n')
-  .map((row) => row.trim().split(' ').map(stemmer));
 
 /** A word, or a name such as `max_loss`, `keep-keys` or `sys/health`. */
 export const WORD = /[\p{L}\p{N}]+(?:[_./-][\p{L}\p{N}]+)*/gu;
@@ -102,10 +64,6 @@ export function termsOf(text: string): string[] {
 
 export function isVague(term: string): boolean {
   return VAGUE.has(term);
-}
-
-export function synonymsOf(term: string): readonly string[] {
-  return SYNONYMS.filter((row) => row.includes(term)).flatMap((row) => row.filter((other) => other !== term));
 }
 
 /** Lowercase words and flags between spaces, so that `includes` compares whole ones. */
