@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} is down. One node is no reason to fail over: run 'holdfast operator dr status' against another"
+          summary: "{{ $labels.instance }} is down. To see whether its site still serves, run 'holdfast operator dr status' against the API port of a node that is up"
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastdown"
       - alert: HoldfastNotScraped
         expr: absent(up{job="holdfast"})
@@ -45,9 +45,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps losing the active role, or failing to take it"
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastleadershipunstable"
-      # The errors must continue: a sealed or fenced node has answered the health checks of its load balancer with 503.
+      # A sealed node, and every node of a fenced cluster, answers the health checks of its load balancer with 503.
+      # Keep "for" above the 3m of the last term, so that those responses do not page after an unseal or a rejoin.
       - alert: HoldfastRequestsFailing
-        expr: sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) vault_core_unsealed == 1 and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0
+        expr: sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0
         for: 5m
         labels: { severity: page }
         annotations:

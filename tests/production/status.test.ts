@@ -47,7 +47,7 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
     'SIGKILL',
     dublin.servers.filter((server) => server !== survivor && server !== dub),
   );
-  const noQuorum = /Serving: frankfurt .* Problem: dublin has no Raft quorum/;
+  const noQuorum = /Serving: frankfurt .* dublin: no quorum, 1 of .* Problem: dublin has no Raft quorum/;
   await says(fra, noQuorum);
   await says(survivor, noQuorum, 2);
 

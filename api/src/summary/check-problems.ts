@@ -52,7 +52,9 @@ export function primaryProblems(primary: Site, facts: Facts): readonly Problem[]
       severity: 'warning',
       text: `The ${last_error ? 'backup' : 'restore test of'} "${name}" has failed: ${last_error || proof?.error}`,
       risk: NO_RECOVERY,
-      next: backupStep(primary),
+      next: {
+        text: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
+      },
     }),
   );
   if (backups?.length === 0)
@@ -116,8 +118,6 @@ function isNews({ name, subject, state }: Reported<Check>, site: Site, primary: 
 function stepFor({ name, remedy = '' }: Reported<Check>, site: Site): NextStep {
   const { paused, reason } = site.status?.auto_failover ?? {};
   switch (name) {
-    case 'backup':
-      return backupStep(site);
     case 'seal':
       return stepOn(
         site,
@@ -133,10 +133,6 @@ function stepFor({ name, remedy = '' }: Reported<Check>, site: Site): NextStep {
     default:
       return { text: `On ${addressOf(site)}: ${remedy}` };
   }
-}
-
-function backupStep(site: Site): NextStep {
-  return stepOn(site, 'Repair the backup destination. The doctor shows which nodes can use it.', 'doctor');
 }
 
 /** Unlike the readiness check, which needs no token, these have the error. */

@@ -46,6 +46,14 @@ export function isRunning({ nodes, status }: Site): boolean {
   return status !== undefined || nodes.some(isUp);
 }
 
+/** Some nodes respond, but too few voters, and unsealing them would not help. */
+export function lacksQuorum(site: Site): boolean {
+  if (!responds(site) || isRunning(site)) return false;
+  const count = (state: NodeHealth['state']) => inState(site, state).length;
+  const lacksMajority = site.nodes.some(({ raft }) => raft) && count('down') * 2 >= site.nodes.length;
+  return lacksMajority || (count('no-quorum') > 0 && count('sealed') === 0);
+}
+
 /** `isOutage`: no cluster is known to serve. */
 export function nodeProblems(site: Site, facts: Facts, isOutage: boolean): readonly Problem[] {
   if (!responds(site)) return [];
@@ -68,7 +76,7 @@ function raftCheckOf(site: Site) {
   return checksOf(site).find(({ name, subject }) => name === 'storage' && subject === 'raft');
 }
 
-function inState({ nodes }: Site, wanted: NodeHealth['state']): readonly NodeHealth[] {
+export function inState({ nodes }: Site, wanted: NodeHealth['state']): readonly NodeHealth[] {
   return nodes.filter(({ state }) => state === wanted);
 }
 
@@ -152,10 +160,9 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
       } as const);
   const down = inState(site, 'down');
   const [sealed] = inState(site, 'sealed');
-  const lacksMajority = site.nodes.some(({ raft }) => raft) && down.length * 2 >= site.nodes.length;
-  if (sealed !== undefined && !lacksMajority)
+  if (sealed !== undefined && !lacksQuorum(site))
     return { ...base, kind: 'sealed', text: `${name} is sealed.`, next: unsealStep(sealed, facts) };
-  if (lacksMajority || inState(site, 'no-quorum').length > 0) {
+  if (lacksQuorum(site)) {
     const missing = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
     const text = `Start ${missing}, or repair the network between the nodes. Only if they are lost for good, ${isOutage ? 'fail over or ' : ''}rebuild the quorum as the runbook describes.`;
     return { ...base, kind: 'quorum', text: `${name} has no Raft quorum.`, next: { text } };

@@ -4,9 +4,6 @@ import { checksOf, type Facts, type LostWork, nameOf, type Site } from './facts.
 import { isRunning, listOf, NO_FAILOVER, responds } from './node-problems.ts';
 import { type Problem, stepOn } from './problem.ts';
 
-const UNKNOWN_LOSS =
-  'That cluster cannot take over, and the primary may lack its last writes and revocations.';
-
 export function replicationProblems(primary: Site, { sites, lost }: Facts): readonly Problem[] {
   const others = sites.filter((site) => site !== primary && isMember(site, primary));
   const problems = others.flatMap((site) => peerProblem(site, primary) ?? []);
@@ -73,12 +70,17 @@ function peerProblem(site: Site, primary: Site): Problem | undefined {
     kind: 'old-primary-away',
     severity: 'warning',
     text: `${nameOf(primary)} took over${isAutomatic ? ' automatically' : ''} at ${utcOf(last_promotion?.time ?? '')}, and ${name} is not back.`,
-    risk: UNKNOWN_LOSS,
+    risk: unknownLoss(site, primary),
     next: {
       text: `${start} ${isAutomatic ? 'It rejoins by itself.' : 'Keep clients away from it, and check again.'}`,
     },
     ...(isAutomatic && { section: 'after-an-automatic-failover' }),
   };
+}
+
+function unknownLoss(site: Site, primary: Site): string {
+  const name = nameOf(site);
+  return `${name} cannot take over, and ${nameOf(primary)} may lack the last writes and revocations of ${name}.`;
 }
 
 /** With a write lease or in synchronous mode, a missing secondary stops the writes. */
@@ -97,7 +99,7 @@ function rejoinProblem(site: Site, primary: Site): Problem {
     kind: 'fenced',
     severity: 'warning',
     text: `${nameOf(site)} serves no clients, and does not follow ${nameOf(primary)} yet. ${rejoin?.reason ?? ''}`.trim(),
-    risk: UNKNOWN_LOSS,
+    risk: unknownLoss(site, primary),
     next: isAutomatic
       ? stepOn(site, 'Wait: it rejoins by itself. Its own status says if that fails.', 'status')
       : stepOn(site, 'Rejoin it as a DR secondary. Its unreplicated writes are saved.', 'follow'),

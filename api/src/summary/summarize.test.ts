@@ -230,11 +230,11 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     /^Start/,
   ],
   'secondary behind': [of(a(), b(check('lag'))), 'warning secondary-behind', /doctor/],
-  'backups failing': [of(a(check('backup')), b()), 'warning backups', /doctor \S+a1/],
+  'backups failing': [of(a(check('backup')), b()), 'warning backups', /a1: Remedy/],
   'backups failing on 0.3.0': [
     { ...of(a(), b()), backups: [{ last_error: 'full' }] },
     'warning backups',
-    /doctor/,
+    /^Correct that error/,
   ],
   'no backups': [{ ...of(a(), b()), backups: [] }, 'warning no-backup', /schedule/],
   'backups unread': [{ ...of(a(), b()), backups: undefined }, 'unknown unchecked', /token/],
@@ -305,4 +305,31 @@ test('an automatic failover is noted while its alert lasts', () => {
 test('an address is one word for the shell', () => {
   assert.equal(commandAt('https://[::1]:8200', 'status'), "status '-address=https://[::1]:8200'");
   assert.equal(commandAt("a'b c", 'status'), "status '-address=a'\\''b c'");
+});
+
+test('a site counts every node that responds, and says why it does not serve', () => {
+  const lineOf = (one: Site) => summarize(of(one, b(CUT))).sites[0];
+  for (const state of ['no-quorum', 'no-active-node'] as const)
+    assert.equal(
+      lineOf(site('a', 'unreachable', undefined, DOWN, DOWN, { state })),
+      'a: no quorum, 1 of 3 nodes up',
+    );
+  assert.equal(lineOf(a({}, {}, SEALED)), 'a: primary, 3 of 3 nodes up (1 sealed)');
+  assert.equal(lineOf(dead('a')), 'a: unreachable, 0 of 3 nodes up');
+});
+
+test('a failed backup is one problem, which has the error', () => {
+  const facts = of(a(check('backup', 'warn', 'main')), b());
+  const { problems } = summarize({ ...facts, backups: [{ name: 'main', last_error: 'EACCES' }] });
+  assert.deepEqual(
+    problems.map(({ text }) => text),
+    ['The backup "main" has failed: EACCES'],
+  );
+});
+
+test('the risk after a failover names both clusters', () => {
+  assert.match(
+    summarize(of(a(PROMOTED), dead('b'))).problems[0]?.risk ?? '',
+    /^b cannot take over, and a may/,
+  );
 });

@@ -14,7 +14,15 @@ import {
   servingSite,
 } from './facts.ts';
 import { faultProblems } from './fault-problems.ts';
-import { hiddenNodes, isRunning, listOf, nodeProblems, responds } from './node-problems.ts';
+import {
+  hiddenNodes,
+  inState,
+  isRunning,
+  lacksQuorum,
+  listOf,
+  nodeProblems,
+  responds,
+} from './node-problems.ts';
 import { outageProblems } from './outage.ts';
 import { type NextStep, PROBLEM_SECTIONS, type Problem, type Severity, stepOn } from './problem.ts';
 import { isMember, replicationProblems } from './replication-problems.ts';
@@ -103,14 +111,17 @@ export function servingLine({ serving }: Summary): string {
 
 function siteLine(site: Site): string {
   const { nodes, hasAllNodes } = site;
-  const count =
-    hasAllNodes && nodes.length > 1 ? `, ${nodes.filter(isUp).length} of ${nodes.length} nodes up` : '';
+  const up = nodes.length - inState(site, 'down').length;
+  const sealed = inState(site, 'sealed').length;
+  const ofThem = sealed > 0 ? ` (${sealed} sealed)` : '';
+  const count = hasAllNodes && nodes.length > 1 ? `, ${up} of ${nodes.length} nodes up${ofThem}` : '';
   return `${nameOf(site)}: ${roleOf(site)}${count}`;
 }
 
 function roleOf(site: Site): string {
   if (site.status?.source) return 'warm standby';
   if (site.status?.mode === 'disabled') return 'no DR replication';
+  if (lacksQuorum(site)) return 'no quorum';
   return site.state === 'unreachable' && responds(site) ? 'no active node' : ROLES[site.state];
 }
 

@@ -112,7 +112,7 @@ async function recoverApiPath(
 async function lastDeletion(call: BaseCall, client: Client, { path, to }: Order): Promise<Deletion> {
   const { deleted } = await deletionsOf(client.forPreflight());
   const [last, earlier] = deleted.filter((one) => [path, `${path}/`].includes(one.path));
-  if (last === undefined) throw missingTime(call, client, path, to, deleted);
+  if (last === undefined) throw await missingTime(call, client, path, to, deleted);
   const when = `${last.path} was deleted at ${utcOf(last.time)}`;
   const original = shellWord(last.path);
   // Otherwise a repeated command would undo the writes since the first.

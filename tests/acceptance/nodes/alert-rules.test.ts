@@ -52,6 +52,29 @@ test('an automatic failover alerts with its first sample, and the other rules on
   evaluate(t, SHIPPED, tests);
 });
 
+test('the refusals of a fenced cluster page neither before nor after its rejoin, and errors elsewhere do', (t) => {
+  const node = (instance: string, cluster: string, fenced: string, errors: string) => [
+    { series: `vault_core_unsealed{instance="${instance}",cluster="${cluster}"}`, values: '1x20' },
+    { series: `vault_core_fenced{instance="${instance}",cluster="${cluster}"}`, values: fenced },
+    {
+      series: `vault_core_response_status_code{instance="${instance}",code="503",type="5xx"}`,
+      values: errors,
+    },
+  ];
+  const untilRejoin = '0+60x10 600x9';
+  const input_series = [
+    ...node('active', 'a', '1x9 0x10', untilRejoin),
+    ...node('standby', 'a', '0x20', untilRejoin),
+    ...node('failing', 'b', '0x20', '0+60x20'),
+  ];
+  const promql_expr_test = [9, 11, 15].map((minute) => ({
+    expr: 'count by (instance) (ALERTS{alertname="HoldfastRequestsFailing",alertstate="firing"})',
+    eval_time: `${minute}m`,
+    exp_samples: [{ labels: '{instance="failing"}', value: 1 }],
+  }));
+  evaluate(t, SHIPPED, [{ interval: '1m', input_series, promql_expr_test }]);
+});
+
 test('an alert links to a node that is up, and prefers a DR secondary', (t) => {
   const secondary = { series: 'vault_core_replication_dr_secondary{instance="b:8210"}', values: '1x5' };
   evaluate(t, SHIPPED, [

@@ -31,8 +31,29 @@ for (const [args, status, expected] of [
     const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
     assert.equal(await run(host, 'holdfast', ['recover', ...args]), 1);
     assert.match(host.err(), expected);
-    assert.deepEqual(
-      server.takeAsked().map(({ method }) => method),
-      ['GET'],
-    );
+    assert.deepEqual(new Set(server.takeAsked().map(({ method }) => method)), new Set(['GET']));
   });
+
+test('the suggested time lies in a recovery window', async () => {
+  await using server = await fakeServer();
+  const now = Date.now();
+  const ago = (minutes: number) => new Date(now - minutes * 60_000).toISOString();
+  server.answer('GET /v1/sys/recovery/deleted', { status: 200, body: JSON.stringify({ data }) });
+  for (const [from, to, expected] of [
+    [3, 0, ago(3)],
+    [60, 0, '"10m ago"'],
+    [60, 30, ago(30)],
+  ] as const) {
+    const windows = [
+      { from: ago(900), to: ago(800) },
+      { from: ago(from), to: ago(to) },
+    ];
+    const body = JSON.stringify({ data: { backups: [{ windows }] } });
+    server.answer('GET /v1/sys/replication/dr/backup/status', { status: 200, body });
+    for (const args of [[], ['secret/app']]) {
+      const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+      await run(host, 'holdfast', ['recover', ...args]);
+      assert.ok(host.err().includes(`-time=${expected}`), host.err());
+    }
+  }
+});

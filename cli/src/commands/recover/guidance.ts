@@ -5,12 +5,14 @@ import type { Client } from '../../client/client.ts';
 import type { BaseCall } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { changesOf, changesTable } from '../operator/dr/backup/changes.ts';
+import { statusOf } from '../operator/dr/backup/client.ts';
 import { deletionsOf, deletionsTable } from '../operator/dr/deleted.ts';
 import { pathArguments, shellWord } from './arguments.ts';
 import { type Source, withSnapshot } from './loaded.ts';
 import { paragraphs } from './report.ts';
 
 const ROWS_MAX = 50;
+const EXAMPLE_AGE_MS = 600_000;
 
 /** The usage error is the same whatever the server answers, so a failed lookup only becomes part of its text. */
 export async function missingPath(call: BaseCall, source: Source | undefined): Promise<Failure> {
@@ -24,25 +26,22 @@ export async function missingPath(call: BaseCall, source: Source | undefined): P
       if (!(error instanceof Failure)) throw error;
       return `It is unknown what was deleted. ${error.message.trimEnd()}`;
     });
-  return new Failure(1, paragraphs('Nothing has changed. Specify the PATH to recover.', found));
+  return new Failure(1, paragraphs('Nothing was recovered. Specify the PATH to recover.', found));
 }
 
-export function missingTime(
+export async function missingTime(
   call: BaseCall,
   client: Client,
   path: string,
   to: string,
   deleted: readonly Deletion[],
-): Failure {
+): Promise<Failure> {
   const parent = deleted.find((one) => !one.in_use && path.startsWith(one.path));
   const paths = pathArguments(path, to);
   const recover = commandIn(call, client);
   const next = parent
     ? `${parent.path} was deleted at ${utcOf(parent.time)}. To recover it with all that it held, run:\n  ${recover} ${pathArguments(parent.path)}`
-    : paragraphs(
-        `Give a time at which it was intact, and preview the result:\n  ${recover} -dry-run -time="10m ago" ${paths}`,
-        searchText(recover),
-      );
+    : previewText(recover, await exampleTime(client), paths);
   return new Failure(
     1,
     paragraphs(
@@ -52,13 +51,34 @@ export function missingTime(
   );
 }
 
-function searchText(recover: string): string {
-  return `To list the secrets and other items that were deleted or changed since a time, run:\n  ${recover} -time="10m ago"`;
+/** The time in a recovery window that is nearest to ten minutes ago. Not every token may read the windows. */
+async function exampleTime(client: Client): Promise<string> {
+  const status = await statusOf(client.forPreflight().inNamespace('')).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    return undefined;
+  });
+  const wanted = Date.now() - EXAMPLE_AGE_MS;
+  const [nearest = wanted] = (status?.backups ?? [])
+    .flatMap(({ windows }) => windows)
+    .map(({ from, to }) => Math.min(Math.max(wanted, Date.parse(from)), Date.parse(to)))
+    .toSorted((one, other) => Math.abs(one - wanted) - Math.abs(other - wanted));
+  return nearest === wanted ? '"10m ago"' : new Date(nearest).toISOString();
+}
+
+function previewText(recover: string, time: string, paths: string): string {
+  return paragraphs(
+    `Give a time at which it was intact, and preview the result:\n  ${recover} -dry-run -time=${time} ${paths}`,
+    searchText(recover, time),
+  );
+}
+
+function searchText(recover: string, time: string): string {
+  return `To list the secrets and other items that were deleted or changed since a time, run:\n  ${recover} -time=${time}`;
 }
 
 async function deletedText(call: BaseCall, client: Client): Promise<string> {
   const { deleted } = await deletionsOf(client);
-  const search = searchText(commandIn(call, client));
+  const search = searchText(commandIn(call, client), await exampleTime(client));
   if (deleted.length === 0)
     return paragraphs('This token sees no recently deleted mount or namespace.', search);
   const last = deleted.find(({ in_use }) => !in_use);

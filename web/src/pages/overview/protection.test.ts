@@ -14,7 +14,7 @@ const GONE = { connection_status: 'disconnected' };
 
 test('the sentence on the protection follows the figures', () => {
   const table: readonly (readonly [readonly Json[], RegExp, string])[] = [
-    [[], /^No secondary is connected: .* its data is lost/, 'No secondary is connected'],
+    [[], /^No secondary is connected: .* no other is ready to take over/, 'No secondary is connected'],
     [
       [row(0, GONE)],
       /^No secondary is connected: new writes exist only on this cluster/,
@@ -40,6 +40,6 @@ test('the sentence on the protection follows the figures', () => {
 
 test('a cluster without a secondary is told what one is for', () => {
   for (const dr of [undefined, parseDr({ mode: 'disabled' })]) {
-    assert.match(protectionText(dr), /^If this cluster is lost, its data is lost\./);
+    assert.match(protectionText(dr), /^If this cluster is lost, no other is ready to take over\./);
   }
 });

@@ -13,14 +13,14 @@ function connectedLags(dr: DrStatus): readonly (number | undefined)[] {
 
 export function protectionText(dr: DrStatus | undefined): string {
   if (dr?.mode !== 'primary') {
-    return 'If this cluster is lost, its data is lost. A DR secondary keeps a copy that can take its place.';
+    return 'If this cluster is lost, no other is ready to take over. A DR secondary keeps a copy that can take its place.';
   }
   const lags = connectedLags(dr);
   if (lags.length === 0) {
     // One that was connected before, maybe before this server started, still has what it got until then.
     return dr.knownSecondaries.length > 0
       ? 'No secondary is connected: new writes exist only on this cluster, and would be lost with it.'
-      : 'No secondary is connected: if this cluster is lost, its data is lost.';
+      : 'No secondary is connected: if this cluster is lost, no other is ready to take over.';
   }
   const whole = lags.filter((lag) => lag === 0).length;
   if (whole === 1) return 'One DR secondary is fully caught up.';

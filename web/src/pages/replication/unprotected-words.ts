@@ -18,7 +18,7 @@ export function unprotectedWords(dr: DrStatus, here: string): UnprotectedWords |
     return {
       tone: 'warning',
       title: `${here} is unprotected: it has no secondary.`,
-      text: `If ${here} is lost, its data is lost. Add a secondary.`,
+      text: `If ${here} is lost, no other cluster is ready to take over. Add a secondary, or rejoin a former primary.`,
     };
   }
   return {

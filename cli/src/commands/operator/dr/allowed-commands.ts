@@ -42,9 +42,21 @@ export async function commandsText(client: Client, status: ReportedStatus): Prom
     ...(await Promise.all(workflows.map((workflow) => workflowRow(client, workflow)))),
     ...steps,
   ]);
-  return [table([COMMAND_HEADER, ...rows]), notes.map((note) => wrap(note)).join('\n')]
+  return [
+    table([COMMAND_HEADER, ...rows]),
+    [...notes, ...legend(status, serves)].map((note) => wrap(note)).join('\n'),
+  ]
     .filter(Boolean)
     .join('\n\n');
+}
+
+function legend({ commands = [] }: ReportedStatus, serves: boolean): readonly string[] {
+  if (!commands.some(({ command }) => command === 'recover')) return [];
+  return [
+    serves
+      ? 'These are low-level API operations. Here "recover" restarts replication. It is not the command that recovers deleted items.'
+      : 'Most of these are low-level API operations. The API\'s "secondary/recover" restarts replication, and recovers no deleted items.',
+  ];
 }
 
 async function workflowRow(client: Client, workflow: Workflow): Promise<readonly string[]> {

@@ -73,6 +73,14 @@ test('a token for the connection check alone keeps its fields and its exit code'
   assert.deepEqual([shown[0], released, deployment.state], ['0', data, 'unknown']);
 });
 
+test('a working connection does not vouch for the deployment', async (t) => {
+  const { one, two, report, doctor } = await cluster(t);
+  const hops = [{ port: 'cluster', hop: 'tls', state: 'go', reason: 'Works.' }];
+  one.answer(DOCTOR, json({ data: { verdict: 'go', summary: 'All checks passed.', hops } }));
+  two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
+  assert.match(await doctor(), /Works. The connection checks passed. == Deployment .* Split brain/);
+});
+
 test('the token goes to no other cluster, and follows no redirect', async (t) => {
   const { two, doctor } = await cluster(t);
   await using third = await fakeServer();

@@ -173,9 +173,12 @@ async function ownConnection(client: Client): Promise<Secret | undefined> {
 function wholeText(report: TreeMap): readonly string[] {
   const deployment = report.get('deployment');
   if (deployment === undefined) return reportText(report);
+  // The server's summary says "All checks", and covers only the connection.
+  const connection =
+    report.get('verdict') === 'go' ? new Map(report).set('summary', 'The connection checks passed.') : report;
   return [
     ...(rowsOf(report.get('hops')).length > 0
-      ? ['== Connection', ...reportText(report), '== Deployment']
+      ? ['== Connection', ...reportText(connection), '== Deployment']
       : []),
     ...deploymentText(plain(deployment)),
   ];

@@ -142,6 +142,7 @@ test('a long reason that refuses several commands stands once, below them', asyn
   });
   assert.match(text, /^secondary-token +no +see \(1\)$/m);
   assert.match(text, /^recover +no +see \(1\)$/m);
+  assert.match(text, /low-level API operations.*recover"\srestarts\sreplication/s);
   assert.ok(text.includes(`   ${alone}\n`), text);
   assert.equal(text.split('this cluster is fenced').length, 2);
 });

@@ -85,7 +85,9 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
       whoServesHint(call, client, error),
     ]);
     const text = summaryText(found, call.program, call.terminal.detailed);
-    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}\n\n${text}`);
+    // The hint tries one node of each cluster, so it may call a cluster unreachable whose other nodes respond.
+    const isPartlyUp = found.problems.some(({ kind }) => kind === 'quorum' || kind === 'node-down');
+    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${isPartlyUp ? '' : hint}\n\n${text}`);
   }
 }
 

@@ -148,10 +148,12 @@ async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Pro
   // Its deadline is short, and the first attempt competes with the handshakes of all nodes.
   const { state, summary } =
     first.state === 'unknown' ? await checkPublicAddress(dr, address, signal) : first;
-  const remedy =
-    state === 'reaches'
-      ? ''
-      : 'Check its DNS record, and that the load balancer follows /v1/sys/health of all nodes.';
+  const check = 'Check its DNS record, and that the load balancer follows /v1/sys/health of all nodes.';
+  const remedy = {
+    reaches: '',
+    elsewhere: check,
+    unknown: `${check} A busy host can also miss the short deadline, so run the doctor again first.`,
+  }[state];
   return [{ name: 'public-name', subject: '', state: PUBLIC_STATES[state], reason: summary, remedy }];
 }
 

@@ -63,7 +63,8 @@ export function protectionView(protection: Protection, fenced: boolean): Protect
 }
 
 export function protectionText({ known, connected, caughtUp, unconfirmed = 0 }: Protection): string {
-  if (known === 0) return 'No secondary is set up: if this cluster is lost, its data is lost.';
+  if (known === 0)
+    return 'No secondary is set up: no cluster is ready to take over until one joins or rejoins.';
   if (connected === 0)
     return 'No secondary is connected: if this cluster is lost now, its unreplicated writes are lost with it.';
   const behind = unconfirmed === 1 ? 'the last WAL entry is' : `the last ${unconfirmed} WAL entries are`;

@@ -31,7 +31,7 @@ export function keysCheck({ seal, quorumTime, hasToken, hasAutoSeal }: KeyFacts,
   const later = hasAutoSeal ? 'A new token' : 'After a restart it';
   const needs = hasToken
     ? `This cluster has a DR operation token. ${later} needs ${shares}.`
-    : `A failover needs ${shares}, or a prepared batch token.`;
+    : `The on-call token or another prepared batch token is enough for a failover. Without one, it needs ${shares}.`;
   const remedy = hasToken ? `${REMEDY} The new token replaces the current one.` : REMEDY;
   if (quorumTime === undefined) {
     const why = hasAutoSeal ? UNTESTED_BY_AUTO_UNSEAL : 'for example after a rekey without verification';

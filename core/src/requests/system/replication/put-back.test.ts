@@ -429,3 +429,16 @@ test('a lost rekey is named, with the command that settles it', async () => {
   assert.equal(answer.at('data.left.0.paths.0.path'), 'sys/rekey/update');
   assert.match(answer.text('data.left.0.reason'), /operator dr follow/);
 });
+
+test('a lost revocation of a token points to revived', async () => {
+  let token = '';
+  const { b, set } = await failover({
+    async before(a) {
+      token = (await a.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
+    },
+    lost: (a) => a.write('auth/token/revoke', { token }),
+  });
+  const answer = await b.read(set);
+  assert.equal(answer.at('data.left.0.paths.0.path'), 'auth/token/revoke');
+  assert.match(answer.text('data.left.0.reason'), /^Lost revocations .* dr revived/);
+});

@@ -36,7 +36,9 @@ import type { Core } from '../../../kernel/core.ts';
 import { tokenDeps } from '../../../kernel/matrix/steps.ts';
 
 const TOKENS =
-  'Tokens, token renewals and cubbyholes cannot be put back: this cluster does not record the revocation of an unknown token, so a revoked token could become valid again. Clients must log in again. "holdfast operator dr revived" lists lost revocations and spent uses.';
+  'Tokens, token renewals and cubbyholes cannot be put back, because the token may have been revoked since. Clients must log in again. "holdfast operator dr revived" lists lost revocations and spent uses.';
+const REVOCATIONS =
+  'Lost revocations have their own command: "holdfast operator dr revived" lists the tokens that are valid again, and revokes them with -revoke.';
 
 const REVOKED = 'this cluster has revoked the secret of this lease';
 const PERHAPS_REVOKED =
@@ -48,10 +50,14 @@ export function tokenRules(core: Core): readonly LostRule[] {
       kind: 'token',
       reason: TOKENS,
       pathOf(key, _mount, value) {
-        if (!key.startsWith(TOKEN_PREFIX)) return undefined;
-        const stored = value();
-        return `/${stored === undefined ? 'auth/token/revoke' : parseJsonEntry<TokenEntry>(stored).path}`;
+        const stored = key.startsWith(TOKEN_PREFIX) ? value() : undefined;
+        return stored && `/${parseJsonEntry<TokenEntry>(stored).path}`;
       },
+    },
+    {
+      kind: 'token',
+      reason: REVOCATIONS,
+      pathOf: (key) => (key.startsWith(TOKEN_PREFIX) ? '/auth/token/revoke' : undefined),
     },
     {
       kind: 'token',
