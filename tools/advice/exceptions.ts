@@ -88,9 +88,10 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^npm pack git\+/, why: INSTALLATION },
   { pattern: /^npx holdfast$/, why: INSTALLATION, runBy: [FROM_GIT, "['exec', '--yes'"] },
   { pattern: /^apt install \S+\.deb$/, why: INSTALLATION, runBy: [PACKAGES, "'dpkg', '--install'"] },
+  { pattern: /^docker run /, why: 'needs a container runtime' },
   { pattern: /^docker build /, why: INSTALLATION, runBy: [PACKAGES, 'buildImage(RELEASE'] },
   {
-    pattern: /^systemctl (enable --now holdfast|edit holdfast|reload holdfast|start holdfast|status)$/,
+    pattern: /^systemctl ((enable --now|edit|reload|restart|start|status|stop) holdfast|daemon-reload)$/,
     why: 'needs systemd',
   },
   { pattern: /^(journalctl -u holdfast |grep -v \^\{)/, why: 'needs the journal of systemd' },

@@ -61,6 +61,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/identity\/entity\/name/, commands('write identity/entity name=ann')],
   [/identity\/oidc\/key/, commands('write -f identity/oidc/key/app')],
   [/userpass\/|[=/]userpass|locked-users/, userpass],
+  [/identity\/lookup\/entity/, commands(`write auth/userpass/login/ann password=${PASSWORD}`)],
   [/my-method/, mount('auth/my-method', 'userpass')],
   [/[=/]approle/, approle],
   [/auth\/oidc|=oidc/, logins.provider],

@@ -27,20 +27,20 @@ export const GLOSSARY = 'glossary';
 /** Pages for developers, and the index of tasks, whose links count for the sections that they lead to. */
 const TITLE_ONLY = /^(?:decisions\/|formats\/|internals\/|ARCHITECTURE|CONTRIBUTING|STYLE|CHANGELOG|tasks\.)/;
 
-const ONLY_LINKS = /^(?:See also|Related pages)$/;
+const ONLY_LINKS = /^(?:See also|Related pages|Other incidents|Less common changes)$/;
 
 /** The first match applies. Any other page has the prior 0. */
 const PRIORS: readonly (readonly [RegExp, number])[] = [
   [TITLE_ONLY, -6],
   [/^reference\//, -3],
-  // These use the words of DR for something else, so a question means them only if it names them.
+  // These use the words of common tasks for something else, so a question means them only if it names them.
   [
-    /^(?:README|index|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|migrat|import|etcd/,
+    /^(?:README|index|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|migrat|import|etcd|self-init|oidc-provider|closed-items/,
     -1,
   ],
   [/^troubleshooting\/|^alerts\.|-reference\./, -0.4],
   [/^(?:concepts|install|deploy|monitoring|backup|failover|runbook)\./, 1.2],
-  [/^maintenance\./, 0.6],
+  [/^(?:maintenance|secondaries|raft|tokens|policies|kv)\./, 0.6],
 ];
 
 export function searchable(path: string, sections: readonly Section[]): Page {

@@ -12,7 +12,8 @@ const STOP_WORDS = new Set(
 const VAGUE = new Set(
   `actually after again all already also another back before belong best bring came come correct currently during each every exactly far give go
   good know let lie make many new now often one only open other out possible really right run last next week night today yesterday safe same see show some take tell than thing think
-  too try use way whether while without work wrong`
+  too try use way whether while without work wrong although almost brand certain completely entire ever everything goes particular
+  procedure properly quickly recommended say specific step suddenly supposed usually very whole`
     .split(/\s+/)
     .map(stemmer),
 );
@@ -28,8 +29,8 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\bdie[sd]\b/g, 'down'],
   [/\b(?:failed|broken|dead) (?:node|server|host|machine)/g, 'down node'],
   [/\bon[ -]call\b/g, 'oncall'],
-  [/\b(?:turn|switch) off\b/g, 'disable'],
-  [/\b(?:turn|switch) on\b/g, 'enable'],
+  [/\b(?:turn|switch)(?:ed|ing)? off\b/g, 'disable'],
+  [/\b(?:turn|switch)(?:ed|ing)? on\b/g, 'enable'],
   [/\bdata ?cent(?:er|re)s?\b/g, 'site'],
   [/\b(?:cannot|\w+n['’]t)\b/g, 'not'],
   [/\bnot supported\b/g, 'unsupported'],
@@ -39,6 +40,12 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\bsingle sign[ -]on\b/g, 'sso'],
   [/\b(?:two|multi|second)[ -]factor\b/g, 'mfa'],
   [/\bactive directory\b/g, 'ldap'],
+  [/\bhardware security modules?\b/g, 'hsm'],
+  [/\bbreak[ -](?:the )?glass\b/g, 'breakglass'],
+  [/\block(?: \w+)? down\b/g, 'lockdown'],
+  [/\bfollowers?\b/g, 'node'], // Not the command `follow`.
+  [/\bcommand[ -]line\b/g, 'cli'],
+  [/\bactivation\b/g, 'enrollment'], // Its stem would be that of "active".
   [/\bintegrated storage\b/g, 'raft'],
   [/\bdisaster recovery\b/g, 'dr'],
   [/\bhigh(?:ly)? availab\w+/g, 'ha'],

@@ -23,7 +23,7 @@ const ROWS = `
   leak stolen compromised exposed
   breach hacked attacker intruder stole > compromised leak
   paged pager pagerduty opsgenie alarm alertmanager > alert
-  playbook emergency > runbook incident
+  playbook > runbook incident
   lag behind delay
   backlog stale > behind lag
   latency rtt distance slow
@@ -103,6 +103,8 @@ const ROWS = `
   max maximum largest > maximum limit
   qps rps tps benchmark fast speed > throughput
   prod > production
+  docs documentation > manual
+  forever > permanently
   env > environment
   hcl stanza > configuration
   option parameter > setting flag
@@ -128,7 +130,7 @@ const ROWS = `
   nodejs javascript typescript > js
   gui console browser > ui
   auth authenticate login
-  okta keycloak auth0 idp sso > oidc sso
+  okta keycloak auth0 onelogin authentik idp > sso
   2fa otp > mfa totp
   permission policy rights
   acl rbac privilege > policy permission
