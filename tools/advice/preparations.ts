@@ -131,7 +131,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
 const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator init/, clusters.uninitialized],
   [/unseal.* -migrate/, clusters.migrating],
-  [/unseal.*( -recover|recover=true)/, clusters.keyServiceLost],
+  [/unseal.*( -recover| -reset|recover=true)/, clusters.keyServiceLost],
   [/^operator raft join/, clusters.raftNewcomer],
   [/^operator raft (?!snapshot)/, clusters.raftLeader],
   [/^operator dr source enable/, clusters.besideVault],

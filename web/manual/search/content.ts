@@ -40,7 +40,7 @@ const PRIORS: readonly (readonly [RegExp, number])[] = [
   ],
   [/^troubleshooting\/|^alerts\.|-reference\./, -0.4],
   [/^(?:concepts|install|deploy|monitoring|backup|failover|runbook)\./, 1.2],
-  [/^(?:maintenance|secondaries|raft|tokens|policies|kv)\./, 0.6],
+  [/^(?:maintenance|raft|tokens|policies|kv)\./, 0.6],
 ];
 
 export function searchable(path: string, sections: readonly Section[]): Page {

@@ -12,7 +12,7 @@ const STOP_WORDS = new Set(
 const VAGUE = new Set(
   `actually after again all already also another back before belong best bring came come correct currently during each every exactly far give go
   good know let lie make many new now often one only open other out possible really right run last next week night today yesterday safe same see show some take tell than thing think
-  too try use way whether while without work wrong although almost brand certain completely entire ever everything goes particular
+  too try use way whether while without work wrong although almost brand certain completely entire ever everything further goes particular
   procedure properly quickly recommended say specific step suddenly supposed usually very whole`
     .split(/\s+/)
     .map(stemmer),
@@ -26,6 +26,8 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\b(?:log|sign)(?:s|ged|ging)?[ -]in\b/g, 'login'],
   [/\b(step|shut)(?:s|ped|ping|ting)?[ -]down\b/g, '$1down'],
   [/\bdr (secondar|primar)/g, '$1'],
+  [/\b(?:dr|standby|passive) (?:site|cluster|region)s?\b/g, 'secondary'],
+  [/\bmain (?:site|cluster|region)\b/g, 'primary'],
   [/\bdie[sd]\b/g, 'down'],
   [/\b(?:failed|broken|dead) (?:node|server|host|machine)/g, 'down node'],
   [/\bon[ -]call\b/g, 'oncall'],
