@@ -58,6 +58,8 @@ const NAMES: Table<never> = [
   [/ \[PATH\]/, ' PATH'],
   [/‹(type|mode)›/, 'dr'],
   [/‹run.workflow›/, 'failover'],
+  // The next step of a summary. tests/production/status.test.ts runs the other steps as they are printed.
+  [/^(operator dr ‹name›|‹command›)$/, 'operator dr status'],
   [/(?<=username=)‹name›/, 'admin'],
   [/‹namespaceFlag.*?›|(?<=-init| dr| backup) …$/, ''],
   [/‹version›|(?<=-threshold=)…/, '1'],
