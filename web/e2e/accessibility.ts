@@ -73,3 +73,10 @@ async function run(visitor: Visitor, { scheme, size }: View): Promise<readonly s
     return `${visitor.path} (${scheme}, ${size.width}): ${id}: ${help}: ${node?.html} ${node?.failureSummary ?? ''}`;
   });
 }
+
+/** Those that look it: styles give some the colors of a secondary button. */
+export function primaryButtons({ page }: Visitor): Promise<string[]> {
+  return page.evaluate(`[...document.querySelectorAll('main .button.primary')]
+    .filter((button) => button.checkVisibility() && getComputedStyle(button).color !== getComputedStyle(document.body).color)
+    .map((button) => button.innerText)`);
+}

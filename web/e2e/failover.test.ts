@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { operationToken, put } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { violations } from './accessibility.ts';
+import { primaryButtons, violations } from './accessibility.ts';
 import { logIn, operationToken as makeToken } from './pair.ts';
 import { roleTime, type Shown } from './role-time.ts';
 import { SitePair } from './site-pair.ts';
@@ -50,7 +50,8 @@ describe('a failover with open browsers', () => {
   }
 
   /** Opens each entry of the area's navigation by keyboard. Gives the entries; no two pages share a title. */
-  async function walkTheArea({ page }: Visitor): Promise<readonly string[]> {
+  async function walkTheArea(visitor: Visitor): Promise<readonly string[]> {
+    const { page } = visitor;
     const area = page.getByRole('navigation', { name: 'Replication pages' });
     await area.getByRole('link', { name: 'Details' }).waitFor();
     const entries = await area.getByRole('link').allInnerTexts();
@@ -63,7 +64,7 @@ describe('a failover with open browsers', () => {
       await until(`${name} has a title of its own`, async () => (await page.title()) !== before);
       titles.add(await page.title());
       assert.deepEqual(await area.getByRole('link').allInnerTexts(), entries, name);
-      assert.ok((await page.locator('main .button.primary:visible').count()) <= 1, name);
+      assert.ok((await primaryButtons(visitor)).length <= 1, name);
     }
     assert.equal(titles.size, entries.length);
     return entries;

@@ -3,13 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shareOf } from '../../tools/campaign.ts';
-import { violationsEverywhere } from './accessibility.ts';
+import { primaryButtons, violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { Scene } from './scene.ts';
 import { sourcesOfScreen } from './screen-sources.ts';
 import { allRoutes, SCREENS } from './screens.ts';
 import { tour } from './tour.ts';
-import type { Visitor } from './visitor.ts';
 
 /** Every screen is opened in any case. */
 const AUDITED = shareOf('screens audited by axe', SCREENS, 3, sourcesOfScreen);
@@ -30,13 +29,6 @@ test('every URL of the interface has a screen that is looked at', () => {
   );
   assert.equal(new Set(SCREENS.map((screen) => screen.name)).size, SCREENS.length);
 });
-
-/** Those that look it: styles give some the colors of a secondary button. */
-function primaryButtons({ page }: Visitor): Promise<string[]> {
-  return page.evaluate(`[...document.querySelectorAll('main .button.primary')]
-    .filter((button) => button.checkVisibility() && getComputedStyle(button).color !== getComputedStyle(document.body).color)
-    .map((button) => button.innerText)`);
-}
 
 test('axe finds nothing on any screen nor in any dialog; nothing sticks out; a page has one primary button; the browser does not complain', async () => {
   await using scene = await Scene.start();

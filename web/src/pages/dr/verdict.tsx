@@ -6,7 +6,7 @@ import { useLocation } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { shortLabel } from '../../cluster/names.ts';
-import { useSeenServing } from '../../cluster/seen-serving.ts';
+import { useSeenServing } from '../../cluster/summary-store.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useOutageTitle, useUnknownSince } from '../../cluster/use-outage.ts';
 import { ButtonLink } from '../../components/button.tsx';

@@ -3,7 +3,6 @@ import './deployment.css';
 import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
 import { useLocation } from 'wouter';
 import type { Topic } from '../../api/explanation.ts';
-import { useReportServing } from '../../cluster/seen-serving.ts';
 import { useSummary } from '../../cluster/use-summary.ts';
 import type { Words } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -19,7 +18,6 @@ const HEALTH: Readonly<Record<Summary['health'], Words>> = {
 
 export default function Deployment() {
   const summary = useSummary();
-  useReportServing(Boolean(summary?.serving));
   if (summary === undefined)
     return (
       <Card title="Deployment">

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { type Contact, contactOf } from '../../cluster/contact.ts';
-import { useSeenServing } from '../../cluster/seen-serving.ts';
+import { useSeenServing } from '../../cluster/summary-store.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useUnknownSince } from '../../cluster/use-outage.ts';
 import { Notice } from '../../components/page.tsx';
