@@ -11,7 +11,7 @@ import {
   whichIsPrimary,
 } from './procedures/failover.ts';
 import { guide } from './procedures/guide.ts';
-import { keyHasLeaked, keyServiceIsLost, siteIsUntrusted } from './procedures/keys.ts';
+import { keyHasLeaked, keyServiceIsLost, nobodyCanLogIn, siteIsUntrusted } from './procedures/keys.ts';
 import { nodeIsDown, secondaryIsBehind, serverIsSealed } from './procedures/nodes.ts';
 import { performancePrimaryIsLost } from './procedures/performance.ts';
 import { quorumIsLost } from './procedures/quorum.ts';
@@ -39,6 +39,7 @@ export const PROCEDURES: readonly Procedure[] = [
   { name: 'A cluster took over automatically', run: automaticFailover },
   { name: 'The key service is lost', run: keyServiceIsLost },
   { name: 'A Raft cluster has lost its quorum', run: quorumIsLost },
+  { name: 'Nobody can log in', run: nobodyCanLogIn },
   { name: 'A key has leaked', run: keyHasLeaked },
   { name: 'A site is no longer trusted', run: siteIsUntrusted },
   { name: 'The whole cluster must go back in time', run: goBackInTime },

@@ -21,6 +21,29 @@ export async function keyServiceIsLost(call: OnCall): Promise<void> {
   await call.run(primary, 'operator dr backup run -full');
 }
 
+export async function nobodyCanLogIn(call: OnCall): Promise<void> {
+  const { primary, deployment } = call;
+  const reset = 'write auth/userpass/users/admin/password password=-';
+  await call.run(primary, reset, { token: primary.token, stdin: 'forgotten' });
+  const login = await deployment.call('POST', 'auth/userpass/login/admin', {
+    password: deployment.adminPassword,
+  });
+  assert.equal(login.status, 400);
+
+  const { nonce, otp } = await call.json(primary, 'operator generate-root -init');
+  let output = '';
+  for (const stdin of call.shares)
+    output = await call.run(primary, `operator generate-root -nonce=${nonce} -format=json -`, { stdin });
+  const token = await call.run(
+    primary,
+    `operator generate-root -decode=${JSON.parse(output).encoded_token} -otp=${otp}`,
+  );
+  await call.run(primary, reset, { token, stdin: deployment.adminPassword });
+  await deployment.logIn();
+  await call.run(primary, 'token revoke -self', { token });
+  assert.match((await call.attempt(primary, 'token lookup', { token })).stderr, /Code: 403/);
+}
+
 export async function keyHasLeaked(call: OnCall): Promise<void> {
   const { primary, secondary } = call;
   const leaked = call.shares;
