@@ -55,7 +55,7 @@ export async function whoConfirms(call: ConfirmedCall, client: Client | undefine
   return caller === 'unknown' && (terminal.format !== 'table' || call.field !== '') ? 'script' : caller;
 }
 
-/** Asks whoever is there, also a pipe. Throws Failure 1 unless they agree, and Unanswered after `firstKeyMs`. */
+/** Asks on standard input, even if that is a pipe. Throws Failure 1 unless they agree, and Unanswered after `firstKeyMs`. */
 export async function requireAnswer(
   { host, terminal, nonInteractive }: BaseCall,
   client: Client | undefined,
