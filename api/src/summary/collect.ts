@@ -65,11 +65,13 @@ const STATE_OF_ROLE = {
 export async function collectFacts(sources: Sources): Promise<Facts> {
   const { now, isDenied, status, read, network } = sources;
   const logsIn = status?.mode === 'disabled' || status?.role === 'primary';
+  // The status command spends no use of a token. A batch token has no use limit.
+  const mayHaveUseLimit = network?.hasBatchToken === false;
   const [asked, who, topology, token, verdict] = await Promise.all([
     sources.asked,
     read<WhoServes>(`${DR}/serving`),
     status && readTopology(read),
-    logsIn ? read<Token>(LOOKUP) : undefined,
+    logsIn && !mayHaveUseLimit ? read<Token>(LOOKUP) : undefined,
     // Without replication the status is Vault's, and has no checks.
     status?.mode === 'disabled' ? read<Readiness>(`${DR}/verdict`) : undefined,
   ]);
@@ -96,7 +98,9 @@ export async function collectFacts(sources: Sources): Promise<Facts> {
   };
   const sites = await Promise.all(leadsOf(who, asked, sources).map(visit));
   const primary = servingSite(sites);
-  const reader = primary?.status && readerOf(primary);
+  // The topology has the nodes' health only for a token without a use limit.
+  const mayRead = !mayHaveUseLimit || topology?.some(({ health }) => health !== undefined);
+  const reader = mayRead ? primary?.status && readerOf(primary) : undefined;
   return {
     now,
     asked,
