@@ -16,6 +16,9 @@ const HEALTH: Readonly<Record<Summary['health'], Words>> = {
   critical: { text: 'Critical', tone: 'danger' },
 };
 
+/** Some checks were out of reach, as those of another site are: a browser sends no token there. */
+const WELL_FROM_HERE: Words = { text: 'No problem found from here', tone: 'neutral' };
+
 export default function Deployment() {
   const summary = useSummary();
   if (summary === undefined)
@@ -25,7 +28,8 @@ export default function Deployment() {
       </Card>
     );
   const [first, ...others] = summary.problems;
-  const { text, tone } = HEALTH[summary.health];
+  const isWellFromHere = summary.health === 'unknown' && summary.serving !== null && first === undefined;
+  const { text, tone } = isWellFromHere ? WELL_FROM_HERE : HEALTH[summary.health];
   const ofProblem: readonly Row[] = first
     ? [
         { term: 'Problem', value: <strong>{first.text}</strong> },
