@@ -66,7 +66,7 @@ export function WorkflowLinks({ without }: { readonly without?: Workflow }) {
   const { dr } = useCluster();
   const here = useThisCluster().label;
   const now = useNow();
-  // There the summary has the next step, which is no failover while the primary serves.
+  // There the summary has the next step. A failover must not stand out even when that step has no button.
   const leads = useLocation()[0] !== '/dr-secondary';
   const isServed = useSeenServing();
   if (dr === undefined) return null;
