@@ -142,7 +142,7 @@ async function recover({ dublin, look }: Story, operator: Visitor, token: string
   );
   await operator.caughtUp();
   await operator.walk('/dr/reports');
-  await operator.follow('Put back lost writes');
+  await operator.follow('Recover lost writes');
   await operator.see('this cluster has changed it since the failover');
   await operator.press('Select all without a conflict');
   await look('recovery', operator);
@@ -179,7 +179,7 @@ async function backUpAndRestore({ frankfurt, look }: Story, operator: Visitor): 
   await operator.fill('Name', 'nightly');
   await operator.fill('Directory', join(frankfurt.node.folder, 'backups'));
   await operator.press('Save');
-  await operator.press('Run a restore test');
+  await operator.press('Verify now');
   await operator.see('A scratch server restored');
   await look('backups-proved', operator);
   await operator.follow('Overview');

@@ -90,8 +90,8 @@ describe('a failover with open browsers', () => {
 
   test('the search finds "Fail over" on the primary, whose page leads to the secondary', async () => {
     await a.press(/^Search/);
-    await a.page.getByRole('combobox').fill('failover');
-    await a.page.getByRole('option').first().filter({ hasText: 'Fail over' }).click();
+    await a.page.getByRole('combobox').fill('fail over');
+    await a.page.getByRole('option').first().filter({ hasText: 'Failover' }).click();
     await a.see('A failover runs on the DR secondary.');
     const link = a.page.locator('.notice').getByRole('link', { name: /^Fail over to/ });
     assert.equal(await link.getAttribute('href'), `${pair.b.node.address}/ui/dr/failover`);

@@ -33,7 +33,7 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
 
   const visitor = await Visitor.open(browser, site.node.address, '/secrets');
   await logIn(visitor, site.rootToken);
-  await visitor.follow('Recover an item');
+  await visitor.follow('Recover');
   await visitor.press('Load the time before payments/ was deleted');
   await visitor.see('Will be created');
   assert.deepEqual(await violations(visitor), []);

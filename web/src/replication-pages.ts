@@ -32,7 +32,7 @@ export const TYPE_TITLES = { dr: 'Disaster Recovery', performance: 'Performance'
 /** Every role and both types have the same groups, without the entries that do not apply. What an incident needs comes first. */
 export const ENTRY_GROUPS = [
   { label: 'Monitor', entries: ['Details', 'Readiness'] },
-  { label: 'Operate', entries: ['Fail over', 'Switch over', 'Rejoin', 'Lost writes'] },
+  { label: 'Operate', entries: ['Fail over', 'Switch over', 'Rejoin', 'Lost writes', 'Guided operations'] },
   { label: 'Investigate', entries: ['Doctor', 'History', 'Reports'] },
   { label: 'Prepare', entries: ['Source', 'Secondaries', 'Automatic failover', 'Drills'] },
   { label: 'Advanced', entries: ['Operation Token', 'Promote', 'Update Primary', 'Manage', 'Raft storage'] },
@@ -130,13 +130,13 @@ const DR_FENCED: readonly Page[] = [
 const DR_WORKFLOWS: readonly Page[] = [
   {
     to: '/dr/failover',
-    label: 'Fail over',
+    label: 'Failover',
     entry: 'Fail over',
     words: 'promote take over outage disaster primary is down',
   },
   {
     to: '/dr/switchover',
-    label: 'Switch over',
+    label: 'Switchover',
     entry: 'Switch over',
     words: 'planned maintenance swap roles',
   },
@@ -147,13 +147,13 @@ const DR_WORKFLOWS: readonly Page[] = [
     words: 'follow fenced old former',
     warmStandby: false,
   },
-  { to: '/dr/failback', label: 'Fail back', below: 'Switch over', warmStandby: false },
+  { to: '/dr/failback', label: 'Failback', below: 'Switch over', warmStandby: false },
 ];
 
 const DR_EVERY_ROLE: readonly Page[] = [
   { to: '/dr', label: 'DR readiness', entry: 'Readiness' },
   { to: '/dr/history', label: 'DR history', entry: 'History' },
-  { to: '/dr/operations', label: 'Guided operations' },
+  { to: '/dr/operations', label: 'Guided operations', entry: 'Guided operations' },
   ...DR_WORKFLOWS,
   { to: '/dr/auto-failover', label: 'Automatic failover', entry: 'Automatic failover', warmStandby: false },
   { to: '/dr/source', label: 'Source of the warm standby', entry: 'Source', warmStandby: true },

@@ -24,7 +24,7 @@ export function ranked<T extends Named>(all: readonly T[], typed: string): reado
     .map(({ item }) => item);
 }
 
-/** "failover" is the page "Fail over", and "secret" the mount "secret/". */
+/** "fail over" is the page "Failover", and "secret" the mount "secret/". */
 function bare(name: string): string {
   return name.replace(/ |\/$/g, '');
 }

@@ -166,12 +166,13 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           busy={row.tasks.includes('verify')}
           onClick={() => begin(sysBackupVerify)}
         >
-          Run a restore test
+          Verify now
         </Button>
         <ButtonLink to={backupPlace(name)} needs={{ path: `${BACKUP_PATH}config/${name}` }}>
           Settings
         </ButtonLink>
       </div>
+      <p className="help">Verify now runs a restore test, which leaves this cluster's data as it is.</p>
       {running !== null && (
         <Progress
           label={TASKS[running.task]}

@@ -228,7 +228,7 @@ function Steps(props: StepsProps) {
         )}
       </Card>
       <Card
-        title={needsAdmission ? 'Authorize on both clusters' : 'Authorize with a token or key shares'}
+        title={needsAdmission ? 'Authorize on both clusters' : 'Get the key shares'}
         actions={
           lacks === undefined &&
           trial.answer !== undefined && (
@@ -237,6 +237,7 @@ function Steps(props: StepsProps) {
         }
       >
         {needsAdmission && <AdmissionFields there={there} value={admission} onChange={setAdmission} />}
+        {!needsAdmission && <p className="help">With the on-call token, you need no key shares.</p>}
         <Authorise />
         {isRefused ? (
           <Notice tone="danger" live title="This cluster refuses the token." runbook="the-on-call-token">
@@ -301,9 +302,7 @@ function Order({
     lacks ??
     (lacksWitness && !isOverridden ? 'Reconnect the witness, or choose to promote without it.' : undefined);
   const label =
-    plan.resumes === null
-      ? `${words.order}${force ? ' by force' : ''}`
-      : `Continue the ${PURPOSES[plan.verb].noun}`;
+    plan.resumes === null ? `${words.order}${force ? ' by force' : ''}` : `Continue the ${plan.verb}`;
   const agree = agreementTo(plan, doubts);
   const objections = force && (
     <Notice tone="danger" title="Force overrides these blockers:">

@@ -12,14 +12,14 @@ type Purpose = {
 
 export const PURPOSES: Readonly<Record<Workflow, Purpose>> = {
   failover: {
-    title: 'Fail over',
+    title: 'Failover',
     noun: 'failover',
     text: 'Use it when the primary is lost. A DR secondary takes over, without the writes that had not reached it.',
     runsOn: 'DR secondary',
     runbook: 'the-primary-is-down',
   },
   switchover: {
-    title: 'Switch over',
+    title: 'Switchover',
     noun: 'switchover',
     text: 'Use it while both clusters are up. They swap roles without losing a write.',
     runsOn: 'DR secondary',
@@ -33,7 +33,7 @@ export const PURPOSES: Readonly<Record<Workflow, Purpose>> = {
     runbook: 'the-old-primary-is-back',
   },
   failback: {
-    title: 'Fail back',
+    title: 'Failback',
     noun: 'failback',
     text: 'Use it to make a former primary the primary again. It is a rejoin followed by a switchover.',
     runsOn: 'former primary',

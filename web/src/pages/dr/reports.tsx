@@ -145,18 +145,21 @@ function Next({
           </li>
         ))}
       </ol>
+      {state === 'done' && lost && (
+        <p className="help">You put back lost writes on the current primary, under Lost writes.</p>
+      )}
       {state === 'done' && (lost || verb === 'follow') && (
         <div className="form-actions">
           {verb === 'follow' ? (
             <ButtonLink to="/dr/failback">Fail back to {clusterLabel(cluster)}</ButtonLink>
           ) : (
             <ButtonLink to="/replication/dr/recovery" needs={lostWritesAreas('dr')}>
-              Put back lost writes
+              Recover lost writes
             </ButtonLink>
           )}
           {other !== null && verb === 'follow' && lost && (
             <UiLink address={other.api_address} page="replication/dr/recovery">
-              Put back lost writes on {clusterLabel(other)}
+              Recover lost writes on {clusterLabel(other)}
             </UiLink>
           )}
           {other !== null && verb === 'failover' && !automatic && !missing?.exact && (

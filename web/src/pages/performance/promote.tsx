@@ -18,8 +18,7 @@ export function PromoteAction({ status }: { readonly status: PerformanceSecondar
   const [address, setAddress] = useState('');
   const force = readiness?.can_take_over === false;
   const consents = [
-    force &&
-      'Force the promotion despite the failed checks, and lose the shared writes that this cluster lacks',
+    force && 'Force the promotion despite the failed checks',
     status.connection_state === 'ready' && 'Fence the running primary, which then refuses shared writes',
   ].filter((consent) => consent !== false);
   const promote = async (): Promise<void> => {
@@ -49,6 +48,7 @@ export function PromoteAction({ status }: { readonly status: PerformanceSecondar
             <CheckList checks={readiness.checks.filter(({ state }) => state !== 'go')} />
           </>
         )}
+        {force && <p>Force overrides the failed checks. Shared writes that this cluster lacks are lost.</p>}
         <p>Every other cluster then needs a new activation token and Update primary. None is wiped.</p>
         <TextField
           label="Primary cluster address"

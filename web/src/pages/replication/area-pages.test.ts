@@ -21,6 +21,7 @@ test('every DR role has status, readiness, history, operations, lost writes and 
       'Fail over',
       'Switch over',
       'Rejoin',
+      'Guided operations',
       'Manage',
       'Lost writes',
       'Drills',

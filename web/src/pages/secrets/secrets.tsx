@@ -25,7 +25,7 @@ export default function Secrets() {
           <>
             <ButtonLink to="/secrets/search">Find a secret</ButtonLink>
             <ButtonLink to="/secrets/recover" needs={{ path: 'sys/recovery/' }}>
-              Recover an item
+              Recover
             </ButtonLink>
             <ButtonLink to="/secrets/plugins" needs={{ path: 'sys/plugins/catalog', can: 'read' }}>
               Plugins
