@@ -143,4 +143,11 @@ export const QUESTIONS: readonly (readonly [question: string, first: RegExp])[] 
   ['How do I seal the cluster in an emergency?', /#seal-the-cluster/],
   ['Will our existing tokens still work after we migrate from Vault?', /^moving-in\./],
   ['How do I roll back to the previous version if the upgrade goes wrong?', /#roll-back-an-upgrade/],
+  ['A token leaked, how do I revoke it and see in the audit log what it accessed?', /^leaked-keys\./],
+  ['A node was OOM-killed, what should I do?', /#the-server-runs-out-of-memory/],
+  ['Why is the memory usage of a node so high?', /#the-server-runs-out-of-memory/],
+  ['One client is flooding the cluster, how do I find and throttle it?', /#find-and-throttle/],
+  ['An application is hammering us with requests', /^quotas\./],
+  ['HAProxy has no backend', /#haproxy-is-down/],
+  ['What is the retention of the audit log?', /^audit\./],
 ];

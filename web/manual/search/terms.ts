@@ -48,6 +48,8 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\bfollowers?\b/g, 'node'], // Not the command `follow`.
   [/\bcommand[ -]line\b/g, 'cli'],
   [/\bactivation\b/g, 'enrollment'], // Its stem would be that of "active".
+  [/\boom(?:[ -]?kill\w*)?\b|\bout[ -]of[ -]memory\b/g, 'oom memory'], // Elsewhere, to kill is to revoke.
+  [/\b(?:floods|flooding|hammer\w*|spam\w*|noisy|runaway)\b/g, 'overload'], // A flooded site is down.
   [/\bintegrated storage\b/g, 'raft'],
   [/\bdisaster recovery\b/g, 'dr'],
   [/\bhigh(?:ly)? availab\w+/g, 'ha'],
