@@ -34,7 +34,7 @@ test('npm installs from a git repository', async (t) => {
 
   const sources = ['package.json', 'bin/', 'tools/bootstrap.mjs', 'packaging/from-git.test.ts'];
   // It clones, installs and builds all over again.
-  for (const url of shareOf('runs of npx from a git URL', [address], 4, () => sources)) {
+  for (const url of shareOf('runs of npx from a git URL', [address], 3, () => sources)) {
     await t.test('npx runs it from there', () => {
       const shown = npm(home, ['exec', '--yes', `--package=${url}`, '--', 'holdfast', 'version']);
       assert.ok(isOfHead(shown), shown);

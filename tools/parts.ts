@@ -186,6 +186,13 @@ function testsBelow(place: string): readonly string[] {
   return globSync(`${place}/**/*.test.ts`, { cwd: ROOT, exclude: ['**/node_modules/**'] });
 }
 
+export function filesOf(part: string): readonly string[] {
+  const files = (PARTS[part]?.places ?? [])
+    .map((place) => (place.endsWith('*') ? dirname(place) : place))
+    .flatMap((place) => (place.endsWith('.ts') ? [place] : testsBelow(place)));
+  return [...new Set(files)].filter((file) => partOf(file) === part).sort();
+}
+
 /** The test files that `words` ask for: names of parts, or paths, from `cwd` or the root, of tests, sources and folders. */
 export function asked(
   kind: 'test' | 'proof',
@@ -195,12 +202,7 @@ export function asked(
   const files = new Set<string>();
   const names = words.length > 0 ? words : Object.keys(PARTS).filter((name) => PARTS[name]?.kind === kind);
   for (const name of names) {
-    const found = Object.hasOwn(PARTS, name)
-      ? (PARTS[name]?.places ?? [])
-          .map((place) => (place.endsWith('*') ? dirname(place) : place))
-          .flatMap((place) => (place.endsWith('.ts') ? [place] : testsBelow(place)))
-          .filter((file) => partOf(file) === name)
-      : testsAt(name, cwd);
+    const found = Object.hasOwn(PARTS, name) ? filesOf(name) : testsAt(name, cwd);
     if (found === undefined || found.length === 0) {
       const why = found === undefined ? 'is no part and no path' : 'has no tests';
       return { mistake: `${name} ${why}; the parts are ${Object.keys(PARTS).join(', ')}` };

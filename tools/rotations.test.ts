@@ -20,7 +20,7 @@ test('without changes, each file is in exactly one share', () => {
       const deferred = deferredBy({ seed, changes: [] });
       return [...files.keys()].filter((file) => !deferred.includes(file));
     });
-    assert.ok(turns.every((due) => due.length > 0));
+    assert.equal(turns.filter((due) => due.length > 0).length, Math.min(shares, files.size));
     assert.deepEqual(turns.flat().sort(), [...files.keys()].sort());
   }
 });

@@ -2,7 +2,9 @@
  * Test files that take turns in CI. Each names its sources, and always runs when they or the file itself changed. A file belongs
  * here only if other tests cover its feature in every run.
  */
+import { dirname } from 'node:path';
 import { type Selection, select } from './campaign.ts';
+import { filesOf } from './parts.ts';
 
 type Sources = readonly string[];
 
@@ -59,6 +61,12 @@ const PLUGINS = [
   ['tests/plugins/'],
 ];
 const IMPORT = [cli('operator/import/'), system('import/')];
+const NAMESPACES = [core('model/namespaces/', 'requests/kernel/namespaces/'), system('namespaces')];
+const SEALS = [core('storage/seal/'), server('seal/')];
+const WORKERS = [core('requests/workers/'), server('workers/', 'threads/')];
+const PACKAGES = [
+  ['packaging/', 'bin/', 'package.json', 'package-lock.json', 'tools/bootstrap.mjs', 'tools/build.ts'],
+];
 const GUIDE = [docs('guide.md'), support('docs-guide.ts'), replication('dr/commands/')];
 
 function rotation(
@@ -72,13 +80,62 @@ function rotation(
   return { files: new Map(files), shares };
 }
 
+/** Long unit tests, whose sources are in their own folder. Those of every endpoint or backend are in every run. */
+function unitTests(part: string, shares: number): Rotation {
+  const files = filesOf(part).filter((file) => !/^tests\/|\/every-|-matrix\./.test(file));
+  return { files: new Map(files.map((file) => [file, [`${dirname(file)}/`]])), shares };
+}
+
 export const ROTATIONS: readonly Rotation[] = [
+  // The short unit tests of the same folders, the scenarios and the simulation are in every run.
+  unitTests('exhaustive', 4),
+  unitTests('server-slow', 3),
+  unitTests('databases', 3),
+  unitTests('members', 2),
+  // Installations. The production shape runs the release archive in every run.
+  rotation('packaging', 4, { 'from-git': PACKAGES, packages: [...PACKAGES, docs('install.md')] }),
+  // Key services, platforms and tools on real servers. Each has unit tests, and the production shape has an auto seal.
+  rotation('tests/acceptance', 4, {
+    'audit-sockets': [server('audit/')],
+    'aws-faults': [engines('aws/'), core('backends/accounts/'), server('outside/aws/')],
+    'databases/engine': DATABASE,
+    'databases/witness': [server('witness/')],
+    'diagnose-start': [server('diagnose/', 'config/', 'start-server')],
+    'import-own-access': IMPORT,
+    'import-own-logins': IMPORT,
+    login: [cli('login', 'transit/')],
+    'mixed-seals': [...SEALS, replication('dr/keys/')],
+    'namespaces-cli': [...NAMESPACES, cli('namespace')],
+    'outside-faults': [server('outside/', 'seal/', 'witness/', 'backup/s3/', 'hooks/')],
+    'platforms/consul': [server('registration/')],
+    'platforms/ec2': [server('raft/discovery/')],
+    'platforms/kubernetes': [server('registration/', 'raft/discovery/')],
+    'seals/awskms': SEALS,
+    'seals/azurekeyvault': SEALS,
+    'seals/gcpckms': SEALS,
+    'seals/pkcs11': SEALS,
+    'self-init': [server('self-init'), docs('self-initialization.md')],
+    'workers/edge': [...WORKERS, server('http/')],
+    'workers/failures': WORKERS,
+    'workers/load': WORKERS,
+  }),
+  // Further tours of the production shape. runbook.test.ts and the life-cycle campaign start it in every run.
+  rotation('tests/production', 3, {
+    browser: [pages('dr/', 'secondary/'), web('session/'), server('deploy/')],
+    status: [
+      ['api/src/summary/'],
+      cli('operator/dr/status', 'operator/dr/known-clusters'),
+      replication('operations/status/'),
+    ],
+  }),
   // Comparisons with OpenBao. Each engine and auth method has its own unit and acceptance tests.
   rotation('tests/acceptance/hosts/openbao', 3, {
     approle: APPROLE,
     cert: CERT,
     database: DATABASE,
     identity: IDENTITY,
+    import: IMPORT,
+    'import-namespaces': [...IMPORT, ...NAMESPACES],
     jwt: JWT,
     'known-paths': [['tools/coverage/']],
     lockout: [auth('lockout/', 'userpass/'), system('locked-users')],
@@ -101,13 +158,18 @@ export const ROTATIONS: readonly Rotation[] = [
   // Pages of single engines, auth methods and tasks. screens.test.ts opens them, and daily.test.ts runs their shared forms.
   rotation('web/e2e', 4, {
     access: [pages('auth/', 'identity/'), api('identity.ts', 'sys-auth', 'sys-locked-users')],
+    'auto-seal': [pages('start/', 'seal/')],
     aws: [pages('aws/', 'accounts/'), api('aws.ts')],
     'aws-auth': [pages('auth/'), api('aws-auth')],
+    ceremony: [pages('start/', 'seal/', 'secondary/', 'dr/')],
     database: [pages('database/', 'accounts/'), api('database')],
     filter: [web('components/filter'), pages('overview/')],
+    finding: [web('search/'), pages('secrets/')],
     haste: [web('forms/'), pages('secrets/')],
     ldap: [pages('ldap/', 'accounts/'), api('ldap')],
     leaving: [web('leaving/')],
+    logins: [web('session/'), pages('start/')],
+    'lost-rekey': [pages('dr/', 'seal/'), replication('dr/keys/')],
     mfa: [pages('mfa/'), api('identity-mfa')],
     namespaces: [pages('namespaces/'), api('sys-namespaces')],
     'oidc-provider': [pages('oidc/'), api('identity-oidc')],
@@ -115,14 +177,22 @@ export const ROTATIONS: readonly Rotation[] = [
     operations: [pages('tasks/', 'backups/', 'dr/drill', 'replication/add-'), api('sys-backup', 'sys-drill')],
     pgp: [web('components/pgp'), pages('start/', 'seal/')],
     pki: [pages('pki/'), api('pki')],
+    policy: [pages('policies/')],
     quotas: [pages('quotas/'), api('sys-quotas')],
     raft: [pages('raft/', 'start/join'), api('sys-storage-raft')],
+    recover: [pages('recover/'), system('recovery/')],
     replication: [pages('replication/', 'secondary/'), api('sys-replication.ts')],
     stranded: [pages('replication/', 'secondary/stranded')],
     summaries: [web('forms/')],
     tasks: [pages('tasks/'), ['web/e2e/terminal.ts']],
     'token-roles': [pages('tokens/'), api('auth-token')],
+    tools: [pages('tools/', 'seal/')],
     transit: [pages('transit/'), api('transit')],
+  }),
+  // Second passes over all pages. screens.test.ts and hostile.test.ts are in every run.
+  rotation('web/e2e', 4, {
+    forms: [web('forms/', 'components/', 'pages/'), ['web/e2e/hostile-texts.ts']],
+    narrow: [web('pages/', 'shell/', 'session/', 'styles/', 'navigation', 'places')],
   }),
   // Single engines and auth methods on real servers. Each has unit tests, which also replicate every one of its writes.
   rotation('tests/acceptance', 3, {
@@ -157,6 +227,8 @@ export const ROTATIONS: readonly Rotation[] = [
     balancer: [replication('link/'), server('cluster/')],
     bucket: [core('backup/'), server('backup/')],
     hooks: [replication('operations/hooks/'), server('hooks/'), support('hook-examples')],
+    'mount-filter': [replication('performance/'), docs('performance-replication.md')],
+    'newest-primary': [server('deploy/'), system('health')],
     safety: [replication('dr/safety/', 'dr/fencing/'), docs('safety.md')],
     switchover: [
       replication('dr/forwarding', 'operations/workflows/'),
@@ -165,7 +237,7 @@ export const ROTATIONS: readonly Rotation[] = [
     ],
     'vault-import': IMPORT,
   }),
-  // Long stories on several nodes. The life-cycle campaign, raft.test.ts and the tests of members are in every run.
+  // Long stories on several nodes. The life-cycle campaign and raft.test.ts are in every run.
   rotation('tests/acceptance/nodes', 4, {
     disasters: [core('cluster/raft/'), replication('dr/keys/', 'operations/workflows/')],
     alerts: [
@@ -174,11 +246,16 @@ export const ROTATIONS: readonly Rotation[] = [
       support('nodes/prometheus', 'nodes/vault-metrics'),
     ],
     'backup-window': [core('backup/', 'cluster/election/membership'), server('backup/')],
+    database: [core('cluster/election/'), server('storage/postgresql/')],
+    events: [core('model/events/', 'requests/kernel/events/'), server('http/events/')],
     failover: [core('cluster/election/', 'cluster/lease/'), server('http/forward')],
     guide: [replication('dr/commands/', 'sync/'), support('guide-steps')],
     'raft-copy': [core('cluster/raft/'), server('raft/')],
+    'raft-operator': [cli('operator/raft'), system('storage/'), core('cluster/autopilot/')],
     replication: [replication('link/', 'dr/primary/', 'dr/secondary/'), server('cluster/')],
     'stored-raft': [core('cluster/raft/', 'storage/'), server('raft/'), support('stored/')],
+    'standby-reads': [core('requests/serving/', 'requests/kernel/consistency/', 'cluster/replica/')],
+    streams: [server('http/', 'snapshot/')],
     workflows: [replication('operations/workflows/', 'dr/safety/')],
   }),
   // Restores and warm standbys with genuine sources. snapshot.test.ts and the tests of core/src/convert are in every run.

@@ -65,7 +65,7 @@ test(`nothing is violated in ${SCENARIOS.length} worlds`, async (t) => {
   assert.equal(sums.worlds, SCENARIOS.length);
 });
 
-const TRIED = shareOf('mutants', MUTANTS, 6, (mutant) => [mutant, ...(mutant.also ?? [])].map(sourceOf));
+const TRIED = shareOf('mutants', MUTANTS, 12, (mutant) => [mutant, ...(mutant.also ?? [])].map(sourceOf));
 
 test(`each of ${TRIED.length} of the ${MUTANTS.length} mutants of core is noticed`, async (t) => {
   const kills = knownKills();

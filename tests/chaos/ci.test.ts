@@ -27,7 +27,7 @@ const DEFAULT_SET = SCENARIOS.filter(({ onRequest }) => onRequest === undefined)
 const IN_TURN = shareOf(
   `chaos scenarios besides ${ALWAYS.join(', ')}`,
   DEFAULT_SET.filter(({ name }) => !ALWAYS.includes(name)),
-  3,
+  6,
   ({ name }) => sourcesOfScenario(name),
 );
 

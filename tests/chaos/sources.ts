@@ -1,5 +1,7 @@
 /** The code that each scenario tests. CI always runs a scenario whose code, or whose own file, has changed. */
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { ROOT } from '../../tools/layers.ts';
 
 type Group = {
   readonly scenarios: readonly string[];
@@ -8,6 +10,10 @@ type Group = {
 };
 
 const DR = 'core/src/replication/dr';
+/** Without the wording of its messages, which decides nothing. */
+const WITNESS = globSync(`${DR}/witness/*`, { cwd: ROOT }).filter(
+  (file) => !/(?:\/texts|\.test)\.ts$/.test(file),
+);
 /** The transport of an established link. */
 const LINK = [
   ...['dial', 'frames/', 'leased-network', 'network', 'primary-link', 'requests'].map(
@@ -36,7 +42,7 @@ const GROUPS: readonly Group[] = [
     scenarios: ['witness'],
     file: 'witness',
     sources: [
-      `${DR}/witness/`,
+      ...WITNESS,
       'core/src/replication/operations/auto-failover/',
       ...['etcd', 'open', 'redact', 'witness'].map((name) => `server/src/witness/${name}.ts`),
       'tests/chaos/witness/',

@@ -1,7 +1,8 @@
-/** Fixed seeds of the life-cycle campaign, about five minutes in all. The shapes of releases need more than a shallow clone. */
+/** Fixed seeds of the life-cycle campaign. The shapes of releases need more than a shallow clone. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { shareOf } from '../../tools/campaign.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { SetupError } from '../../tools/retryable.ts';
 import { formatMoves, mistakeIn, parseMoves } from './plan.ts';
@@ -40,7 +41,19 @@ test('the fixed runs take every step', () => {
   );
 });
 
-for (const fixed of RUNS) {
+/** The code that each shape's run is about. A shape without a row is in every CI run. */
+const SOURCES: Readonly<Record<string, readonly string[]>> = {
+  'raft-dr': ['core/src/cluster/', 'core/src/storage/', 'core/src/replication/dr/', 'server/src/raft/'],
+  single: ['core/src/backup/', 'core/src/storage/', 'core/src/replication/'],
+  postgresql: ['core/src/cluster/election/', 'server/src/storage/postgresql/'],
+  etcd: ['core/src/cluster/election/', 'server/src/storage/etcd/'],
+};
+const IN_TURN = shareOf('life-cycle shapes besides production', Object.keys(SOURCES), 4, (shape) => [
+  'tests/lifecycle/',
+  ...(SOURCES[shape] ?? []),
+]);
+
+for (const fixed of RUNS.filter(({ shape }) => !(shape.name in SOURCES) || IN_TURN.includes(shape.name))) {
   test(`${fixed.shape.name} loses nothing through ${formatMoves(fixed.moves)}`, async (t) => {
     assert.equal(mistakeIn(fixed.shape, fixed.moves), false);
     const { failure } = await execute(fixed, (line) => t.diagnostic(line));
