@@ -58,6 +58,10 @@ export class Redirected extends RequestError {
   }
 }
 
+export function isSealedError(error: unknown): boolean {
+  return error instanceof RequestError && error.message.includes('Vault is sealed');
+}
+
 /** The `errors` of an error body; undefined when the body is not JSON. */
 export function decodedErrors(body: string): readonly string[] | undefined {
   try {

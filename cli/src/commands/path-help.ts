@@ -1,6 +1,7 @@
 /** `path-help PATH`: the help text of an API path. */
 import { exactly } from '../arguments.ts';
 import { sanitizePath } from '../client/address.ts';
+import { isSealedError } from '../client/errors.ts';
 import { command } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
 import { compactJson } from '../output/json.ts';
@@ -33,8 +34,7 @@ Usage: {program} path-help [options] PATH
       return 0;
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
-      if (!error.message.includes('Vault is sealed'))
-        throw new Failure(2, `Error retrieving help: ${error.message}`);
+      if (!isSealedError(error)) throw new Failure(2, `Error retrieving help: ${error.message}`);
       throw new Failure(
         2,
         'Error: Vault is sealed.\n\nThe "path-help" command requires the Vault to be unsealed so that the mount\npoints of the secret engines are known.',

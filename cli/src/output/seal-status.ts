@@ -4,6 +4,7 @@ import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { utcOf } from '@holdfast/api/time';
 import type { Client } from '../client/client.ts';
 import { DR_STATUS, drStatusIn, isStatusClosed } from '../client/dr-status.ts';
+import { isSealedError } from '../client/errors.ts';
 import { lagText, PERFORMANCE_STATUS, performanceStatusIn } from '../client/performance-status.ts';
 import type { ExitCode } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
@@ -49,7 +50,7 @@ async function leader(client: Client): Promise<TreeMap> {
     return await client.json('GET', 'sys/leader');
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
-    if (error.message.includes('Vault is sealed')) return new Map([['ha_enabled', true]]);
+    if (isSealedError(error)) return new Map([['ha_enabled', true]]);
     throw new Failure(1, `Error checking leader status: ${error.message}`);
   }
 }

@@ -19,7 +19,7 @@ import {
 import { cachePath, writeCache } from '../../../cache-folder.ts';
 import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
-import { ApiError } from '../../../client/errors.ts';
+import { ApiError, isSealedError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
@@ -106,7 +106,7 @@ export async function orSayWhoServes<T>(
 /** What follows the message of `error`; '' when no other cluster is known. */
 export async function whoServesHint(call: BaseCall, client: Client, error: RequestError): Promise<string> {
   if (isStatusClosed(error)) return '';
-  const found = await (error.message.includes('Vault is sealed')
+  const found = await (isSealedError(error)
     ? findWhoServes(call, client).catch(() => undefined)
     : askKnown(call, client));
   return found === undefined || found.clusters.length === 0 ? '' : `\n\n${servingText(found)}`;
@@ -130,7 +130,17 @@ async function askKnown(call: BaseCall, client: Client): Promise<WhoServes | und
   const known = recall(call, client);
   return known.length === 0
     ? undefined
-    : whoServes(await Promise.all(known.map((cluster) => sight(client, cluster))));
+    : whoServes(await Promise.all(known.map((site) => sightAnyNode(client, site))));
+}
+
+/** The saved address is that of the node that was active then. Another node may have taken over since. */
+async function sightAnyNode(client: Client, site: KnownSite): Promise<Sighting> {
+  const others = (site.nodes ?? []).filter((address) => address !== site.api_address);
+  const all = await Promise.all([
+    sight(client, site),
+    ...others.map((api_address) => sight(client, { ...site, api_address })),
+  ]);
+  return all.find(({ state }) => state !== 'unreachable' && state !== 'sealed') ?? all[0];
 }
 
 async function sight(client: Client, cluster: Cluster, setId = ''): Promise<Sighting> {

@@ -22,12 +22,12 @@ import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
-import { summarizeDeployment, timeoutOr } from './status/deployment.ts';
+import { summarizeDeployment } from './status/deployment.ts';
 import { summaryText } from './status/print.ts';
 
 const FAILED = 'Error reading replication status';
-/** Longer than an election, and much shorter than the default of a minute. */
-const STATUS_MS_MAX = 10_000;
+/** Longer than an election. The request itself has the client's timeout, by default a minute. */
+const INTERIM_SUMMARY_MS = 5000;
 
 export const drStatus = command({
   name: 'operator dr status',
@@ -71,10 +71,8 @@ Usage: {program} operator dr status [options]
 
 /** The failure of a sealed, dead or hanging node ends with what the other nodes say. */
 async function readStatus(call: BaseCall, client: Client): Promise<Secret | undefined> {
-  const { transport } = client.settings;
-  const timeoutMs = timeoutOr(call, client, STATUS_MS_MAX);
   try {
-    return await client.with({ transport: { ...transport, timeoutMs } }).read(DR_STATUS);
+    return await withInterimSummary(call, client, client.read(DR_STATUS));
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     // The node is up, and such an error has its own remedy.
@@ -85,9 +83,27 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
       whoServesHint(call, client, error),
     ]);
     const text = summaryText(found, call.program, call.terminal.detailed);
-    // The hint tries one node of each cluster, so it may call a cluster unreachable whose other nodes respond.
-    const isPartlyUp = found.problems.some(({ kind }) => kind === 'quorum' || kind === 'node-down');
-    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${isPartlyUp ? '' : hint}\n\n${text}`);
+    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}\n\n${text}`);
+  }
+}
+
+/** While a node hangs, the operator reads on stderr what the other nodes say. A slow response still counts. */
+async function withInterimSummary<T>(call: BaseCall, client: Client, response: Promise<T>): Promise<T> {
+  const { terminal, program } = call;
+  if (terminal.format !== 'table') return await response;
+  let isWaiting = true;
+  const report = async (): Promise<void> => {
+    const found = await summarizeDeployment(call, client, new RequestError('no response yet'));
+    const text = summaryText(found, program, terminal.detailed);
+    if (isWaiting)
+      terminal.warn(`${text}\n\nStill waiting for the status of this node. Press Ctrl-C to stop.\n`);
+  };
+  const timer = setTimeout(() => void report(), INTERIM_SUMMARY_MS);
+  try {
+    return await response;
+  } finally {
+    isWaiting = false;
+    clearTimeout(timer);
   }
 }
 

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { cachePath, writeCache } from '../../../../cache-folder.ts';
 import { run } from '../../../../run.ts';
 import { type FakeServer, fakeServer } from '../../../../testing/fake-server.ts';
 import { pretendedHost } from '../../../../testing/pretended-host.ts';
@@ -82,4 +86,38 @@ test('a node or load balancer without a status keeps its exit code, and gets a n
     assert.equal(code, 2);
     assert.match(text, step);
   }
+});
+
+test('a slow node gets an interim summary, and its late status is a success', async () => {
+  await using server = await fakeServer();
+  const warned = Promise.withResolvers<string>();
+  server.answer(HEALTH, json({ sealed: false }));
+  server.answer(`${DR}/status`, () => warned.promise.then(() => json({ data: { mode: 'disabled' } })));
+  const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+  const stderr = { isTerminal: false, write: warned.resolve };
+  assert.equal(await run({ ...host, stderr }, 'holdfast', ['operator', 'dr', 'status']), 0);
+  assert.match(await warned.promise, /^Health:.*Still waiting/s);
+  assert.match(host.out(), /^Mode +disabled$/m);
+});
+
+test('the error of a dead node lists its cluster as serving if another node has taken over', async () => {
+  await using dead = await fakeServer();
+  await using live = await fakeServer();
+  using home = mkdtempDisposableSync(join(tmpdir(), 'holdfast-status-'));
+  for (const route of [`${DR}/status`, HEALTH]) dead.answer(route, 'hang-up');
+  live.answer(`${DR}/status`, json({ data: { mode: 'primary', cluster_name: 'a' } }));
+  live.answer(HEALTH, json({ sealed: false, replication_dr_mode: 'primary', cluster_id: 'a' }));
+  const host = pretendedHost({
+    env: { VAULT_ADDR: dead.address, VAULT_MAX_RETRIES: '0' },
+    homeDirectory: home.path,
+  });
+  const site = {
+    cluster_name: 'a',
+    cluster_id: 'a',
+    api_address: dead.address,
+    nodes: [dead.address, live.address],
+  };
+  writeCache(host, cachePath(host, `${dead.address}.json`), JSON.stringify([site]));
+  assert.equal(await run(host, 'holdfast', ['operator', 'dr', 'status']), 2);
+  assert.match(host.err(), new RegExp(`^a +serving +${live.address} .*^Health:`, 'ms'));
 });

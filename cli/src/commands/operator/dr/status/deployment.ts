@@ -6,7 +6,7 @@ import { type Summary, summarize } from '@holdfast/api/summary/summarize';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { isStatusClosed } from '../../../../client/dr-status.ts';
-import { ApiError } from '../../../../client/errors.ts';
+import { ApiError, isSealedError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
@@ -21,7 +21,7 @@ const READ_MS_MAX = 6000;
 const readNothing: Read = async () => undefined;
 
 /** VAULT_CLIENT_TIMEOUT replaces each deadline: over a slow route, a live primary would otherwise look dead. */
-export function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
+function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
   return variable(call.host.env, 'CLIENT_TIMEOUT') ? client.settings.transport.timeoutMs : defaultMs;
 }
 
@@ -70,10 +70,6 @@ export async function summarizeDeployment(
   });
   if (status !== undefined && status.mode !== 'disabled') rememberSites(call, client, facts.sites);
   return summarize(facts);
-}
-
-function isSealedError(error: unknown): boolean {
-  return error instanceof ApiError && error.message.includes('Vault is sealed');
 }
 
 function readerOf(client: Client): Read {
