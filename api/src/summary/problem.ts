@@ -1,5 +1,6 @@
 /** The problems that a summary can name, their order, and their next steps. */
 import type { RunbookSection } from '../manual.ts';
+import { shellWord } from '../shell-word.ts';
 import { addressOf, type Site } from './facts.ts';
 
 export type Severity = 'critical' | 'warning' | 'unknown';
@@ -84,6 +85,5 @@ export function stepOn(site: Site, text: string, name: keyof typeof PAGES, ...fl
 
 /** Addresses and IDs come from servers, and the operator pastes the result into a shell. */
 export function commandAt(address: string, name: string, ...args: readonly string[]): string {
-  const quoted = (word: string) => (/^[\w.:/=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-  return [name, ...[`-address=${address}`, ...args].map(quoted)].join(' ');
+  return [name, ...[`-address=${address}`, ...args].map(shellWord)].join(' ');
 }

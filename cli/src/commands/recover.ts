@@ -1,6 +1,7 @@
 /** `recover PATH`: Vault's command for one path of a loaded snapshot, and the way from a time to a recovered item, mount or namespace. */
 import { pointBefore } from '@holdfast/api/loaded-snapshot';
 import type { Deletion } from '@holdfast/api/recovery';
+import { shellWord } from '@holdfast/api/shell-word';
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../arguments.ts';
 import type { Client } from '../client/client.ts';
@@ -11,7 +12,6 @@ import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { type ConfirmedCall, confirm } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
-import { shellWord } from './recover/arguments.ts';
 import { missingPath, missingTime } from './recover/guidance.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
 import { type Order, planAndRecover, recoveryQuestion } from './recover/plan.ts';

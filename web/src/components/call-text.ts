@@ -1,7 +1,8 @@
 /** A request as commands for a terminal. The token stays in the terminal's environment. Pure. */
+
+import { shellWord } from '@holdfast/api/shell-word';
 import { encodePath } from '../api/endpoint-request.ts';
 import { namespaceFlag } from './namespace-flag.ts';
-import { shellWord } from './shell-word.ts';
 
 export type CallText = { readonly cli: string; readonly api: string };
 

@@ -1,11 +1,7 @@
 /** The arguments of a suggested `recover`. Tenants choose the names, and an operator pastes the command into a shell. */
-import { quoted } from '../../client/curl.ts';
+import { shellWord } from '@holdfast/api/shell-word';
 
 export function pathArguments(path: string, to: string = path): string {
   const target = `${to.startsWith('-') ? '-- ' : ''}${shellWord(to)}`;
   return to === path ? target : `-from=${shellWord(path)} ${target}`;
-}
-
-export function shellWord(word: string): string {
-  return /^[\w./@:-]+$/.test(word) ? word : quoted(word);
 }

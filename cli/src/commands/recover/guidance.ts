@@ -1,5 +1,6 @@
 /** What `recover` says when it lacks a path or a time: what was deleted, and the next command. */
 import type { Deletion } from '@holdfast/api/recovery';
+import { shellWord } from '@holdfast/api/shell-word';
 import { utcOf } from '@holdfast/api/time';
 import type { Client } from '../../client/client.ts';
 import type { BaseCall } from '../../command.ts';
@@ -7,7 +8,7 @@ import { Failure } from '../../failure.ts';
 import { changesOf, changesTable } from '../operator/dr/backup/changes.ts';
 import { statusOf } from '../operator/dr/backup/client.ts';
 import { deletionsOf, deletionsTable } from '../operator/dr/deleted.ts';
-import { pathArguments, shellWord } from './arguments.ts';
+import { pathArguments } from './arguments.ts';
 import { type Source, withSnapshot } from './loaded.ts';
 import { paragraphs } from './report.ts';
 

@@ -1,8 +1,9 @@
 /** What monitoring and a runbook run for a backup. */
+
+import { shellWord } from '@holdfast/api/shell-word';
 import { callText } from '../../components/call-text.ts';
 import { Calls, useTarget } from '../../components/calls.tsx';
 import { Card } from '../../components/page.tsx';
-import { shellWord } from '../../components/shell-word.ts';
 import { BACKUP_PATH } from './use-backups.ts';
 
 export function BackupCommands({ name }: { readonly name: string }) {

@@ -8,6 +8,7 @@ import {
   sysDrillStatus,
   sysDrillVerify,
 } from '@holdfast/api/endpoints/sys-drill';
+import { shellWord } from '@holdfast/api/shell-word';
 import { useState } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { type CallOptions, call } from '../../api/call.ts';
@@ -31,7 +32,6 @@ import {
   Tag,
   Warnings,
 } from '../../components/page.tsx';
-import { shellWord } from '../../components/shell-word.ts';
 import { msText, numberText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useSecret } from '../../session/use-store.ts';

@@ -1,11 +1,11 @@
 /** How a node joins. The new node makes the request, so this cluster can only show the command. */
 import { sysLeader } from '@holdfast/api/endpoints/sys-status';
+import { shellWord } from '@holdfast/api/shell-word';
 import { useRead } from '../../api/use-read.ts';
 import { text } from '../../cluster/members.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { CommandBox } from '../../components/copy.tsx';
 import { Card } from '../../components/page.tsx';
-import { shellWord } from '../../components/shell-word.ts';
 
 export function AddNode() {
   const isAuto = useCluster().seal?.auto !== undefined;

@@ -1,7 +1,8 @@
 /** The commands that read or write one secret from a terminal. The token stays in the terminal's environment. Pure. */
+
+import { shellWord } from '@holdfast/api/shell-word';
 import { encodePath } from '../../api/endpoint-request.ts';
 import { namespaceFlag } from '../../components/namespace-flag.ts';
-import { shellWord } from '../../components/shell-word.ts';
 import type { Mount } from './mounts.ts';
 
 export type SecretAddress = {

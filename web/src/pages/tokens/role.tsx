@@ -1,6 +1,7 @@
 /** One token role: read, change, delete. */
 
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
+import { shellWord } from '@holdfast/api/shell-word';
 import { call, type Json } from '../../api/call.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
@@ -8,7 +9,6 @@ import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { namespaceFlag } from '../../components/namespace-flag.ts';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { shellWord } from '../../components/shell-word.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';

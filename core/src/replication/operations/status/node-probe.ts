@@ -2,7 +2,7 @@
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
 import { text } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { createScope, orAborted } from '../../../base/scope.ts';
+import { withDeadline } from '../../../base/scope.ts';
 import { SingleFlight } from '../../../base/single-flight.ts';
 import type { OperationsDeps } from '../deps.ts';
 
@@ -25,20 +25,16 @@ export class NodeProbe {
 
   /** As in the locator, TLS is not verified: the request carries no secret, and no text of the response is passed on. */
   async #read(address: string): Promise<NodeHealth> {
-    if (this.#outside === undefined) return nodeHealthOf(address);
-    const { signal, end } = createScope();
-    this.#env.timers.sleep(RESPONSE_MS_MAX, signal).then(end, () => undefined);
+    const outside = this.#outside;
+    if (outside === undefined) return nodeHealthOf(address);
     try {
       const url = `${address.replace(/\/+$/, '')}/v1/sys/health?faults=true`;
-      const { status, body } = await orAborted(
-        this.#outside.http({ method: 'GET', url, unverified: true }, signal),
-        signal,
+      const { status, body } = await withDeadline(this.#env.timers, RESPONSE_MS_MAX, 'timed out', (signal) =>
+        outside.http({ method: 'GET', url, unverified: true }, signal),
       );
       return nodeHealthOf(address, status, text(body));
     } catch {
       return nodeHealthOf(address);
-    } finally {
-      await end();
     }
   }
 }
