@@ -211,6 +211,36 @@ test('after a rekey without a warning, the new shares open the backup on a new s
   assert.equal((await b.call('POST', 'sys/unseal', a.keys)).sealed, false);
 });
 
+test('new keys wait for their own incremental backup behind one that began before them', async (t) => {
+  const world = sites(t);
+  let beforePut: (() => Promise<void>) | undefined;
+  const destination: BackupEdge['destination'] = async (settings, signal) => {
+    const real = await world.edge.destination(settings, signal);
+    return {
+      ...real,
+      async put(name, content) {
+        await beforePut?.();
+        await real.put(name, content);
+      },
+    };
+  };
+  const a = await world.start('a', { backupEdge: { ...world.edge, destination } });
+  await a.configure({ increment_interval: '1h' });
+  await a.task('run');
+  const [reached, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  beforePut = () => {
+    reached.resolve();
+    return released.promise;
+  };
+  const schedule = a.vault.core.backups.schedule('main');
+  await schedule.runNow(false);
+  await reached.promise;
+  await a.vault.core.seal.rotateRootKey();
+  const isStored = schedule.storeNewKeys(false);
+  released.resolve();
+  assert.equal(await isStored, true);
+});
+
 for (const settings of [{ local_max_space: 1000 }, { increment_interval: 0 }]) {
   test(`a rekey or rotation that a backup lacks warns: ${JSON.stringify(settings)}`, async (t) => {
     const { world, a } = await backedUp(t);
