@@ -165,7 +165,8 @@ export const ON_CALL_POLICY: string = Object.entries(TASKS)
   })
   .join('\n');
 
-export const ADMIN_POLICY = `# Whoever writes policies can grant themselves any right, so this policy withholds none.
+export const ADMIN_POLICY = `# Whoever writes policies can grant themselves any right, so this policy has every capability but scan.
+# A stored policy with scan would rule out a rollback to 0.3.0.
 # Do not combine it with "${ON_CALL}", whose more specific rules would take precedence.
 path "*" {
   capabilities          = ["create", "read", "update", "patch", "delete", "list", "recover", "subscribe", "sudo"]
