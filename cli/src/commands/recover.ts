@@ -30,8 +30,9 @@ Usage: {program} recover [options] PATH
   At a terminal the command shows a dry run, with what regains access and what
   is left out, and asks first. A script needs -yes for more than one item.
 
-  Without PATH it changes nothing and exits with 1. It lists the deleted mounts
-  and namespaces, or with -time every item deleted or changed since then:
+  Without PATH it changes nothing and exits with 1. At a terminal it lists the
+  deleted mounts and namespaces, or with -time every item deleted or changed
+  since then:
 
       $ {program} recover
       $ {program} recover -time="10m ago"

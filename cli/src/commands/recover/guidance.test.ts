@@ -28,10 +28,29 @@ for (const [args, status, expected] of [
     await using server = await fakeServer();
     for (const path of ['deleted', 'changes?snapshot_id=s'])
       server.answer(`GET /v1/sys/recovery/${path}`, { status, body: JSON.stringify({ data }) });
-    const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+    const host = pretendedHost({ env: { VAULT_ADDR: server.address }, typed: '' });
     assert.equal(await run(host, 'holdfast', ['recover', ...args]), 1);
     assert.match(host.err(), expected);
     assert.deepEqual(new Set(server.takeAsked().map(({ method }) => method)), new Set(['GET']));
+  });
+
+for (const [args, expected, paths] of [
+  [[], /^Not enough arguments \(expected 1, got 0\)\n/, []],
+  [['-time=10m ago'], /^Not enough arguments/, []],
+  [['secret/app'], /^Specify -time or -snapshot-id/, ['/v1/sys/recovery/deleted']],
+] as const)
+  test(`an incomplete recover [${args}] in a script spends no use of the token on advice`, async () => {
+    await using server = await fakeServer();
+    server.answer('GET /v1/sys/recovery/deleted', { status: 200, body: JSON.stringify({ data }) });
+    for (const script of [{}, { typed: '', caller: 'script' }, { typed: '', caller: 'unknown' }] as const) {
+      const host = pretendedHost({ env: { VAULT_ADDR: server.address }, ...script });
+      assert.equal(await run(host, 'holdfast', ['recover', ...args]), 1);
+      assert.match(host.err(), expected);
+      assert.deepEqual(
+        server.takeAsked().map(({ path }) => path),
+        paths,
+      );
+    }
   });
 
 test('the suggested time lies in a recovery window', async () => {
@@ -51,7 +70,7 @@ test('the suggested time lies in a recovery window', async () => {
     const body = JSON.stringify({ data: { backups: [{ windows }] } });
     server.answer('GET /v1/sys/replication/dr/backup/status', { status: 200, body });
     for (const args of [[], ['secret/app']]) {
-      const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+      const host = pretendedHost({ env: { VAULT_ADDR: server.address }, typed: '' });
       await run(host, 'holdfast', ['recover', ...args]);
       assert.ok(host.err().includes(`-time=${expected}`), host.err());
     }

@@ -14,9 +14,18 @@ import { paragraphs } from './report.ts';
 
 const ROWS_MAX = 50;
 const EXAMPLE_AGE_MS = 600_000;
+const EXAMPLE_TIME = '"10m ago"';
 
 /** The usage error is the same whatever the server answers, so a failed lookup only becomes part of its text. */
 export async function missingPath(call: BaseCall, source: Source | undefined): Promise<Failure> {
+  if (!(await mayLookUp(call)))
+    return new Failure(
+      1,
+      paragraphs(
+        'Not enough arguments (expected 1, got 0)',
+        `Specify the PATH to recover. To list what was deleted, run:\n  ${call.program} operator dr deleted\n  ${call.program} operator dr backup changes -time="10m ago"`,
+      ),
+    );
   const found = await call
     .connect()
     .then((client) => {
@@ -42,7 +51,7 @@ export async function missingTime(
   const recover = commandIn(call, client);
   const next = parent
     ? `${parent.path} was deleted at ${utcOf(parent.time)}. To recover it with all that it held, run:\n  ${recover} ${pathArguments(parent.path)}`
-    : previewText(recover, await exampleTime(client), paths);
+    : previewText(recover, (await mayLookUp(call)) ? await exampleTime(client) : EXAMPLE_TIME, paths);
   return new Failure(
     1,
     paragraphs(
@@ -50,6 +59,11 @@ export async function missingTime(
       next,
     ),
   );
+}
+
+/** Each request spends a use of the token, and a script may have counted them. A person may pipe the output. */
+async function mayLookUp({ host, nonInteractive }: BaseCall): Promise<boolean> {
+  return !nonInteractive && host.stdin.isTerminal && (await host.caller()) === 'person';
 }
 
 /** The time in a recovery window that is nearest to ten minutes ago. Not every token may read the windows. */
@@ -63,7 +77,7 @@ async function exampleTime(client: Client): Promise<string> {
     .flatMap(({ windows }) => windows)
     .map(({ from, to }) => Math.min(Math.max(wanted, Date.parse(from)), Date.parse(to)))
     .toSorted((one, other) => Math.abs(one - wanted) - Math.abs(other - wanted));
-  return nearest === wanted ? '"10m ago"' : new Date(nearest).toISOString();
+  return nearest === wanted ? EXAMPLE_TIME : new Date(nearest).toISOString();
 }
 
 function previewText(recover: string, time: string, paths: string): string {
