@@ -96,7 +96,7 @@ async function search(
     .slice(1)
     .some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
   async function recovered(password: string): Promise<string> {
-    world.env.log.named('ldap').write('warn', 'adopted a bind password whose rotation was not recorded');
+    world.env.log.named('ldap').write('warn', 'recovered a bind password whose rotation was not recorded');
     world.instance.memory(RECOVERY).found = { stored: stored.current, password };
     if (isWriter) await replacePassword(world, ROOT, stored, rotated(world, stored, password));
     return password;

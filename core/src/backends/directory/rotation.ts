@@ -158,7 +158,7 @@ async function settled(visit: Visit): Promise<Password> {
   const isRoot = account.owner === ROOT;
   if (found !== undefined) {
     const facts = { account: account.name };
-    world.env.log.named('ldap').write('warn', 'adopted a password whose rotation was not recorded', facts);
+    world.env.log.named('ldap').write('warn', 'recovered a password whose rotation was not recorded', facts);
   }
   await bindAsRoot(world, session, isRoot ? { ...root, password: after } : root);
   if (isValid || found !== undefined || isRoot || !stored.isRotated)

@@ -49,7 +49,7 @@ export const TEXT = {
     'the cluster that serves must authorize this one: give one of its tokens as "primary_token", or an activation token as "token". This is needed only because this cluster has no link to the primary; the replication status shows why',
   interrupted: (workflow: string, why: string) =>
     `the ${workflow} stopped: ${why}. Run the same command again to resume`,
-  targetBehind: 'the DR secondary did not confirm the last WAL entries in time, so the primary keeps serving',
+  targetBehind: 'the standby did not confirm the last WAL entries in time, so the primary keeps serving',
   lacksLastRecords:
     'this cluster lacks the last WAL entries of the primary, which has stopped: run "failover" on that one',
   noAuditDevice: (devices: string) =>

@@ -211,7 +211,7 @@ export class StandbyReads implements ReadSource {
     if (this.#state.kind === 'closed' || reason === this.#logged) return;
     this.#logged = reason;
     const log = this.#deps.core.env.log.named('core');
-    if (reason === '') log.write('info', 'this node is a performance standby node and serves reads');
+    if (reason === '') log.write('info', 'this node is a performance standby and serves reads');
     else log.write('info', 'this standby node forwards reads', { reason });
   }
 }

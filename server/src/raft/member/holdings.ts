@@ -56,7 +56,7 @@ export function acceptedPlan(survivors: readonly Survivor[], listed: readonly Li
   const { last, known, source, store } = plan;
   if (last >= known || listed.some(({ acceptLossAfter }) => acceptLossAfter === last)) return plan;
   throw new Fault(
-    `rebuilding the quorum would lose acknowledged writes: commits ${last + 1} to ${known} of the Raft log cannot be applied to the data of any listed node. The most recent data is that of "${source}", last written at ${rfc3339(store.time)}. List a node with a complete copy, fail over, or restore a backup. To accept the loss, add "accept_loss_after": ${last} to an entry of peers.json on each node`,
+    `the recovery would lose acknowledged writes: commits ${last + 1} to ${known} of the Raft log cannot be applied to the data of any listed node. The most recent data is that of "${source}", last written at ${rfc3339(store.time)}. List a node with a complete copy, fail over, or restore a backup. To accept the loss, add "accept_loss_after": ${last} to an entry of peers.json on each node`,
   );
 }
 

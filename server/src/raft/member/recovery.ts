@@ -86,7 +86,7 @@ export async function readRecoveryRequest(
     const hasCopy = data !== undefined && node?.member?.id === data.memberId;
     return await examined(options, listed, hasCopy ? data.memberId : undefined);
   } catch (error) {
-    throw new Fault(`cannot rebuild the quorum with ${path}: ${messageOf(error)}`);
+    throw new Fault(`cannot recover with ${path}: ${messageOf(error)}`);
   }
 }
 

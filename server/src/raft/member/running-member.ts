@@ -194,7 +194,7 @@ export class RunningMember implements RaftMember {
       await recovery?.prepare(signal);
       await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
-        this.#keep('finish rebuilding the quorum', (ending) => recovery.finish(ending).then(() => 'done'));
+        this.#keep('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
       this.#keep('run etcd', () => this.#tend(quorum));
       this.#keep('change the Raft membership', (ending) => this.#lead(ending));
       this.#keep('record this node in the Raft configuration', () =>

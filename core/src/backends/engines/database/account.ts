@@ -163,7 +163,9 @@ export async function guess(
 
 export function adopt(world: World, account: Account, stored: Password, found: string): Promise<Password> {
   const facts = { connection: account.connection.name, username: account.name };
-  world.env.log.named('database').write('warn', 'adopted a password whose rotation was not recorded', facts);
+  world.env.log
+    .named('database')
+    .write('warn', 'recovered a password whose rotation was not recorded', facts);
   return replacePassword(world, account.owner, stored, rotated(world, stored, found));
 }
 

@@ -55,7 +55,7 @@ type Findings = { readonly revived: Map<string, Revived>; readonly gaps: string[
 
 const ID_DIGITS = 12;
 const CHANGED = 'this cluster has changed it since the failover';
-const UNDONE = 'a restore brought this data back, and repeating the deletion would remove it again';
+const UNDONE = 'a restore recovered this data, and repeating the deletion would remove it again';
 
 export async function findRevived(core: Core): Promise<Findings> {
   const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
