@@ -47,7 +47,10 @@ export function RepairCard({
               await refresh();
             }}
           >
-            <p>No data is changed. Secondaries reconnect automatically.</p>
+            <p>
+              Are you sure you want to initiate cluster recovery? No data is changed. Secondaries reconnect
+              automatically.
+            </p>
           </ActionButton>
         </ActionRow>
         <ActionRow

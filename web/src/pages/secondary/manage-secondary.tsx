@@ -43,7 +43,12 @@ const REPAIRS: readonly Action[] = [
     label: 'Recover',
     question: 'Begin recovery?',
     confirm: 'Recover',
-    children: <p>No data is changed. This cluster reconnects and catches up automatically.</p>,
+    children: (
+      <p>
+        Are you sure you want to initiate cluster recovery? No data is changed. This cluster reconnects and
+        catches up automatically.
+      </p>
+    ),
   },
   {
     endpoint: sysReplicationDrSecondaryReindex,
