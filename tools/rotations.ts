@@ -80,18 +80,18 @@ function rotation(
   return { files: new Map(files), shares };
 }
 
-/** Long unit tests, whose sources are in their own folder. Those of every endpoint or backend are in every run. */
-function unitTests(part: string, shares: number): Rotation {
+/** Long unit tests, whose sources are their own folder and `shared`. Those of every endpoint or backend are in every run. */
+function unitTests(part: string, shares: number, shared: Sources): Rotation {
   const files = filesOf(part).filter((file) => !/^tests\/|\/every-|-matrix\./.test(file));
-  return { files: new Map(files.map((file) => [file, [`${dirname(file)}/`]])), shares };
+  return { files: new Map(files.map((file) => [file, [`${dirname(file)}/`, ...shared]])), shares };
 }
 
 export const ROTATIONS: readonly Rotation[] = [
   // The short unit tests of the same folders, the scenarios and the simulation are in every run.
-  unitTests('exhaustive', 4),
-  unitTests('server-slow', 3),
-  unitTests('databases', 3),
-  unitTests('members', 2),
+  unitTests('exhaustive', 4, core('replication/', 'storage/')),
+  unitTests('server-slow', 3, core('backup/', 'storage/', 'replication/operations/doctor/')),
+  unitTests('databases', 3, [...core('storage/ledger/', 'cluster/election/'), ...server('storage/')]),
+  unitTests('members', 2, [...core('cluster/raft/'), ...server('raft/')]),
   // Installations. The production shape runs the release archive in every run.
   rotation('packaging', 4, { 'from-git': PACKAGES, packages: [...PACKAGES, docs('install.md')] }),
   // Key services, platforms and tools on real servers. Each has unit tests, and the production shape has an auto seal.
