@@ -48,8 +48,8 @@ export function RepairCard({
             }}
           >
             <p>
-              Are you sure you want to initiate cluster recovery? No data is changed. Secondaries reconnect
-              automatically.
+              Are you sure you want to initiate cluster recovery? This only restarts replication, and changes
+              no data. Secondaries reconnect automatically.
             </p>
           </ActionButton>
         </ActionRow>

@@ -45,8 +45,8 @@ const REPAIRS: readonly Action[] = [
     confirm: 'Recover',
     children: (
       <p>
-        Are you sure you want to initiate cluster recovery? No data is changed. This cluster reconnects and
-        catches up automatically.
+        Are you sure you want to initiate cluster recovery? This only restarts replication, and changes no
+        data. This cluster reconnects and catches up automatically.
       </p>
     ),
   },

@@ -26,6 +26,7 @@ import { summarizeDeployment } from './status/deployment.ts';
 import { summaryText } from './status/print.ts';
 
 const FAILED = 'Error reading replication status';
+const QUORUM_NOTE = 'A cluster without a quorum gives no status, although some of its nodes are up.';
 /** Longer than an election. The request itself has the client's timeout, by default a minute. */
 const INTERIM_SUMMARY_MS = 5000;
 
@@ -83,7 +84,9 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
       whoServesHint(call, client, error),
     ]);
     const text = summaryText(found, call.program, call.terminal.detailed);
-    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}\n\n${text}`);
+    const lacksQuorum = hint !== '' && found.problems.some(({ kind }) => kind === 'quorum');
+    const note = lacksQuorum ? `\n\n${QUORUM_NOTE}` : '';
+    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}${note}\n\n${text}`);
   }
 }
 
