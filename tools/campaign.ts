@@ -4,9 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { baseOf, type Changes, changesSince, seedOf, touches } from './commit.ts';
 import { ROOT } from './layers.ts';
+import { partOf } from './parts.ts';
 
 export type Selection = { readonly seed: number; readonly changes: Changes };
 
@@ -17,16 +18,17 @@ export const IS_SHORT: boolean = process.env['CI'] === 'true';
 
 export const SEED: number = seedOf(ROOT, process.env['CI_SEED']);
 
-export const BASE: string = baseOf(ROOT, process.env['CI_BASE']);
-
 /** Starts each line that says what ran short. The runner repeats these lines in its summary. */
 export const SHORT = 'SHORT: ';
 
-let current: Selection | undefined;
+const selections = new Map<string, Selection & { readonly base: string }>();
 
-export function currentSelection(): Selection {
-  current ??= { seed: SEED, changes: changesSince(ROOT, BASE) };
-  return current;
+/** What selects the cases of `file`, a path below the root. */
+export function selectionOf(file: string): Selection & { readonly base: string } {
+  const base = baseOf(ROOT, process.env['CI_BASE'], partOf(file));
+  const selection = selections.get(base) ?? { seed: SEED, base, changes: changesSince(ROOT, base) };
+  selections.set(base, selection);
+  return selection;
 }
 
 /** Every case whose sources changed. If those are fewer than one of `shares` equal shares, the seed chooses the rest. */
@@ -68,7 +70,7 @@ export function shareOf<T>(
 ): readonly T[] {
   checkSources(cases.flatMap(sourcesOf));
   if (!IS_SHORT) return cases;
-  const share = select(currentSelection(), cases, shares, sourcesOf);
+  const share = select(selectionOf(relative(ROOT, process.argv[1] ?? '')), cases, shares, sourcesOf);
   if (share.length < cases.length) console.log(`${SHORT}${share.length} of ${cases.length} ${what}`);
   return share;
 }

@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { baseOf, changesSince, seedOf } from './commit.ts';
 import { ROOT } from './layers.ts';
 import { must, needPrograms } from './need.ts';
+import { PARTS } from './parts.ts';
 
 function repository(t: TestContext) {
   needPrograms('git');
@@ -43,6 +44,17 @@ test('the default base covers every commit of a push, renames and uncommitted fi
   assert.deepEqual(changesSince(root, baseOf(root, first)), ['last', 'untracked']);
 });
 
+test('a later base counts only for the parts that it names', (t) => {
+  const { root, commit } = repository(t);
+  commit('.ci/base', 'a\r\n\r\nb browser server-slow\r\nc browser\r\n');
+  const bases = () =>
+    ['browser', 'server-slow', 'server', undefined].map((part) => baseOf(root, undefined, part));
+  assert.deepEqual(bases(), ['c', 'b', 'a', 'a']);
+  assert.equal(baseOf(root, 'given', 'browser'), 'given');
+  commit('.ci/base', 'c browser\n');
+  assert.deepEqual(bases(), ['c', '', '', '']);
+});
+
 test('a base that is no commit of the clone is unknown', (t) => {
   const { root, commit } = repository(t);
   commit('file');
@@ -59,5 +71,6 @@ test('the seed is the start of the commit hash, unless one is given', (t) => {
 });
 
 test('.ci/base is a full hash, because a branch name would move past untested commits', () => {
-  assert.match(baseOf(ROOT, undefined), /^[0-9a-f]{40}$/);
+  for (const part of ['', ...Object.keys(PARTS)])
+    assert.match(baseOf(ROOT, undefined, part), /^[0-9a-f]{40}$/);
 });

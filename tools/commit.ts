@@ -15,9 +15,17 @@ export function seedOf(root: string, given: string | undefined): number {
   return Number(given);
 }
 
-/** `.ci/base` names a commit that has passed CI. The parent commit would miss the earlier commits of a push. */
-export function baseOf(root: string, given: string | undefined): string {
-  return given || readFileSync(join(root, '.ci', 'base'), 'utf8').trim();
+/**
+ * `.ci/base` begins with a commit that has passed CI. The parent commit would miss the earlier commits of a push. Each further line
+ * has a later commit, and the parts that have passed on it.
+ */
+export function baseOf(root: string, given: string | undefined, part = ''): string {
+  if (given) return given;
+  const text = readFileSync(join(root, '.ci', 'base'), 'utf8').trim();
+  const lines = text.split('\n').map((line) => line.match(/\S+/g)?.slice() ?? []);
+  const [base = ''] =
+    lines.findLast((words) => words.includes(part)) ?? lines.find((words) => words.length === 1) ?? [];
+  return base;
 }
 
 /** Includes uncommitted work, deleted files, and both names of a renamed file. */

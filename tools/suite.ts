@@ -1,5 +1,5 @@
 /** Runs the tests that a command line asks for, part after part. */
-import { BASE, currentSelection, IS_SHORT, SEED, SHORT } from './campaign.ts';
+import { IS_SHORT, SEED, SHORT, selectionOf } from './campaign.ts';
 import { ROOT } from './layers.ts';
 import { needBundledEtcd } from './need.ts';
 import { asked, PARTS, partOf, rulesOf, runsBehind } from './parts.ts';
@@ -24,10 +24,7 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
   const isWhole = words.length === 0;
   // A file that is asked for by its path always runs.
   const takesTurns = IS_SHORT && words.every((word) => Object.hasOwn(PARTS, word));
-  const deferred = takesTurns
-    ? deferredBy(currentSelection()).filter((file) => work.files.includes(file))
-    : [];
-  if (takesTurns) console.error(`== ${describeChanges()}`);
+  const deferred = takesTurns ? chooseDeferred(work.files) : [];
   const due = work.files.filter((file) => !deferred.includes(file));
   const timings = new Timings();
   if (isWhole && kind === 'test') await timings.stage('types, format and lint', () => import('./check.ts'));
@@ -73,7 +70,11 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
     ...deferred.map((file) => `${SHORT}${file} is left to other commits`),
   ];
   if (short.length > 0)
-    console.error([`== shortened by CI=true CI_SEED=${SEED} CI_BASE=${BASE}`, ...short].join('\n'));
+    console.error(
+      [`== shortened by CI=true CI_SEED=${SEED} CI_BASE=${process.env['CI_BASE'] ?? ''}`, ...short].join(
+        '\n',
+      ),
+    );
   if (due.length > 1) console.error(timings.lines(runs.flatMap((done) => done.times)).join('\n'));
   for (const file of runs.flatMap((done) => done.flaky)) console.error(flakyNotice(file));
   const failed = runs.filter((done) => !done.passed);
@@ -82,9 +83,15 @@ export async function runSuite(kind: 'test' | 'proof', words: readonly string[])
   if (failed.length > 0) process.exit(1);
 }
 
-function describeChanges(): string {
-  const { changes } = currentSelection();
-  return changes === 'unknown'
-    ? `the base ${BASE} is not a commit of this clone, so all files and cases run`
-    : `${changes.length} files changed since ${BASE}`;
+/** The files that are left to other commits. Prints the base of each part. */
+function chooseDeferred(all: readonly string[]): readonly string[] {
+  return [...Map.groupBy(all, selectionOf)].flatMap(([selection, files]) => {
+    const { base, changes } = selection;
+    const found =
+      changes === 'unknown'
+        ? `the base ${base} is not a commit of this clone, so all files and cases run`
+        : `${changes.length} files changed since ${base}`;
+    console.error(`== ${[...new Set(files.map(partOf))].join(', ')}: ${found}`);
+    return deferredBy(selection).filter((file) => files.includes(file));
+  });
 }
