@@ -157,7 +157,7 @@ describe('replication', () => {
   test('restart, reindex and check on the primary', async () => {
     await a.go('/replication/dr/manage');
     await a.press('Recover');
-    await a.see('No data is changed.');
+    await a.see('initiate cluster recovery? This only restarts replication, and changes no data.');
     await a.confirm('Recover');
     await a.dialog.waitFor({ state: 'detached' });
     // What was begun as ordered is no warning.
