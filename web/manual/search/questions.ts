@@ -148,6 +148,9 @@ export const QUESTIONS: readonly (readonly [question: string, first: RegExp])[] 
   ['Why is the memory usage of a node so high?', /#the-server-runs-out-of-memory/],
   ['One client is flooding the cluster, how do I find and throttle it?', /#find-and-throttle/],
   ['An application is hammering us with requests', /^quotas\./],
+  ['How far behind is the second site right now?', /#show-the-lag/],
+  ['Both sites think they are primary, what do I do?', /#two-clusters-are-primary/],
+  ['The data directory keeps growing, how do I get space back?', /#disk-usage-keeps-growing/],
   ['HAProxy has no backend', /#haproxy-is-down/],
   ['What is the retention of the audit log?', /^audit\./],
 ];
