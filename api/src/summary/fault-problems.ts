@@ -76,7 +76,7 @@ const WORDS: Readonly<Record<NodeFault, Words>> = {
   requests: {
     alert: 'HoldfastRequestsFailing',
     text: 'Over 5% of the latest requests ended in a server error',
-    risk: 'Some clients get no secrets.',
+    risk: 'If clients use this cluster, some get no secrets.',
     step: 'Find the error in the log of a client or the server, and look it up in the runbook.',
   },
 };
