@@ -52,7 +52,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await atA.go('/dr/failover');
   await atA.press('Hide this notice');
   await givePrepared(atA, await operationToken(a));
-  await atA.see('Reconnect the witness, or choose to promote without it.');
+  await atA.see('Restore the witness, or choose to promote without it.');
   await atA.page.getByLabel('Promote without the witness').check();
   await atA.press('Promote frankfurt');
   await atA.confirm('Promote frankfurt', 'frankfurt');

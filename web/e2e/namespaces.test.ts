@@ -134,7 +134,7 @@ test('a namespace offers nothing of the whole cluster, and none of its pages get
     await admin.page.locator('main:has(h1):not(:has(.loading))').waitFor();
     assert.doesNotMatch(
       await admin.page.locator('main').innerText(),
-      /ns_|request failed|cannot be (?:read|listed)/,
+      /ns_|request failed|server refused|cannot be (?:read|listed)/,
       area,
     );
   }

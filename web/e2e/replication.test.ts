@@ -111,7 +111,7 @@ describe('replication', () => {
     assert.equal(await button.getAttribute('aria-disabled'), 'true');
     await a.confirm('Revoke', 'dublin');
     await row('dublin').waitFor({ state: 'detached' });
-    await b.see('Replication error');
+    await b.see('Server message');
     // It tries again and again: the words of the cut may give way to those of the refusal.
     await until('the page says what the secondary was told', async () => {
       const { last_error: told } = await pair.b.drStatus();

@@ -29,13 +29,29 @@ export const REPLICATION_TYPES = ['dr', 'performance'] as const;
 
 export const TYPE_TITLES = { dr: 'Disaster Recovery', performance: 'Performance' } as const;
 
-/** Every role and both types have the same groups, without the entries that do not apply. What an incident needs comes first. */
+/**
+ * Every role and both types have the same groups, without the entries that do not apply. A `label` is the accessible name, by
+ * which released programs find a group. A `title` is shown in its place.
+ */
 export const ENTRY_GROUPS = [
-  { label: 'Monitor', entries: ['Details', 'Readiness'] },
-  { label: 'Operate', entries: ['Fail over', 'Switch over', 'Rejoin', 'Lost writes', 'Guided operations'] },
-  { label: 'Investigate', entries: ['Doctor', 'History', 'Reports'] },
-  { label: 'Prepare', entries: ['Source', 'Secondaries', 'Automatic failover', 'Drills'] },
-  { label: 'Advanced', entries: ['Operation Token', 'Promote', 'Update Primary', 'Manage', 'Raft storage'] },
+  { label: 'Monitor', entries: ['Details', 'Readiness', 'History'] },
+  { label: 'Change roles', entries: ['Fail over', 'Switch over', 'Rejoin'] },
+  { label: 'Recover', title: 'After a failover', entries: ['Lost writes', 'Reports'] },
+  { label: 'Test', entries: ['Drills', 'Doctor'] },
+  {
+    label: 'Operate',
+    entries: [
+      'Guided operations',
+      'Automatic failover',
+      'Source',
+      'Secondaries',
+      'Operation Token',
+      'Promote',
+      'Update Primary',
+      'Manage',
+      'Raft storage',
+    ],
+  },
 ] as const;
 
 export type Entry = (typeof ENTRY_GROUPS)[number]['entries'][number];

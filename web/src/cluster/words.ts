@@ -98,7 +98,7 @@ const CONNECTION: Readonly<Record<string, StateWords>> = {
   shutdown: {
     text: 'Closed',
     tone: 'danger',
-    help: 'The connection is closed and is not retried. Restart replication under Manage.',
+    help: 'The connection is closed and is not retried. Use Recover to reconnect. It is under Manage, and restarts replication.',
   },
 };
 

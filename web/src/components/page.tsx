@@ -180,11 +180,12 @@ export function ErrorNotice({
   const isLoggedIn = currentToken() !== undefined;
   const { text, topic } = explain(error, isLoggedIn);
   const lacksRights = (denied ?? deniedText(error, isLoggedIn)) !== undefined;
+  const failure = error.status === 0 ? 'The request failed' : 'The server refused the request';
   return (
     <div role="alert">
       <Notice
         tone={lacksRights ? 'warning' : 'danger'}
-        title={title ?? (lacksRights ? 'Permission denied' : 'The request failed')}
+        title={title ?? (lacksRights ? 'Permission denied' : failure)}
       >
         <p>
           {denied ?? text} <ManualLink {...topic} />

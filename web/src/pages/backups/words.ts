@@ -23,7 +23,7 @@ export function backupWords(rows: readonly BackupRow[], now: number): Words {
   const [warning] = rows.flatMap((row) => row.recovery_window?.warnings ?? []);
   if (warning !== undefined) return { text: WINDOW_WARNINGS[warning.kind], tone: 'warning' };
   if (has('empty')) return { text: 'No backup yet', tone: 'warning' };
-  if (rows.some((row) => row.last_verified === '')) return { text: 'No restore test yet', tone: 'warning' };
+  if (rows.some((row) => row.last_verified === '')) return { text: 'Not verified yet', tone: 'warning' };
   const isOld = rows.some((row) => now - Date.parse(row.last_verified) > PROOF_AGE_MS_MAX);
   return isOld ? { text: 'Restore test overdue', tone: 'warning' } : { text: 'Verified', tone: 'success' };
 }

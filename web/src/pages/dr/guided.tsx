@@ -300,7 +300,7 @@ function Order({
   const withoutWitness = lacksWitness && isOverridden;
   const why =
     lacks ??
-    (lacksWitness && !isOverridden ? 'Reconnect the witness, or choose to promote without it.' : undefined);
+    (lacksWitness && !isOverridden ? 'Restore the witness, or choose to promote without it.' : undefined);
   const label =
     plan.resumes === null ? `${words.order}${force ? ' by force' : ''}` : `Continue the ${plan.verb}`;
   const agree = agreementTo(plan, doubts);

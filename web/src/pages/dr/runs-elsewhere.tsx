@@ -14,9 +14,8 @@ export function RunsElsewhere({ plan: { verb: workflow, summary } }: { readonly 
   return (
     <Notice title={`A ${noun} runs on the ${runsOn}.`} runbook={runbook}>
       <p>{text}</p>
-      {runsOn === 'former primary' ? (
-        <p>{summary}</p>
-      ) : hasSecondary ? (
+      <p>{summary}</p>
+      {runsOn === 'former primary' ? null : hasSecondary ? (
         <SecondaryLinks workflow={workflow} />
       ) : (
         <p>

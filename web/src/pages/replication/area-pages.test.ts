@@ -34,11 +34,23 @@ test('every DR role has status, readiness, history, operations, lost writes and 
   }
 });
 
-test('"Fail over" is among the first three entries, also while a hardened listener hides the mode', () => {
+test('"Fail over" leads the second group, also while a hardened listener hides the mode', () => {
   for (const role of [...ROLES, { ...ROLES[2], mode: undefined }]) {
-    const entries = entryGroups(pagesOf('dr', role)).flatMap(({ shown }) => shown.map(({ entry }) => entry));
-    assert.ok(entries.slice(0, 3).includes('Fail over'), role.screen);
+    assert.equal(entryGroups(pagesOf('dr', role))[1]?.shown[0]?.entry, 'Fail over', role.screen);
   }
+});
+
+test('the entries of release 0.3.0 stay in the groups that it had', () => {
+  const groups = entryGroups(REPLICATION_PAGES);
+  for (const [group, entries] of Object.entries({
+    Monitor: 'Details, Readiness, History',
+    Operate:
+      'Guided operations, Automatic failover, Source, Secondaries, Operation Token, Promote, Update Primary, Manage, Raft storage',
+    Recover: 'Lost writes, Reports',
+    Test: 'Drills, Doctor',
+  }))
+    for (const name of entries.split(', '))
+      assert.equal(groups.find(({ shown }) => shown.some(({ entry }) => entry === name))?.label, group, name);
 });
 
 test('no two pages of a role share a title', () => {

@@ -1,4 +1,4 @@
-/** Restart and reindex, for a cluster with a login. The restart's button and dialog keep Vault's labels, which are released. */
+/** Restart and reindex, for a cluster with a login. The restart keeps Vault's labels, which are released. */
 import { sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
 import type { ReactNode } from 'react';
 import { type Answer, call } from '../../api/call.ts';
@@ -33,8 +33,8 @@ export function RepairCard({
     <Card title="Repair">
       <div className="actions-list">
         <ActionRow
-          title="Restart replication"
-          text="Closes all replication connections and opens them again. Use it when one hangs."
+          title="Recover"
+          text="Restarts replication, and brings back no data. Closes all replication connections and opens them again. Use it when one hangs."
         >
           <ActionButton
             label="Recover"

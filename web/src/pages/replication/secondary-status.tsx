@@ -70,7 +70,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
       {dr.lastError !== '' && (
         <Notice
           tone={isHeard ? 'danger' : 'info'}
-          title="Replication error"
+          title="Server message"
           runbook="the-dr-secondary-is-behind-or-not-ready"
         >
           <p>If it lasts, run the Doctor, which tests each step of the connection to the primary.</p>

@@ -38,8 +38,8 @@ const REPAIRS: readonly Action[] = [
   {
     endpoint: sysReplicationDrSecondaryRecover,
     command: 'recover',
-    title: 'Restart replication',
-    text: 'Closes the replication connection and opens it again.',
+    title: 'Recover',
+    text: 'Restarts replication, and brings back no data. Closes the replication connection and opens it again.',
     label: 'Recover',
     question: 'Begin recovery?',
     confirm: 'Recover',
