@@ -12,7 +12,7 @@ import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { type ConfirmedCall, confirm } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
-import { missingPath, missingTime } from './recover/guidance.ts';
+import { listRecoverable, missingPath, missingTime } from './recover/guidance.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
 import { type Order, planAndRecover, recoveryQuestion } from './recover/plan.ts';
 import { printWritten } from './write.ts';
@@ -30,12 +30,11 @@ Usage: {program} recover [options] PATH
   At a terminal the command shows a dry run, with what regains access and what
   is left out, and asks first. A script needs -yes for more than one item.
 
-  Without PATH it changes nothing and exits with 1. At a terminal it lists the
-  deleted mounts and namespaces, or with -time every item deleted or changed
-  since then:
+  List the deleted mounts and namespaces, or every item that was deleted or
+  changed since a time:
 
-      $ {program} recover
-      $ {program} recover -time="10m ago"
+      $ {program} recover -list
+      $ {program} recover -list -time="10m ago"
 
   Recover a secret as of a time, in place or under a new name:
 
@@ -60,6 +59,7 @@ Usage: {program} recover [options] PATH
   flags: flags({
     ...sourceFlags,
     from: { kind: 'string', nonEmpty: true, usage: 'Path in the snapshot, if it differs from PATH.' },
+    list: { kind: 'bool', usage: 'List what can be recovered, and change nothing. Takes no PATH.' },
     'missing-only': { kind: 'bool', usage: 'Recover only what is missing, and overwrite nothing.' },
     'dry-run': { kind: 'bool', usage: 'Show what would be recovered, and change nothing.' },
     yes: { kind: 'bool', usage: 'Skip the confirmation after the dry run.' },
@@ -67,7 +67,15 @@ Usage: {program} recover [options] PATH
   output: ['field', 'format'],
   async run(call) {
     const { from, yes, backup, 'dry-run': isDryRun, 'missing-only': isMissingOnly } = call.flags;
-    if (call.args.length === 0) throw await missingPath(call, sourceOf(call));
+    if (call.flags.list) {
+      if (call.args.length > 0 || from !== '' || isMissingOnly)
+        throw new Failure(
+          1,
+          '-list takes no PATH, -from or -missing-only. To preview a recovery, use -dry-run.',
+        );
+      return listRecoverable(call, sourceOf(call));
+    }
+    if (call.args.length === 0) throw missingPath(call);
     const to = pathOf(exactly(1, call.args));
     const order = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly };
     const given = sourceOf(call);

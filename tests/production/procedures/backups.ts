@@ -24,6 +24,7 @@ export async function itemWasDeleted(call: OnCall): Promise<void> {
   for (const path of [one, another]) await call.askAdministrator(`kv metadata delete ${kvPath(path)}`);
 
   await call.watch(primary, 'operator dr deleted', /^(?=.*payments\/)(?=.*team\/)/s);
+  assert.match(await call.run(primary, 'recover -list'), /^payments\/ /m);
   await call.run(primary, 'recover -yes payments/');
   await payments.assertNothingLost();
   await call.run(primary, 'recover -yes team/');
@@ -33,6 +34,7 @@ export async function itemWasDeleted(call: OnCall): Promise<void> {
 
   const changes = await call.run(primary, `operator dr backup changes -time=${time} -created=false`);
   assert.ok(changes.includes(one.slice(one.lastIndexOf('/'))), changes);
+  assert.match(await call.run(primary, `recover -list -time=${time}`), /^apps\/\S+ +secret +deleted /m);
   await call.run(primary, `recover -time=${time} ${kvPath(one)}`);
   assert.deepEqual([(await writers.read(one)).status, (await writers.read(another)).status], [200, 404]);
   await call.run(primary, `recover -time=${time} -missing-only -yes apps/`);

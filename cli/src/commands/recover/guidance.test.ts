@@ -15,28 +15,30 @@ const data = {
   next: '',
 };
 
-for (const [args, status, expected] of [
-  [[], 200, /pay\$x\/ +kv +2026-03-01.*holdfast recover 'pay\$x\/'\n.*recover -time=/s],
-  [['-namespace=team'], 200, /recover -namespace=team\/ 'pay.*recover -namespace=team\/ -time/s],
-  [[], 403, /unknown what was deleted/],
-  [['-snapshot-id=s'], 200, /secret\/app +secret +deleted.*recover -snapshot-id=s PATH/s],
-  [['pay$x/db'], 200, /was deleted at 2026.*recover 'pay\$x\/'/s],
-  [['--', '-yes/db'], 200, /holdfast recover -- -yes\/\n/],
-  [['-from=again/a', 'again/b'], 200, /recover -dry-run -time="10m ago" -from=again\/a again\/b/],
+for (const [args, status, code, expected] of [
+  [['-list'], 200, 0, /pay\$x\/ +kv +2026-03-01.*holdfast recover 'pay\$x\/'\n.*recover -list -time=/s],
+  [['-list', '-namespace=team'], 200, 0, /recover -namespace=team\/ 'pay.*recover -namespace=team\/ -list/s],
+  [['-list'], 403, 2, /Code: 403/],
+  [['-list', '-snapshot-id=s'], 200, 0, /secret\/app +secret +deleted.*recover -snapshot-id=s PATH/s],
+  [['pay$x/db'], 200, 1, /was deleted at 2026.*recover 'pay\$x\/'/s],
+  [['--', '-yes/db'], 200, 1, /holdfast recover -- -yes\/\n/],
+  [['-from=again/a', 'again/b'], 200, 1, /recover -dry-run -time="10m ago" -from=again\/a again\/b/],
 ] as const)
-  test(`an incomplete recover [${args}] with status ${status} only reads, exits with 1, and says how to go on`, async () => {
+  test(`recover [${args}] with status ${status} only reads, and exits with ${code}`, async () => {
     await using server = await fakeServer();
     for (const path of ['deleted', 'changes?snapshot_id=s'])
       server.answer(`GET /v1/sys/recovery/${path}`, { status, body: JSON.stringify({ data }) });
-    const host = pretendedHost({ env: { VAULT_ADDR: server.address }, typed: '' });
-    assert.equal(await run(host, 'holdfast', ['recover', ...args]), 1);
-    assert.match(host.err(), expected);
+    const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+    assert.equal(await run(host, 'holdfast', ['recover', ...args]), code);
+    assert.match(code === 0 ? host.out() : host.err(), expected);
     assert.deepEqual(new Set(server.takeAsked().map(({ method }) => method)), new Set(['GET']));
   });
 
 for (const [args, expected, paths] of [
   [[], /^Not enough arguments \(expected 1, got 0\)\n/, []],
   [['-time=10m ago'], /^Not enough arguments/, []],
+  [['-list', '-yes', 'pay$x/'], /^-list takes no PATH/, []],
+  [['-list', '-format=json'], /^-list needs -format=table/, []],
   [['secret/app'], /^Specify -time or -snapshot-id/, ['/v1/sys/recovery/deleted']],
 ] as const)
   test(`an incomplete recover [${args}] in a script spends no use of the token on advice`, async () => {
@@ -69,10 +71,11 @@ test('the suggested time lies in a recovery window', async () => {
     ];
     const body = JSON.stringify({ data: { backups: [{ windows }] } });
     server.answer('GET /v1/sys/replication/dr/backup/status', { status: 200, body });
-    for (const args of [[], ['secret/app']]) {
+    for (const args of [['-list'], ['secret/app']]) {
       const host = pretendedHost({ env: { VAULT_ADDR: server.address }, typed: '' });
       await run(host, 'holdfast', ['recover', ...args]);
-      assert.ok(host.err().includes(`-time=${expected}`), host.err());
+      const text = host.out() + host.err();
+      assert.ok(text.includes(`-time=${expected}`), text);
     }
   }
 });

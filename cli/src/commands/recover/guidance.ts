@@ -1,9 +1,9 @@
-/** What `recover` says when it lacks a path or a time: what was deleted, and the next command. */
+/** What `recover` says with -list, or when it lacks a path or a time: what was deleted, and the next command. */
 import type { Deletion } from '@holdfast/api/recovery';
 import { shellWord } from '@holdfast/api/shell-word';
 import { utcOf } from '@holdfast/api/time';
 import type { Client } from '../../client/client.ts';
-import type { BaseCall } from '../../command.ts';
+import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { changesOf, changesTable } from '../operator/dr/backup/changes.ts';
 import { statusOf } from '../operator/dr/backup/client.ts';
@@ -16,27 +16,28 @@ const ROWS_MAX = 50;
 const EXAMPLE_AGE_MS = 600_000;
 const EXAMPLE_TIME = '"10m ago"';
 
-/** The usage error is the same whatever the server answers, so a failed lookup only becomes part of its text. */
-export async function missingPath(call: BaseCall, source: Source | undefined): Promise<Failure> {
-  if (!(await mayLookUp(call)))
-    return new Failure(
+export async function listRecoverable(call: BaseCall, source: Source | undefined): Promise<ExitCode> {
+  const { terminal, program } = call;
+  if (terminal.format !== 'table' || call.field !== '')
+    throw new Failure(
       1,
-      paragraphs(
-        'Not enough arguments (expected 1, got 0)',
-        `Specify the PATH to recover. To list what was deleted, run:\n  ${call.program} operator dr deleted\n  ${call.program} operator dr backup changes -time="10m ago"`,
-      ),
+      `-list needs -format=table, and no -field. For other formats, run:\n  ${program} operator dr deleted\n  ${program} operator dr backup changes -time=${EXAMPLE_TIME}`,
     );
-  const found = await call
-    .connect()
-    .then((client) => {
-      if (client.settings.generate !== undefined) return '';
-      return source === undefined ? deletedText(call, client) : changedText(call, client, source);
-    })
-    .catch((error: unknown) => {
-      if (!(error instanceof Failure)) throw error;
-      return `It is unknown what was deleted. ${error.message.trimEnd()}`;
-    });
-  return new Failure(1, paragraphs('Nothing was recovered. Specify the PATH to recover.', found));
+  const client = await call.connect();
+  terminal.output(
+    await (source === undefined ? deletedText(call, client) : changedText(call, client, source)),
+  );
+  return 0;
+}
+
+export function missingPath({ program }: BaseCall): Failure {
+  return new Failure(
+    1,
+    paragraphs(
+      'Not enough arguments (expected 1, got 0)',
+      `Specify the PATH to recover. To list what was deleted, run:\n  ${program} recover -list`,
+    ),
+  );
 }
 
 export async function missingTime(
@@ -88,7 +89,7 @@ function previewText(recover: string, time: string, paths: string): string {
 }
 
 function searchText(recover: string, time: string): string {
-  return `To list the secrets and other items that were deleted or changed since a time, run:\n  ${recover} -time=${time}`;
+  return `To list the secrets and other items that were deleted or changed since a time, run:\n  ${recover} -list -time=${time}`;
 }
 
 async function deletedText(call: BaseCall, client: Client): Promise<string> {
