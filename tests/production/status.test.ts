@@ -77,8 +77,14 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   await frankfurt.resume();
   await says(fra, /Serving: dublin .* dr follow /);
   await paste(await says(dub, /dr follow /));
+  for (const { node } of frankfurt.servers)
+    assert.deepEqual((await node.call('GET', 'sys/health?faults=true')).json.faults, []);
   await paste(await says(fra, /dr revived \S+ -revoke/));
   await paste(await says(dub, /dr put-back .* -all/));
   await says(dub, healthy);
+  const later = await Visitor.open(browser, fra.node.address, '/');
+  await later.fill('DR Operation Token', deployment.onCallToken);
+  await later.press('Use this token');
+  await later.see('No problem found from here');
   assert.equal((await insist(dub, 'apps/lost', undefined, 'GET')).data.value, 'late');
 });

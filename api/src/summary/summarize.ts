@@ -32,7 +32,7 @@ export type Summary = {
   readonly serving: Cluster | null;
   /** One line for each. */
   readonly sites: readonly string[];
-  /** The worst first. Its `next` is the one next step. `runbook` is a URL. */
+  /** The worst first. Its `next` is the one next step. `runbook` is a URL, or only its path if no node responds. */
   readonly problems: readonly (Problem & { readonly section: RunbookSection; readonly runbook: string })[];
   readonly unchecked: readonly string[];
   /** What needs no action now. */
@@ -94,7 +94,7 @@ export function summarize(facts: Facts): Summary {
     problems: problems.map((problem) => {
       const section = problem.section ?? PROBLEM_SECTIONS[problem.kind];
       const path = problem.alert ? manualPath('alerts', problem.alert.toLowerCase()) : runbookPath(section);
-      return { ...problem, section, runbook: (manualHost ?? facts.asked).api_address + path };
+      return { ...problem, section, runbook: (manualHost?.api_address ?? '') + path };
     }),
     unchecked: gaps.map(({ text }) => text),
     notes: [

@@ -6,9 +6,9 @@ import type { MetricsRegistry, Series } from './metrics.ts';
 /** Anybody may ask, and a reading walks every series. */
 const REUSE_MS = 2000;
 const RECENT_MS = 300_000;
-const CERTIFICATE_MS_MIN = 86_400_000;
-const ERROR_SHARE_MAX = 0.05;
-const ETCD_SHARE_MAX = 0.8;
+export const CERTIFICATE_MS_MIN = 86_400_000;
+export const ERROR_SHARE_MAX = 0.05;
+export const ETCD_SHARE_MAX = 0.8;
 
 export function faultReader(registry: MetricsRegistry, clock: Clock): () => readonly NodeFault[] {
   let last: { readonly time: number; readonly faults: readonly NodeFault[] } | undefined;
@@ -26,9 +26,8 @@ function faultsIn(all: readonly Series[], clock: Clock): readonly NodeFault[] {
   const hasRisen = (name: string) =>
     named(name).some(({ total, updated }) => total.sum > 0 && clock.monotonic() - updated < RECENT_MS);
   const responses = named('vault.core.response_status_code');
-  const errors = latest(
-    responses.filter(({ labels }) => labels['type'] === '5xx' && labels['code'] !== '501'),
-  );
+  // A sealed or fenced node fails its health checks by design, and must not warn of them once it is back.
+  const errors = serverErrorsIn(responses) - serverErrorsIn(named('holdfast.health.unavailable'));
   const limit = named('vault.etcd.limit_bytes')[0]?.value ?? Number.POSITIVE_INFINITY;
   const found: Readonly<Record<NodeFault, boolean>> = {
     'etcd-corrupt': is('vault.etcd.corrupt_alarm', 1),
@@ -50,6 +49,10 @@ function faultsIn(all: readonly Series[], clock: Clock): readonly NodeFault[] {
     requests: errors > Math.max(1, latest(responses) * ERROR_SHARE_MAX),
   };
   return NODE_FAULTS.filter((fault) => found[fault]);
+}
+
+function serverErrorsIn(counters: readonly Series[]): number {
+  return latest(counters.filter(({ labels: { code = '' } }) => code.startsWith('5') && code !== '501'));
 }
 
 /** The count in the running interval and the one before it. */

@@ -175,10 +175,9 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   );
   const faults = flagValue(fields.faults) ? core.env.faults?.() : undefined;
   const body = healthJson(core, standing);
-  return {
-    status: given === undefined ? status : Number(given),
-    bare: faults ? { ...body, faults: [...faults] } : body,
-  };
+  const code = given === undefined ? status : Number(given);
+  if (code >= 500) core.env.metrics.increment('holdfast.health.unavailable', 1, { code: String(code) });
+  return { status: code, bare: faults ? { ...body, faults: [...faults] } : body };
 };
 
 export const healthRoute = systemRoute(sysHealth, { read });

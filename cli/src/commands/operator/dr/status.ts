@@ -7,6 +7,7 @@ import type { SourceStatus } from '@holdfast/api/warm-standby';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
+import { isSealedError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
@@ -84,10 +85,16 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
       whoServesHint(call, client, error),
     ]);
     const text = summaryText(found, call.program, call.terminal.detailed);
-    const lacksQuorum = hint !== '' && found.problems.some(({ kind }) => kind === 'quorum');
-    const note = lacksQuorum ? `\n\n${QUORUM_NOTE}` : '';
-    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${hint}${note}\n\n${text}`);
+    const lacksQuorum = found.problems.some(({ kind }) => kind === 'quorum');
+    // A node that starts without a quorum is sealed too, and no key would help.
+    const advice = isSealedError(error) && !lacksQuorum ? `\n\n${unsealAdvice(call.program)}` : '';
+    const note = lacksQuorum && hint !== '' ? `\n\n${QUORUM_NOTE}` : '';
+    throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${advice}${hint}${note}\n\n${text}`);
   }
+}
+
+function unsealAdvice(program: string): string {
+  return `The replication state is encrypted: unseal this server first with "${program} operator unseal".\nA DR secondary uses the unseal keys of its primary. With an auto seal, "${program} status" shows why it is sealed. You can also check the status on the other cluster.`;
 }
 
 /** While a node hangs, the operator reads on stderr what the other nodes say. A slow response still counts. */

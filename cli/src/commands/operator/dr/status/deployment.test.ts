@@ -77,9 +77,9 @@ test('a node or load balancer without a status keeps its exit code, and gets a n
   await using server = await fakeServer();
   server.answer(`${DR}/status`, json({ errors: ['Vault is sealed'] }, 503));
   for (const [health, step] of [
-    [json({ sealed: true }, 503), /operator unseal -address=/],
-    [json({ sealed: true, storage_problem: 'no quorum' }, 503), /Start the missing voters/],
-    [{ status: 503, body: '<html>' }, /-address of another/],
+    [json({ sealed: true }, 503), /unseal this server first.*operator unseal -address=/s],
+    [json({ sealed: true, storage_problem: 'no quorum' }, 503), /^(?!.*unseal).*Start the missing voters/s],
+    [{ status: 503, body: '<html>' }, /-address of another.*^Runbook: +\/ui\/manual\/\S+ on any node/ms],
   ] as const) {
     server.answer(HEALTH, health);
     const { code, text } = await status(server);

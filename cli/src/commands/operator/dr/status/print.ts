@@ -18,7 +18,7 @@ export function summaryText(summary: Summary, program: string, isDetailed: boole
     Problem: wrapped(first?.text ?? 'None found.'),
     'At risk': first ? wrapped(first.risk) : [],
     'Next step': [...wrapped(first?.next.text ?? 'None.'), ...(command ? [`${program} ${command}`] : [])],
-    Runbook: first ? [first.runbook] : [],
+    Runbook: first ? [first.runbook + (first.runbook.startsWith('/') ? ' on any node that is up' : '')] : [],
     Also: [
       ...shown.flatMap(({ text }) => wrapped(text)),
       ...(more > 0 ? [`${more} more, which -detailed lists.`] : []),
