@@ -50,6 +50,7 @@ const SOURCES: Readonly<Record<string, readonly string[]>> = {
 };
 const IN_TURN = shareOf('life-cycle shapes besides production', Object.keys(SOURCES), 4, (shape) => [
   'tests/lifecycle/',
+  'tests/lifecycle/ci.test.ts',
   ...(SOURCES[shape] ?? []),
 ]);
 
