@@ -29,14 +29,11 @@ export const REPLICATION_TYPES = ['dr', 'performance'] as const;
 
 export const TYPE_TITLES = { dr: 'Disaster Recovery', performance: 'Performance' } as const;
 
-/**
- * Every role and both types have the same groups, without the entries that do not apply. A `label` is the accessible name, by
- * which released programs find a group. A `title` is shown in its place.
- */
+/** Every role and both types have the same groups, in the same order, without the entries that do not apply. */
 export const ENTRY_GROUPS = [
   { label: 'Monitor', entries: ['Details', 'Readiness', 'History'] },
   { label: 'Change roles', entries: ['Fail over', 'Switch over', 'Rejoin'] },
-  { label: 'Recover', title: 'After a failover', entries: ['Lost writes', 'Reports'] },
+  { label: 'Recover', entries: ['Lost writes', 'Reports'] },
   { label: 'Test', entries: ['Drills', 'Doctor'] },
   {
     label: 'Operate',

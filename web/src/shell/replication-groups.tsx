@@ -9,9 +9,9 @@ export default function ReplicationGroups({ onLeave }: { readonly onLeave: () =>
   const open = page?.entry ?? page?.below;
   return (
     <>
-      {entryGroups(usePagesOf()('dr')).map(({ label, title, shown }) => (
+      {entryGroups(usePagesOf()('dr')).map(({ label, shown }) => (
         <div key={label}>
-          <h2 aria-label={label}>{title}</h2>
+          <h2>{label}</h2>
           <ul>
             {shown.map(({ to, entry }) => (
               <li key={to}>

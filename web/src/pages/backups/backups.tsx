@@ -106,7 +106,8 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
     <Card title={name} actions={<Tag tone={tone}>{text}</Tag>}>
       {row.last_error !== '' && (
         <Notice tone="danger" title={FAILURES[row.destination_state]} runbook="backups-are-failing">
-          {row.last_error}
+          <p>Correct the cause below. The server retries by itself.</p>
+          <p className="api-text">{row.last_error}</p>{' '}
         </Notice>
       )}
       {proof?.passed === false && (
@@ -115,7 +116,8 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           title={`The restore test of ${utcText(proof.time)} failed.`}
           runbook="backups-are-failing"
         >
-          {proof.error}
+          <p>This backup may not restore. Correct the cause below, and press Verify now.</p>
+          <p className="api-text">{proof.error}</p>{' '}
         </Notice>
       )}
       {row.recovery_window?.warnings.map(({ kind, message, remedy }) => (

@@ -5,6 +5,7 @@ import { useWhyNotMay } from '../../api/use-may.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows } from '../../components/page.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 import type { Entry } from '../accounts/engine.ts';
@@ -57,7 +58,11 @@ function Facts({ data }: { readonly data: Json }) {
       {data['connected'] === true && <Notice tone="success" title="The engine can log in." />}
       {problem !== undefined && (
         <Notice tone="danger" title={problem[1]}>
-          {String(data[problem[0]])}
+          <p>
+            Check that the database is up, and the address, credentials and privileges of this connection.{' '}
+            <ManualLink page="databases" />
+          </p>
+          <p className="api-text">{String(data[problem[0]])}</p>
         </Notice>
       )}
       {data['lists_users'] === false && (

@@ -27,7 +27,12 @@ export function LostRekeyCard() {
   const primary = data.primary ?? 'the primary';
   return (
     <Card title="Choose which key shares to keep">
-      <Notice tone="danger" live title={`The rejoin stopped: ${primary} lacks a rekey of this cluster.`}>
+      <Notice
+        tone="danger"
+        live
+        title={`The rejoin stopped: ${primary} lacks a rekey of this cluster.`}
+        runbook="the-old-primary-is-back"
+      >
         <p>{summary}</p>
       </Notice>
       {can_carry_over && (

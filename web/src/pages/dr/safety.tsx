@@ -63,7 +63,11 @@ export function SafetyCard() {
   return (
     <Card title="Write safety">
       {refuses && (
-        <Notice tone="danger" title="This cluster refuses writes that need its secondaries.">
+        <Notice
+          tone="danger"
+          title="This cluster refuses writes that need its secondaries."
+          runbook="requests-fail"
+        >
           Bring a secondary back, or suspend write safety.
         </Notice>
       )}

@@ -4,7 +4,7 @@ import { Notice } from '../../components/page.tsx';
 
 export function WitnessWarning() {
   return (
-    <Notice tone="danger" title="The witness is unreachable.">
+    <Notice tone="danger" title="The witness is unreachable." runbook="the-primary-is-down">
       A primary that still reaches it keeps accepting writes after this promotion (split brain).
     </Notice>
   );

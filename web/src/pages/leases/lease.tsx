@@ -8,6 +8,7 @@ import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows, Warnings } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
 import { leasesArea } from '../../navigation.ts';
@@ -57,7 +58,11 @@ export default function Lease() {
         <>
           {data['revoke_error'] !== undefined && (
             <Notice tone="danger" title="The revocation is failing, and the server keeps retrying.">
-              {text(data['revoke_error'])}
+              <p>
+                The credential may still work. Correct the cause below in the system that issued it.{' '}
+                <ManualLink page="leases" />
+              </p>
+              <p className="api-text">{text(data['revoke_error'])}</p>
             </Notice>
           )}
           <Card title="Times">

@@ -13,6 +13,7 @@ import type { EnabledPerformance } from '../../cluster/performance.ts';
 import { connectionWords, stateWords } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { ButtonLink } from '../../components/button.tsx';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, Notice, Progress, type Row, Rows, Tag } from '../../components/page.tsx';
 import { countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
@@ -34,7 +35,11 @@ export default function Details() {
         <>
           {status.problem !== null && (
             <Notice tone="danger" title="Replication error">
-              <p>{status.problem}</p>
+              <p>
+                Correct the cause below, and check that the performance primary serves.{' '}
+                <ManualLink page="performance-runbook" />
+              </p>
+              <p className="api-text">{status.problem}</p>
             </Notice>
           )}
           {status.undecided_filters?.map((id) => (
@@ -87,7 +92,7 @@ function Member({ status }: { readonly status: PerformancePrimaryStatus | Perfor
   return (
     <>
       {status.corrupted_merkle_tree && (
-        <Notice tone="danger" title="The stored data is damaged">
+        <Notice tone="danger" title="The stored data is damaged" runbook="data-corruption">
           It is repaired automatically if a connected cluster or a backup has an intact copy.
         </Notice>
       )}

@@ -1,6 +1,6 @@
 /** The navigation of the Replication area, and the switch between its two types. */
 import './frame.css';
-import { useEffect, useRef } from 'react';
+import { useEffect, useId, useRef } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
 import { REPLICATION_TYPES, type ReplicationPage, TYPE_TITLES } from '../../replication-pages.ts';
@@ -12,6 +12,7 @@ import { usePagesOf } from './use-pages-of.ts';
 type Props = { readonly type: ReplicationType; readonly page: ReplicationPage | undefined };
 
 export function AreaNavigation({ type, page }: Props) {
+  const id = useId();
   const acl = useStore(aclStore);
   const open = page?.entry ?? page?.below;
   const pages = usePagesOf()(type).filter((other) => other.entry === open || mayOpen(other, acl));
@@ -23,10 +24,10 @@ export function AreaNavigation({ type, page }: Props) {
   }, [open]);
   return (
     <nav aria-label="Replication pages" className="area-navigation" ref={nav}>
-      {entryGroups(pages).map(({ label, title, shown }) => (
+      {entryGroups(pages).map(({ label, shown }) => (
         <div key={label}>
-          <span>{title}</span>
-          <ul aria-label={label}>
+          <span id={id + label}>{label}</span>
+          <ul aria-labelledby={id + label}>
             {shown.map(({ to, entry }) => (
               <li key={to}>
                 <Link href={to} aria-current={entry === open ? 'page' : undefined}>

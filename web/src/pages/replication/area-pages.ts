@@ -49,10 +49,9 @@ export function pagesOf(
 /** The groups of the navigation that have one of `pages`. */
 export function entryGroups(
   pages: readonly ReplicationPage[],
-): readonly { readonly label: string; readonly title: string; readonly shown: readonly ReplicationPage[] }[] {
-  return ENTRY_GROUPS.map((group) => ({
-    label: group.label,
-    title: 'title' in group ? group.title : group.label,
-    shown: group.entries.flatMap((name) => pages.filter(({ entry }) => entry === name)),
+): readonly { readonly label: string; readonly shown: readonly ReplicationPage[] }[] {
+  return ENTRY_GROUPS.map(({ label, entries }) => ({
+    label,
+    shown: entries.flatMap((name) => pages.filter(({ entry }) => entry === name)),
   })).filter(({ shown }) => shown.length > 0);
 }

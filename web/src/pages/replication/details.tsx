@@ -19,7 +19,12 @@ export default function Details() {
               This may take some time. The current data is kept until the new data is fetched and verified.
             </p>
             {dr.lastError !== '' && (
-              <Notice tone="danger" live title="Replication error">
+              <Notice
+                tone="danger"
+                live
+                title="Replication error"
+                runbook="the-dr-secondary-is-behind-or-not-ready"
+              >
                 <p>It keeps retrying. To keep this cluster as it is, disable replication under Manage.</p>
                 <p className="api-text">{dr.lastError}</p>
               </Notice>

@@ -26,7 +26,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   return (
     <>
       {dr.corrupted && (
-        <Notice tone="danger" title="The stored data is damaged">
+        <Notice tone="danger" title="The stored data is damaged" runbook="data-corruption">
           It is repaired automatically if a connected cluster or a backup has an intact copy.
         </Notice>
       )}

@@ -73,7 +73,10 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
           title="Server message"
           runbook="the-dr-secondary-is-behind-or-not-ready"
         >
-          <p>If it lasts, run the Doctor, which tests each step of the connection to the primary.</p>
+          <p>
+            Replication reported an error. If it lasts, run the Doctor, which tests each step of the
+            connection to the primary.
+          </p>
           <p className="api-text">{dr.lastError}</p>
         </Notice>
       )}

@@ -27,8 +27,9 @@ export function SealHealth() {
       {error === undefined && answer !== undefined && (
         <Form submit="Rewrap the root key" act={rewrap} failed="The root key was not rewrapped">
           {answer.data['error'] !== undefined && (
-            <Notice tone="danger" title="The seal is misconfigured">
-              <p>{text(answer.data['error'])}</p>
+            <Notice tone="danger" title="The seal is misconfigured" runbook="a-seal-is-failing">
+              <p>Correct the seal stanza before you restart this node, or it may stay sealed.</p>
+              <p className="api-text">{text(answer.data['error'])}</p>
             </Notice>
           )}
           <Findings
