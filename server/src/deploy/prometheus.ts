@@ -8,6 +8,8 @@ import { GENERATED_NOTICE, HELM, LAYOUT } from './layout.ts';
 
 /** The expression of the rule in alerts.yml that gives each node its URL, and its indentation. */
 const NODE_URLS = /(?<=record: holdfast:node\n +expr: \|\n)( +).*\n(?:\1.*\n)*/;
+const STATUS_ADVICE = /'(holdfast operator dr status)'(?: against the API port of a node that is up)?/g;
+const LIVE_NODE = '{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}';
 
 export function prometheusFiles(description: Description): Readonly<Record<string, string>> {
   const files: Record<string, string> = { [LAYOUT.alerts]: alertRules(description) };
@@ -30,7 +32,7 @@ export function prometheusFiles(description: Description): Readonly<Record<strin
 }
 
 /**
- * An alert links to the manual on a node, because the load balancer has no backend while the primary is down. If no node is up,
+ * An alert's link and command address a node, because the load balancer has no backend while the primary is down. If no node is up,
  * the best guess is a site that this Prometheus does not scrape, and then the site that began as the DR secondary.
  */
 function alertRules({ sites }: Description): string {
@@ -48,9 +50,9 @@ function alertRules({ sites }: Description): string {
     `or on () ${atFirstHost(`absent(${up(first)})`, first)}`,
     `or on () ${atFirstHost('vector(0)', second)}`,
   ];
-  return asset('alerts').replace(NODE_URLS, (_, indent) =>
-    lines.map((line) => `${indent}${line}\n`).join(''),
-  );
+  return asset('alerts')
+    .replace(STATUS_ADVICE, `'$1 -address=${LIVE_NODE}'`)
+    .replace(NODE_URLS, (_, indent) => lines.map((line) => `${indent}${line}\n`).join(''));
 }
 
 function pods({ name, ports }: Site, namespace: string): object {

@@ -100,6 +100,26 @@ test('in a generated deployment, an alert links to the API of the surviving site
   ]);
 });
 
+test('in a generated deployment, the command of an alert addresses a node that is up', async (t) => {
+  const folder = workspace(t);
+  await folder.generate({ more: 'ports { api = 9200 }' });
+  const alert = {
+    exp_labels: { job: 'holdfast', instance: 'a1.test:8210', site: 'a', severity: 'page' },
+    exp_annotations: {
+      summary:
+        "a1.test:8210 is down. To see whether its site still serves, run 'holdfast operator dr status -address=https://10.1.0.1:9200'",
+      runbook_url: 'https://10.1.0.1:9200/ui/manual/alerts.html#holdfastdown',
+    },
+  };
+  evaluate(t, folder.path(LAYOUT.alerts), [
+    {
+      interval: '1m',
+      input_series: [lost('a1.test:8210'), up('10.1.0.1:8210', 'b')],
+      alert_rule_test: [{ eval_time: '5m', alertname: 'HoldfastDown', exp_alerts: [alert] }],
+    },
+  ]);
+});
+
 function up(instance: string, site = 'a'): object {
   return { series: `up{job="holdfast",instance="${instance}",site="${site}"}`, values: '1x5' };
 }
