@@ -18,6 +18,8 @@ export const NODE_FAULTS = [
   'writes-refused',
   'writes-lost',
   'requests',
+  'not-ready',
+  'backup',
 ] as const;
 
 export type NodeFault = (typeof NODE_FAULTS)[number];

@@ -1,5 +1,6 @@
 /** On-call resolves a series of faults by doing only what `operator dr status` says. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { IS_SHORT } from '../../tools/campaign.ts';
 import { startProduction } from '../../tools/cluster/production.ts';
@@ -76,9 +77,13 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   await says(dub, /Problem: dublin took over at .* frankfurt is not back/);
   await frankfurt.resume();
   await says(fra, /Serving: dublin .* dr follow /);
+  await poll(async () => {
+    const answers = frankfurt.servers.map(({ node }) => node.call('GET', 'sys/health?faults=true'));
+    assert.ok((await Promise.all(answers)).some(({ json }) => json.faults.includes('not-ready')));
+  });
   await paste(await says(dub, /dr follow /));
   for (const { node } of frankfurt.servers)
-    assert.deepEqual((await node.call('GET', 'sys/health?faults=true')).json.faults, []);
+    assert.ok(!(await node.call('GET', 'sys/health?faults=true')).json.faults.includes('requests'));
   await paste(await says(fra, /dr revived \S+ -revoke/));
   await paste(await says(dub, /dr put-back .* -all/));
   await says(dub, healthy);
@@ -86,5 +91,9 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   await later.fill('DR Operation Token', deployment.onCallToken);
   await later.press('Use this token');
   await later.see('No problem found from here');
+  execFileSync('chmod', ['-R', 'a-w', deployment.backupDirectory]);
+  await insist(dub, 'apps/later', { value: 'new' });
+  await deployment.cli(dub, ['operator', 'dr', 'backup', 'run']);
+  await later.see(/A backup or its restore test is failing on .* \(dublin\)/);
   assert.equal((await insist(dub, 'apps/lost', undefined, 'GET')).data.value, 'late');
 });

@@ -2,12 +2,14 @@
 import { isUp, NODE_FAULTS, type NodeFault } from '../node-health.ts';
 import { nameOf, type Site } from './facts.ts';
 import { listOf } from './node-problems.ts';
-import type { Problem, ProblemKind } from './problem.ts';
+import { type Problem, type ProblemKind, stepOn } from './problem.ts';
 
 type Words = Pick<Problem, 'text' | 'risk'> & {
   readonly alert: string;
   readonly step: string;
   readonly kind?: ProblemKind;
+  /** The status of a site in this state has the details. The fault stands in where that was not read, as in a browser. */
+  readonly inStatusOf?: Site['state'];
 };
 
 const WORDS: Readonly<Record<NodeFault, Words>> = {
@@ -79,6 +81,22 @@ const WORDS: Readonly<Record<NodeFault, Words>> = {
     risk: 'If clients use this cluster, some get no secrets.',
     step: 'Find the error in the log of a client or the server, and look it up in the runbook.',
   },
+  'not-ready': {
+    alert: 'HoldfastStandbyCannotTakeOver',
+    kind: 'readiness',
+    inStatusOf: 'standby',
+    text: 'A readiness check fails',
+    risk: 'This DR secondary cannot take over.',
+    step: 'Read the cause in the status of that cluster.',
+  },
+  backup: {
+    alert: 'HoldfastBackupFailing',
+    kind: 'backups',
+    inStatusOf: 'serving',
+    text: 'A backup or its restore test is failing',
+    risk: 'Recent changes may have no restore point.',
+    step: 'Read the error in the status of that cluster.',
+  },
 };
 
 export function faultProblems(site: Site): readonly Problem[] {
@@ -87,8 +105,10 @@ export function faultProblems(site: Site): readonly Problem[] {
   return NODE_FAULTS.flatMap((fault): readonly Problem[] => {
     const nodes = site.nodes.filter((node) => isUp(node) && node.faults?.includes(fault));
     if (nodes.length === 0 || (refuses && fault === 'requests')) return [];
-    const { kind = 'alert', alert, text, risk, step } = WORDS[fault];
+    const { kind = 'alert', alert, text, risk, step, inStatusOf } = WORDS[fault];
+    if (inStatusOf && (site.state !== inStatusOf || site.status !== undefined)) return [];
+    const next = inStatusOf ? stepOn(site, step, 'status') : { text: step };
     const where = `on ${listOf(nodes)} (${nameOf(site)})`;
-    return [{ kind, alert, severity: 'warning', text: `${text} ${where}.`, risk, next: { text: step } }];
+    return [{ kind, alert, severity: 'warning', text: `${text} ${where}.`, risk, next }];
   });
 }

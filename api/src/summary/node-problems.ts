@@ -164,7 +164,7 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
     return { ...base, kind: 'sealed', text: `${name} is sealed.`, next: unsealStep(sealed, facts) };
   if (lacksQuorum(site)) {
     const missing = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
-    const text = `Start ${missing}, or repair the network between the nodes. Only if they are lost for good, ${isOutage ? 'fail over or ' : ''}rebuild the quorum as the runbook describes.`;
+    const text = `Start ${missing}, or repair the network between the nodes. ${isOutage ? 'If they will not return soon, stop the survivor and fail over. ' : ''}Only if they are lost for good, rebuild the quorum as the runbook describes.`;
     return { ...base, kind: 'quorum', text: `${name} has no Raft quorum.`, next: { text } };
   }
   const node = site.nodes.find(({ state }) => state !== 'down') ?? facts.asked;

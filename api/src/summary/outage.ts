@@ -126,6 +126,6 @@ function lossOf({ status }: Site): string {
   if (status?.if_promoted?.loses_nothing) return 'A failover loses no write.';
   const until = status?.verdict?.complete_until;
   return until
-    ? `A failover loses any write after ${utcOf(until)}.`
+    ? `A failover can lose writes after ${utcOf(until)}.`
     : 'It is unknown how many writes a failover loses.';
 }

@@ -91,6 +91,20 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'warning seal',
     /^Do not restart/,
   ],
+  'an unread secondary cannot take over': [
+    of(a(), site('b', 'standby', undefined, { faults: ['not-ready'] })),
+    'warning readiness',
+    /status -address=https:..b1/,
+  ],
+  'backups of an unread primary fail': [
+    of(site('a', 'serving', undefined, { faults: ['backup'] }), b()),
+    'warning backups',
+    /status -address=https:..a1/,
+  ],
+  'a status that was read replaces those faults': [
+    of(a({}, { faults: ['backup'] }), b({}, { faults: ['not-ready'] })),
+    'ok',
+  ],
   'one audit device failing': [of(a({}, { faults: ['audit'] }), b()), 'warning alert', /collector/],
   'isolated copy': [of(a({}, { isolated: true }), b()), 'warning storage', /raft.isolated/],
   'primary hidden, link refused': [

@@ -1,4 +1,4 @@
-/** The alert conditions of this node that no readiness check covers, from the metrics that docs/alerts.yml watches. */
+/** The alert conditions of this node, from the metrics that docs/alerts.yml watches. */
 import { NODE_FAULTS, type NodeFault } from '@holdfast/api/node-health';
 import type { Clock } from '@holdfast/core/base/env';
 import type { MetricsRegistry, Series } from './metrics.ts';
@@ -47,6 +47,8 @@ function faultsIn(all: readonly Series[], clock: Clock): readonly NodeFault[] {
     'writes-refused': is('vault.storage.disk.full', 1) || hasRisen('vault.storage.writes_refused'),
     'writes-lost': named('vault.storage.lost_records').some(({ total }) => total.sum > 0),
     requests: errors > Math.max(1, latest(responses) * ERROR_SHARE_MAX),
+    'not-ready': is('vault.replication.dr.can_take_over', 0),
+    backup: is('holdfast.backup.failing', 1),
   };
   return NODE_FAULTS.filter((fault) => found[fault]);
 }
