@@ -30,8 +30,8 @@ Usage: {program} recover [options] PATH
   At a terminal the command shows a dry run, with what regains access and what
   is left out, and asks first. A script needs -yes for more than one item.
 
-  List the deleted mounts and namespaces, or every item that was deleted or
-  changed since a time:
+  List the deleted mounts and namespaces, or up to 50 items that were deleted
+  or changed since a time:
 
       $ {program} recover -list
       $ {program} recover -list -time="10m ago"
@@ -75,7 +75,7 @@ Usage: {program} recover [options] PATH
         );
       return listRecoverable(call, sourceOf(call));
     }
-    if (call.args.length === 0) throw missingPath(call);
+    if (call.args.length === 0) throw missingPath();
     const to = pathOf(exactly(1, call.args));
     const order = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly };
     const given = sourceOf(call);

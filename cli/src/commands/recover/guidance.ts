@@ -30,12 +30,12 @@ export async function listRecoverable(call: BaseCall, source: Source | undefined
   return 0;
 }
 
-export function missingPath({ program }: BaseCall): Failure {
+export function missingPath(): Failure {
   return new Failure(
     1,
     paragraphs(
       'Not enough arguments (expected 1, got 0)',
-      `Specify the PATH to recover. To list what was deleted, run:\n  ${program} recover -list`,
+      'Specify the PATH to recover, or add -list to see what was deleted.',
     ),
   );
 }
@@ -124,7 +124,7 @@ async function changedText(call: BaseCall, client: Client, source: Source): Prom
     'Deleted or changed since then:',
     changesTable(changes.slice(0, ROWS_MAX)),
     changes.length > ROWS_MAX
-      ? 'There are more. To see those of one folder, give it as PATH and add -dry-run.'
+      ? `There are more. To see those of one folder, run:\n  ${commandIn(call, client)} -dry-run ${point} PATH`
       : '',
     `To recover one of them, or a folder, run:\n  ${commandIn(call, client)} ${point} PATH`,
   );

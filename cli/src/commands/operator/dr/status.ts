@@ -86,8 +86,9 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
     ]);
     const text = summaryText(found, call.program, call.terminal.detailed);
     const lacksQuorum = found.problems.some(({ kind }) => kind === 'quorum');
-    // A node that starts without a quorum is sealed too, and no key would help.
-    const advice = isSealedError(error) && !lacksQuorum ? `\n\n${unsealAdvice(call.program)}` : '';
+    // No key helps a node that is sealed for want of a quorum or of its key service.
+    const needsShares = found.problems.some(({ next }) => /^operator unseal \S+$/.test(next.command ?? ''));
+    const advice = isSealedError(error) && needsShares ? `\n\n${unsealAdvice(call.program)}` : '';
     const note = lacksQuorum && hint !== '' ? `\n\n${QUORUM_NOTE}` : '';
     throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${advice}${hint}${note}\n\n${text}`);
   }

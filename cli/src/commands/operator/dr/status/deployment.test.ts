@@ -79,6 +79,7 @@ test('a node or load balancer without a status keeps its exit code, and gets a n
   for (const [health, step] of [
     [json({ sealed: true }, 503), /unseal this server first.*operator unseal -address=/s],
     [json({ sealed: true, storage_problem: 'no quorum' }, 503), /^(?!.*unseal).*Start the missing voters/s],
+    [json({ sealed: true, seal_state: 'waiting' }, 503), /^(?!.*operator unseal).*Repair its key service/s],
     [{ status: 503, body: '<html>' }, /-address of another.*^Runbook: +\/ui\/manual\/\S+ on any node/ms],
   ] as const) {
     server.answer(HEALTH, health);
