@@ -34,6 +34,7 @@ import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, withManual } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
+import { measureCpuFactor } from './process/cpu-factor.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
 import { faultReader } from './process/faults.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
@@ -89,7 +90,7 @@ export async function startServer(options: {
     crypto: nodeCrypto(),
     ...sumThread(),
     libraries: threadLibraries,
-    budget: new BackgroundBudget(),
+    budget: new BackgroundBudget(measureCpuFactor(clock)),
     jobs: new Set(),
     threadsOf,
     log,

@@ -170,7 +170,7 @@ export class Archiver {
     const archive = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged(share, workMs) {
         progress(share);
-        return throttle.pause(workMs);
+        return throttle.pause(workMs * env.budget.cpuFactor);
       },
       ended: (head) => {
         const time = env.clock.now();

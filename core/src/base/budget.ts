@@ -63,9 +63,15 @@ export const TIME_SHARES: Readonly<
 
 /** Each node has one, in `Env`. All times are monotonic. */
 export class BackgroundBudget {
+  /** How many times longer than estimated this host takes to archive its data. */
+  readonly cpuFactor: number;
   readonly #claims = new Map<Throttle, { readonly share: number; readonly until: number }>();
   #load = 0;
   #loadAt = 0;
+
+  constructor(cpuFactor = 1) {
+    this.cpuFactor = cpuFactor;
+  }
 
   /** Counts client requests, or the writes that another node has served. */
   noteRequests(now: number, count: number, eachMs = 0): void {

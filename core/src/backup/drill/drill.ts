@@ -162,7 +162,7 @@ export class Drill {
     const { state } = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged: (share, workMs) => {
         this.share = share;
-        return throttle.pause(workMs);
+        return throttle.pause(workMs * env.budget.cpuFactor);
       },
     });
     const { head, own } = await readState(ledger, (message) => env.crypto.sha256(message), state);

@@ -1,0 +1,21 @@
+/** How many times longer a backup's work takes on this CPU than core estimates. SHA-256 stands for that work, and varies most among CPUs. */
+import { hash } from 'node:crypto';
+import type { Clock } from '@holdfast/core/base/env';
+
+/** A core with SHA instructions reaches this. One without them reaches about a quarter. */
+const REFERENCE_BYTES_PER_MS = 1_200_000;
+/** Bounds the effect of a disturbed measurement. */
+const FACTOR_MAX = 4;
+const PROBE_BYTES = 120_000;
+const PROBES = 5;
+
+/** The fastest probe counts, because the others may have been preempted. Takes a few milliseconds. */
+export function measureCpuFactor(clock: Pick<Clock, 'monotonic'>): number {
+  const bytes = new Uint8Array(PROBE_BYTES);
+  const times = Array.from({ length: PROBES }, () => {
+    const begun = clock.monotonic();
+    hash('sha256', bytes);
+    return clock.monotonic() - begun;
+  });
+  return Math.min(FACTOR_MAX, Math.max(1, (Math.min(...times) * REFERENCE_BYTES_PER_MS) / PROBE_BYTES));
+}
