@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Throttle } from '@holdfast/core/base/budget';
 import { damageRecord } from '@holdfast/core/storage/ledger/testing/world';
 import { until } from '../../../tools/cluster/node.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
@@ -371,4 +372,21 @@ test('a rate quota fails no proof, and a proof is overdue after two intervals', 
   world.pass(DAY_MS / 8);
   await overdue(1);
   await overdue(0);
+});
+
+test('a slow host is charged more for the same full backup', async (t) => {
+  const a = await sites(t).start('a');
+  await a.configure();
+  await put(a, 'x'.repeat(200_000));
+  await a.task('run');
+  const factor = t.mock.property(a.vault.core.env.budget, 'cpuFactor', 1);
+  const paused = t.mock.method(Throttle.prototype, 'pause');
+  const chargedMs = async () => {
+    paused.mock.resetCalls();
+    await a.task('run', { full: true });
+    return paused.mock.calls.reduce((sum, { arguments: [workMs = 0] }) => sum + workMs, 0);
+  };
+  const usual = await chargedMs();
+  factor.mock.mockImplementation(3);
+  assert.equal(Math.round((await chargedMs()) / usual), 3);
 });
