@@ -41,7 +41,7 @@ const OPERANDS: Table<never> = [
   [/^operator diagnose$/, '-config=PATH'],
   [/^operator deploy generate/, 'deployment.hcl'],
   [/^operator migrate$/, '-config=migrate.hcl'],
-  [/^recover/, 'payments/'],
+  [/^recover(?! -list)/, 'payments/'],
   [/backup configure/, '-to=/var/backups nightly'],
   [/source enable$/, '-source-address=https://vault:8200'],
   [/stranded.* (-drop|export)/, 'ID'],

@@ -121,6 +121,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/^recover|dr deleted|dr backup (?!configure -to)|snapshot load(?!.*\.snap)/, clusters.backedUp],
   [/snapshot (inspect|restore|load) .*backup.snap/, commands('operator raft snapshot save backup.snap')],
   [/snapshot-load/, loadedSnapshot],
+  [/snapshot restore .*before-upgrade.snap/, commands('operator raft snapshot save before-upgrade.snap')],
   [/snapshot restore .*vault.snap/, machine.vaultSnapshot],
   [/snapshot restore .*lib\/vault/, machine.vaultStorage],
   [/snapshot restore -status/, machine.restoredFromVault],
