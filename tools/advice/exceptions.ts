@@ -112,7 +112,6 @@ export const ELSEWHERE: readonly Elsewhere[] = [
 /** A command that reports a finding by its exit code, and its output. */
 export const FINDINGS: readonly (readonly [command: RegExp, output: RegExp])[] = [
   [/lost-rekey$/, /never reached/],
-  [/^recover(?: -time=[^/]+)?$/, /deleted or changed since/i],
   [/^pki health-check pki$/, /Auto-tidy is disabled/],
   [/^operator dr doctor -strict$/, /The address is plain HTTP/],
   [/^operator diagnose/, /\[ warning \] Holdfast Diagnose/],
