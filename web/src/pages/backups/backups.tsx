@@ -107,7 +107,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
       {row.last_error !== '' && (
         <Notice tone="danger" title={FAILURES[row.destination_state]} runbook="backups-are-failing">
           <p>Correct the cause below. The server retries by itself.</p>
-          <p className="api-text">{row.last_error}</p>{' '}
+          <p className="api-text">{row.last_error}</p>
         </Notice>
       )}
       {proof?.passed === false && (
@@ -117,7 +117,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           runbook="backups-are-failing"
         >
           <p>This backup may not restore. Correct the cause below, and press Verify now.</p>
-          <p className="api-text">{proof.error}</p>{' '}
+          <p className="api-text">{proof.error}</p>
         </Notice>
       )}
       {row.recovery_window?.warnings.map(({ kind, message, remedy }) => (

@@ -36,7 +36,9 @@ test('every DR role has status, readiness, history, operations, lost writes and 
 
 test('"Fail over" leads the second group, also while a hardened listener hides the mode', () => {
   for (const role of [...ROLES, { ...ROLES[2], mode: undefined }]) {
-    assert.equal(entryGroups(pagesOf('dr', role))[1]?.shown[0]?.entry, 'Fail over', role.screen);
+    const [first, second] = entryGroups(pagesOf('dr', role));
+    assert.ok(first && first.shown.length <= 3, role.screen);
+    assert.equal(second?.shown[0]?.entry, 'Fail over', role.screen);
   }
 });
 
