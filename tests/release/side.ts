@@ -14,6 +14,11 @@ export type Keep = Request['keep'];
 const CONFIG = 'telemetry {\n  disable_hostname = true\n}';
 const LISTENER = 'telemetry {\n  unauthenticated_metrics_access = true\n}';
 
+/** By chance, an AWS role tag of 0.3.0 may contain "//", which no path can carry. The API takes such a tag in base64. */
+function inPath(value: string): string {
+  return /^v1:.*\/\//.test(value) ? Buffer.from(value).toString('base64url') : value;
+}
+
 export class Side {
   readonly program: Program;
   readonly sites: Readonly<Record<SiteName, Site>>;
@@ -55,7 +60,7 @@ export class Side {
   }
 
   async send(site: SiteName, { line, body, token, keep }: Request): Promise<Observation> {
-    const [verb = '', path = ''] = this.#filled(line).split(' ');
+    const [verb = '', path = ''] = this.#filled(line, inPath).split(' ');
     const [method, target] = verb === 'LIST' ? ['GET', `${path}?list=true`] : [verb, path];
     const sent =
       body &&
@@ -92,8 +97,8 @@ export class Side {
     return observeCommand(code, host.out(), host.err());
   }
 
-  #filled(text: string): string {
-    return text.replace(/(?<![\w$])\$([a-z]\w*)/g, (all, name) => this.kept.get(name) ?? all);
+  #filled(text: string, encode = (value: string) => value): string {
+    return text.replace(/(?<![\w$])\$([a-z]\w*)/g, (all, name) => encode(this.kept.get(name) ?? all));
   }
 
   #keep(json: AnyJson, keep: Keep = {}): void {

@@ -84,13 +84,13 @@ async function generate({ view, env, fields }: Context<typeof awsAuthRoleTag>): 
     throw badRequest(
       'the policies and the instance ID of a role tag must be ASCII without spaces, ":" and ","',
     );
-  const signed = [
-    `v1:${toBase64(env.entropy.bytes(NONCE_BYTES))}:r=${name}:d=${isSingleLogin}:m=${allowMigration}`,
+  const claims = [
+    `r=${name}:d=${isSingleLogin}:m=${allowMigration}`,
     ...(policies ? [`p=${policies.join()}`] : []),
     ...(instanceId ? [`i=${instanceId}`] : []),
     ...(maxTtlMs ? [`t=${seconds(maxTtlMs)}`] : []),
   ].join(':');
-  const value = `${signed}:${macOf(env, role, signed)}`;
+  const value = signedTag(env, role, claims);
   if (value.length > TAG_LENGTH_MAX)
     throw badRequest(`role tag 'value' exceeding the limit of ${TAG_LENGTH_MAX} characters`);
   const warnings = warningsOf(
@@ -112,6 +112,16 @@ function warningsOf({ policies = [], allowMigration, maxTtlMs }: RoleTag, role: 
       maxTtlMs > roleMaxMs &&
       `Given max TTL of ${seconds(maxTtlMs)} is greater than the role maximum of ${seconds(roleMaxMs)} seconds, and will be capped at login time.`,
   ].filter((warning) => warning !== false);
+}
+
+/** A path with "//" is redirected to one with "/", so a tag that has it could be denied only in base64. */
+function signedTag(env: Env, role: Role, claims: string): string {
+  for (;;) {
+    const nonce = toBase64(env.entropy.bytes(NONCE_BYTES));
+    const signed = `v1:${nonce}:${claims}`;
+    const mac = macOf(env, role, signed);
+    if (!nonce.includes('//') && !mac.includes('//')) return `${signed}:${mac}`;
+  }
 }
 
 function macOf({ crypto }: Env, { hmacKey }: Role, signed: string): string {
