@@ -54,6 +54,12 @@ export function lacksQuorum(site: Site): boolean {
   return lacksMajority || (count('no-quorum') > 0 && count('sealed') === 0);
 }
 
+/** No key helps a node that is sealed for want of a quorum or of its key service. */
+export function askedNeedsShares({ asked, sites }: Facts): boolean {
+  if (asked.state !== 'sealed' || asked.seal_state !== undefined) return false;
+  return !sites.some((site) => site.isAsked && lacksQuorum(site));
+}
+
 /** `isOutage`: no cluster is known to serve. */
 export function nodeProblems(site: Site, facts: Facts, isOutage: boolean): readonly Problem[] {
   if (!responds(site)) return [];
@@ -164,7 +170,9 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
     return { ...base, kind: 'sealed', text: `${name} is sealed.`, next: unsealStep(sealed, facts) };
   if (lacksQuorum(site)) {
     const missing = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
-    const text = `Start ${missing}, or repair the network between the nodes. ${isOutage ? 'If they will not return soon, stop the survivor and fail over. ' : ''}Only if they are lost for good, rebuild the quorum as the runbook describes.`;
+    const canFailOver =
+      isOutage && facts.sites.some((other) => other.state === 'standby' && isRunning(other));
+    const text = `Start ${missing}, or repair the network between the nodes. ${canFailOver ? 'If they will not return soon, stop the survivor and fail over. ' : ''}Only if they are lost for good, rebuild the quorum as the runbook describes.`;
     return { ...base, kind: 'quorum', text: `${name} has no Raft quorum.`, next: { text } };
   }
   const node = site.nodes.find(({ state }) => state !== 'down') ?? facts.asked;

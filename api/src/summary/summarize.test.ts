@@ -4,6 +4,7 @@ import type { ReportedStatus } from '../dr-status.ts';
 import type { CheckName, CheckState } from '../failover.ts';
 import { type NodeHealth, nodeHealthOf } from '../node-health.ts';
 import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
+import { askedNeedsShares } from './node-problems.ts';
 import { commandAt } from './problem.ts';
 import { summarize } from './summarize.ts';
 
@@ -289,6 +290,30 @@ for (const [name, [facts, expected, step = /^$/]] of Object.entries(CASES))
     const next = problems[0]?.next;
     assert.match(next?.command ?? next?.text ?? '', step);
   });
+
+test('a lost quorum leads to a failover only if a DR secondary runs and no cluster serves', () => {
+  const survivor = (name: string) => site(name, 'unreachable', undefined, { state: 'no-quorum' }, DOWN, DOWN);
+  const stepOf = (...sites: Site[]) =>
+    summarize(of(...sites)).problems.find(({ kind }) => kind === 'quorum')?.next.text ?? '';
+  assert.match(stepOf(survivor('a'), b(CUT)), /stop the survivor and fail over/);
+  for (const others of [[], [dead('a')], [survivor('a')], [a(ALONE), site('c', 'standby')]])
+    assert.match(stepOf(survivor('b'), ...others), /between the nodes\. Only if/);
+});
+
+test('only its own state says whether the asked node needs key shares', () => {
+  const needs = (asked: Node, others: Node) =>
+    askedNeedsShares({
+      ...of(
+        { ...site('a', 'sealed', undefined, others, others, asked), isAsked: true },
+        site('b', 'sealed', undefined, SEALED, SEALED, SEALED),
+      ),
+      asked: { api_address: 'https://a3', state: 'sealed', ...asked },
+    });
+  assert.equal(needs(SEALED, SEALED), true);
+  assert.equal(needs(SEALED, DOWN), false);
+  assert.equal(needs({ state: 'no-quorum' }, SEALED), false);
+  assert.equal(needs({ ...SEALED, seal_state: 'waiting' }, SEALED), false);
+});
 
 test('the runbook link leads to a node that responds', () => {
   const facts = of(dead('a'), b(CUT));

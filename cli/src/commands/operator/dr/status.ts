@@ -2,6 +2,8 @@
 
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
+import { askedNeedsShares } from '@holdfast/api/summary/node-problems';
+import { summarize } from '@holdfast/api/summary/summarize';
 import { utcOf } from '@holdfast/api/time';
 import type { SourceStatus } from '@holdfast/api/warm-standby';
 import { exactly } from '../../../arguments.ts';
@@ -23,7 +25,7 @@ import { rejoinSteps } from './rejoin-steps.ts';
 import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
-import { summarizeDeployment } from './status/deployment.ts';
+import { readDeployment } from './status/deployment.ts';
 import { summaryText } from './status/print.ts';
 
 const FAILED = 'Error reading replication status';
@@ -61,7 +63,7 @@ Usage: {program} operator dr status [options]
     const data = drStatusIn(secret);
     remember(call, client, clustersIn(data));
     const [found, tables] = await Promise.all([
-      summarizeDeployment(call, client, data),
+      readDeployment(call, client, data).then(summarize),
       terminal.format === 'table' && tablesText(client, data, program),
     ]);
     if (terminal.format !== 'table')
@@ -80,15 +82,14 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
     // The node is up, and such an error has its own remedy.
     if (/x509: |HTTP response to HTTPS/.test(error.message))
       throw new Failure(2, `${FAILED}: ${error.message}`);
-    const [found, hint] = await Promise.all([
-      summarizeDeployment(call, client, error),
+    const [facts, hint] = await Promise.all([
+      readDeployment(call, client, error),
       whoServesHint(call, client, error),
     ]);
+    const found = summarize(facts);
     const text = summaryText(found, call.program, call.terminal.detailed);
     const lacksQuorum = found.problems.some(({ kind }) => kind === 'quorum');
-    // No key helps a node that is sealed for want of a quorum or of its key service.
-    const needsShares = found.problems.some(({ next }) => /^operator unseal \S+$/.test(next.command ?? ''));
-    const advice = isSealedError(error) && needsShares ? `\n\n${unsealAdvice(call.program)}` : '';
+    const advice = isSealedError(error) && askedNeedsShares(facts) ? `\n\n${unsealAdvice(call.program)}` : '';
     const note = lacksQuorum && hint !== '' ? `\n\n${QUORUM_NOTE}` : '';
     throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${advice}${hint}${note}\n\n${text}`);
   }
@@ -104,7 +105,7 @@ async function withInterimSummary<T>(call: BaseCall, client: Client, response: P
   if (terminal.format !== 'table') return await response;
   let isWaiting = true;
   const report = async (): Promise<void> => {
-    const found = await summarizeDeployment(call, client, new RequestError('no response yet'));
+    const found = await readDeployment(call, client, new RequestError('no response yet')).then(summarize);
     const text = summaryText(found, program, terminal.detailed);
     if (isWaiting)
       terminal.warn(`${text}\n\nStill waiting for the status of this node. Press Ctrl-C to stop.\n`);

@@ -2,7 +2,7 @@
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
 import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';
-import { type Summary, summarize } from '@holdfast/api/summary/summarize';
+import type { Facts } from '@holdfast/api/summary/facts';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { isStatusClosed } from '../../../../client/dr-status.ts';
@@ -26,11 +26,11 @@ function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
 }
 
 /** `outcome` is that of reading the status from `given`. */
-export async function summarizeDeployment(
+export async function readDeployment(
   call: BaseCall,
   given: Client,
   outcome: ReportedStatus | RequestError,
-): Promise<Summary> {
+): Promise<Facts> {
   const { transport, token, list, address: own } = given.settings;
   const client = given.forPreflight().with({
     address: list?.current ?? own,
@@ -69,7 +69,7 @@ export async function summarizeDeployment(
     },
   });
   if (status !== undefined && status.mode !== 'disabled') rememberSites(call, client, facts.sites);
-  return summarize(facts);
+  return facts;
 }
 
 function readerOf(client: Client): Read {
