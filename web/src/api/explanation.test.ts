@@ -38,13 +38,18 @@ test('each kind of failure has its advice and its place in the manual', () => {
 });
 
 test('a write with an unknown outcome is never called refused', () => {
-  for (const { text } of [
+  for (const { text, isInDoubt } of [
     of(0),
     of(502),
+    of(524),
     of(500, 'internal error'),
     of(504, 'the write lease of this primary lapsed'),
-  ])
+  ]) {
     assert.match(text, /may have been applied/);
+    assert.ok(isInDoubt);
+  }
+  assert.ok(of(500, 'internal error: no audit device logged the response').isInDoubt);
+  assert.ok(!of(400).isInDoubt && !of(503).isInDoubt);
 });
 
 test('a quoted error of another server is not taken for the state of this one', () => {

@@ -11,7 +11,12 @@ export type Topic =
   | { readonly runbook: RunbookSection }
   | { readonly page: string; readonly anchor?: string };
 
-export type Explanation = { readonly text: string; readonly topic: Topic };
+export type Explanation = {
+  readonly text: string;
+  readonly topic: Topic;
+  /** The request may have taken effect. */
+  readonly isInDoubt: boolean;
+};
 
 type Rule = readonly [statuses: readonly number[], words: RegExp, topic: Topic, text: string];
 
@@ -106,7 +111,9 @@ export function explain(error: ServerError, loggedIn: boolean): Explanation {
   const [, , topic, text] =
     RULES.find(([statuses, words]) => statuses.includes(error.status) && words.test(error.message)) ??
     otherwise(error);
-  return { topic, text: error.advice ?? deniedText(error, loggedIn) ?? text };
+  // Even a 500 with a known cause can follow the commit, for example when the response cannot be audited.
+  const isInDoubt = error.status === 500 || text.endsWith(IN_DOUBT);
+  return { topic, text: error.advice ?? deniedText(error, loggedIn) ?? text, isInDoubt };
 }
 
 function otherwise({ status }: ServerError): Rule {

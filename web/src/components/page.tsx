@@ -178,12 +178,9 @@ export function ErrorNotice({
     );
   }
   const isLoggedIn = currentToken() !== undefined;
-  const { text, topic } = explain(error, isLoggedIn);
+  const { text, topic, isInDoubt } = explain(error, isLoggedIn);
   const lacksRights = (denied ?? deniedText(error, isLoggedIn)) !== undefined;
-  // After these, the request may have taken effect.
-  const failure = [0, 500, 502, 504].includes(error.status)
-    ? 'The request failed'
-    : 'The server refused the request';
+  const failure = isInDoubt ? 'The request failed' : 'The server refused the request';
   return (
     <div role="alert">
       <Notice
