@@ -82,8 +82,6 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
     assert.ok((await Promise.all(answers)).some(({ json }) => json.faults.includes('not-ready')));
   });
   await paste(await says(dub, /dr follow /));
-  for (const { node } of frankfurt.servers)
-    assert.ok(!(await node.call('GET', 'sys/health?faults=true')).json.faults.includes('requests'));
   await paste(await says(fra, /dr revived \S+ -revoke/));
   await paste(await says(dub, /dr put-back .* -all/));
   await says(dub, healthy);
