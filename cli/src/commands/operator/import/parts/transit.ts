@@ -44,7 +44,7 @@ async function keyOf(place: Place, name: string): Promise<Item | undefined> {
   if (raw === undefined && !key.get('exportable'))
     return report.leave(
       path,
-      'the key is not exportable; set exportable=true at its /config there, or use -source-raw',
+      'the key is not exportable; set exportable=true at its /config there, or use -source-raw; exportable cannot be undone, so for a test copy, -exclude the mount instead',
     );
   const hasRetired =
     numberOf(key.get('min_decryption_version')) > Math.max(1, numberOf(key.get('min_available_version')));
