@@ -13,7 +13,8 @@ import { DESK, PHONE, violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
 import { logIn } from './pair.ts';
-import { followEveryLink, settled } from './tour.ts';
+import { settled } from './pending.ts';
+import { followEveryLink } from './tour.ts';
 import { Visitor } from './visitor.ts';
 
 type Rules = Readonly<Record<string, string>>;
@@ -158,6 +159,24 @@ test('a developer finds folders and secrets of own, templated and group policies
   await visitor.walk('/secrets/search?q=smtp');
   assert.deepEqual(await links('td:first-child'), ['smtp-test', 'smtp']);
   await assertNoRefusal();
+});
+
+test('a search is not finished before the secrets that only a policy names are known', async (t) => {
+  await writePolicy('mailer', { 'secret/data/shared/smtp': 'read' });
+  const { auth } = await write('auth/token/create', { policies: ['mailer'] });
+  const slow = await Visitor.open(browser, server.address, '/', { delayMs: 300 });
+  t.after(() => slow.close());
+  await logIn(slow, Object(auth).client_token);
+  await settled(slow);
+  const status = slow.page.locator('main form [role=status]');
+  const mounts = Promise.withResolvers<void>();
+  await slow.page.route(/ui\/mounts$/, (route) => mounts.promise.then(() => route.continue()));
+  await Promise.all([slow.page.waitForResponse(/sys\/search/), slow.walk('/secrets/search?q=smtp')]);
+  await slow.caughtUp();
+  assert.equal(await status.innerText(), 'Searching, 0 secrets so far');
+  mounts.resolve();
+  await settled(slow);
+  assert.equal(await status.innerText(), '1 secret found');
 });
 
 test('roles and keys can be used without listing or reading them', async () => {

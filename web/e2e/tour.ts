@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
 import { until } from '../../tools/cluster/node.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import type { Scene } from './scene.ts';
 import { type Place, SCREENS, type Screen } from './screens.ts';
 import { Visitor } from './visitor.ts';
@@ -108,21 +109,4 @@ export async function followEveryLink(
     await look(place);
   }
   return refusals;
-}
-
-/** Resolves when the page has drawn the answers to all of its requests. */
-export async function settled({ page }: Visitor): Promise<void> {
-  await page.evaluate(`(async () => {
-    if (window.unanswered === undefined) {
-      window.unanswered = 0;
-      const send = fetch;
-      window.fetch = (...request) => (unanswered++, send(...request).finally(() => unanswered--));
-    }
-    const end = Date.now() + 60000;
-    for (let calm = 0; calm < 3; calm++) {
-      await new Promise(requestAnimationFrame);
-      if (unanswered > 0 || document.querySelector('.loading') || !document.querySelector('main h1')) calm = 0;
-      if (Date.now() > end) throw new Error(location.href + ' keeps loading');
-    }
-  })()`);
 }

@@ -2,11 +2,14 @@
 
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
 import { isRetryable, TimeoutError } from '../../tools/retryable.ts';
+import { countPending } from './pending.ts';
 
 export type Look = {
   readonly scheme?: 'light' | 'dark';
   readonly width?: number;
   readonly height?: number;
+  /** How late the body of a response may arrive. */
+  readonly delayMs?: number;
   /** What the browser shows in the handshake of TLS, as PEM. */
   readonly certificate?: { readonly cert: string; readonly key: string };
 };
@@ -63,6 +66,7 @@ export class Visitor {
         ],
       }),
     });
+    await countPending(context, look.delayMs ?? Number(process.env['RESPONSE_DELAY_MS'] ?? 0));
     const page = await context.newPage();
     // Long enough for a machine that is busy with something else: no test is about how fast a page is.
     page.setDefaultTimeout(SLOW_MS);
