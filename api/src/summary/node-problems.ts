@@ -170,9 +170,7 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
     return { ...base, kind: 'sealed', text: `${name} is sealed.`, next: unsealStep(sealed, facts) };
   if (lacksQuorum(site)) {
     const missing = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
-    const canFailOver =
-      isOutage && facts.sites.some((other) => other.state === 'standby' && isRunning(other));
-    const text = `Start ${missing}, or repair the network between the nodes. ${canFailOver ? 'If they will not return soon, stop the survivor and fail over. ' : ''}Only if they are lost for good, rebuild the quorum as the runbook describes.`;
+    const text = `Start ${missing}, or repair the network between the nodes. ${isOutage ? failoverAdvice(site, facts) : ''}Only if they are lost for good, rebuild the quorum as the runbook describes.`;
     return { ...base, kind: 'quorum', text: `${name} has no Raft quorum.`, next: { text } };
   }
   const node = site.nodes.find(({ state }) => state !== 'down') ?? facts.asked;
@@ -181,6 +179,19 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
       ? `${name} is not initialized, or has not joined its cluster.`
       : `${name} has no active node.`;
   return { ...base, kind: 'storage', text, next: causeStep(node) };
+}
+
+/** Empty unless a running DR secondary may follow `site` and fails no readiness check. */
+function failoverAdvice(site: Site, { sites }: Facts): string {
+  const candidates = sites.filter((other) => {
+    const primaryId = other.status?.serving?.cluster_id;
+    const followsAnother = primaryId && sites.some((one) => one !== site && one.cluster_id === primaryId);
+    const isUnready = checksOf(other).some(({ state }) => state === 'stop');
+    return other.state === 'standby' && isRunning(other) && !followsAnother && !isUnready;
+  });
+  if (candidates.length === 0) return '';
+  const isUnread = candidates.every(({ status }) => status === undefined);
+  return `If they will not return soon, ${isUnread ? 'check that the DR secondary can take over, then ' : ''}stop the survivor and fail over. `;
 }
 
 function causeStep({ api_address }: NodeHealth): NextStep {

@@ -291,11 +291,17 @@ for (const [name, [facts, expected, step = /^$/]] of Object.entries(CASES))
     assert.match(next?.command ?? next?.text ?? '', step);
   });
 
-test('a lost quorum leads to a failover only if a DR secondary runs and no cluster serves', () => {
+test('a lost quorum leads to a failover only if its DR secondary can take over and no cluster serves', () => {
   const survivor = (name: string) => site(name, 'unreachable', undefined, { state: 'no-quorum' }, DOWN, DOWN);
   const stepOf = (...sites: Site[]) =>
     summarize(of(...sites)).problems.find(({ kind }) => kind === 'quorum')?.next.text ?? '';
-  assert.match(stepOf(survivor('a'), b(CUT)), /stop the survivor and fail over/);
+  assert.match(stepOf(survivor('a'), b(CUT)), /soon, stop the survivor and fail over/);
+  assert.match(
+    stepOf(survivor('a'), site('b', 'standby')),
+    /check that the DR secondary can take over, then/,
+  );
+  assert.match(stepOf(survivor('a'), b(check('lag', 'stop'))), /between the nodes\. Only if/);
+  assert.match(stepOf(survivor('c'), dead('a'), b(CUT)), /between the nodes\. Only if/);
   for (const others of [[], [dead('a')], [survivor('a')], [a(ALONE), site('c', 'standby')]])
     assert.match(stepOf(survivor('b'), ...others), /between the nodes\. Only if/);
 });
