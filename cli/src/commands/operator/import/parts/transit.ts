@@ -52,7 +52,7 @@ async function keyOf(place: Place, name: string): Promise<Item | undefined> {
   if (isPartial)
     report.note(
       path,
-      'versions below min_decryption_version are not readable; set allow_plaintext_backup=true there, or use -source-raw',
+      'versions below min_decryption_version are not readable; set allow_plaintext_backup=true there, or use -source-raw; allow_plaintext_backup cannot be undone',
     );
   return {
     content: [without(key, EVENTS), isPartial],
