@@ -177,6 +177,10 @@ test('a search is not finished before the secrets that only a policy names are k
   mounts.resolve();
   await settled(slow);
   assert.equal(await status.innerText(), '1 secret found');
+  await slow.page.route(/ui\/mounts$/, (route) => route.fulfill({ status: 429, json: { errors: [] } }));
+  await slow.walk('/secrets/search?q=smtp');
+  await slow.see('The search failed');
+  assert.equal(await status.innerText(), '');
 });
 
 test('roles and keys can be used without listing or reading them', async () => {

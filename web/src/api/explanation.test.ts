@@ -42,13 +42,13 @@ test('a write with an unknown outcome is never called refused', () => {
     of(0),
     of(502),
     of(524),
+    of(500, 'internal error: no audit device logged the request'),
     of(500, 'internal error'),
     of(504, 'the write lease of this primary lapsed'),
   ]) {
     assert.match(text, /may have been applied/);
     assert.ok(isInDoubt);
   }
-  assert.ok(of(500, 'internal error: no audit device logged the response').isInDoubt);
   assert.ok(!of(400).isInDoubt && !of(503).isInDoubt);
 });
 

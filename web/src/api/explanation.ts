@@ -75,7 +75,7 @@ const RULES: readonly Rule[] = [
     [500],
     /^internal error: no (?:audit device|record)/,
     FAILING,
-    'The server cannot write its audit log, and serves no request without it. Free space for the log, or repair its collector.',
+    `The server cannot write its audit log, so every request fails. Free space for the log, or repair its collector. ${IN_DOUBT}`,
   ],
   [
     [500],

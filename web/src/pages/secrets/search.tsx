@@ -70,13 +70,14 @@ export default function Search() {
 /** The server finds what can be listed. A policy may also name a single secret in a folder that cannot. */
 function useWithGranted(found: Searching, query: string, below: string): Searching {
   const acl = useAcl();
-  const { answer, loading } = useRead(
+  const { answer, error, loading } = useRead(
     sysInternalUiMounts,
     {},
     { when: acl['root'] !== true && query !== '' },
   );
   if (found.state !== 'done') return found;
   if (loading) return { ...found, state: 'searching' };
+  if (error !== undefined) return { ...found, state: 'idle', error };
   const named = parseMounts(answer?.data['secret'])
     .filter(({ type }) => type === 'kv')
     .flatMap((mount) =>
