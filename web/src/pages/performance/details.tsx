@@ -19,7 +19,7 @@ import { countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { addSecondaryArea } from '../../replication-pages.ts';
 import { type Figure, Figures } from '../replication/figures.tsx';
-import { Reindexing } from '../replication/status-rows.tsx';
+import { Damaged, Reindexing } from '../replication/status-rows.tsx';
 import { lagText } from './lag-text.ts';
 import { PerformanceLayout } from './layout.tsx';
 import { ReadinessCard } from './readiness.tsx';
@@ -91,11 +91,7 @@ function Member({ status }: { readonly status: PerformancePrimaryStatus | Perfor
   const state = stateWords(status.state);
   return (
     <>
-      {status.corrupted_merkle_tree && (
-        <Notice tone="danger" title="The stored data is damaged" runbook="data-corruption">
-          It is repaired automatically if a connected cluster or a backup has an intact copy.
-        </Notice>
-      )}
+      {status.corrupted_merkle_tree && <Damaged />}
       <Card title="State">
         {!isPrimary && <Sync status={status} />}
         {isPrimary && status.local_data_migration && (

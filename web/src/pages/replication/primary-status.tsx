@@ -6,7 +6,7 @@ import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Empty, Notice, Table, Tag } from '../../components/page.tsx';
+import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -16,7 +16,7 @@ import { Figures } from './figures.tsx';
 import { Gaps } from './gaps.tsx';
 import { LagCharts } from './lag-chart.tsx';
 import { secondaryRows } from './secondary-rows.ts';
-import { Running, StatusRows } from './status-rows.tsx';
+import { Damaged, Running, StatusRows } from './status-rows.tsx';
 import { Unprotected } from './unprotected.tsx';
 
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
@@ -25,11 +25,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const connected = dr.secondaries.filter((row) => row.connected).length;
   return (
     <>
-      {dr.corrupted && (
-        <Notice tone="danger" title="The stored data is damaged" runbook="data-corruption">
-          It is repaired automatically if a connected cluster or a backup has an intact copy.
-        </Notice>
-      )}
+      {dr.corrupted && <Damaged />}
       <Unprotected dr={dr} />
       <Gaps dr={dr} />
       <SafetyCard />

@@ -120,3 +120,11 @@ function syncText(sync: SyncProgress): string {
   ];
   return parts.filter((part) => part !== '').join(' · ');
 }
+
+export function Damaged() {
+  return (
+    <Notice tone="danger" title="The stored data is damaged" runbook="data-corruption">
+      It is repaired automatically if a connected cluster or a backup has an intact copy.
+    </Notice>
+  );
+}
