@@ -11,6 +11,7 @@ import { paceOf } from '@holdfast/core/base/pace';
 import { createScope } from '@holdfast/core/base/scope';
 import type { Vault } from '@holdfast/core/node/vault';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
+import { clusterState } from '@holdfast/core/requests/kernel/core';
 import { gaugeState } from '@holdfast/core/requests/system/state-gauges';
 import { thisNode } from '@holdfast/core/requests/system/storage/raft/this-node';
 import { clearScratch } from './backup/scratch-storage.ts';
@@ -386,6 +387,10 @@ function openFront(
     metrics: env.metrics,
     pace: () => paceOf(env),
     ...node,
+    isOutOfService: () => {
+      const core = node.handler()?.core;
+      return core === undefined || ['uninitialized', 'sealed', 'fenced'].includes(clusterState(core));
+    },
     requestsInFlight: new Budget(budgets.requestsInFlight),
     bodyBytes: new Budget(budgets.bodyBytes),
     ui: config.ui ? openUi(node.handler, env) : undefined,

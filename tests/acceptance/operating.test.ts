@@ -156,3 +156,10 @@ test('a node without cluster_name reports its cluster while it is sealed, and pr
   assert.match(text, /^vault_core_unsealed\{cluster="east"\} 0$/m);
   assert.match(text, /^vault_core_handle_request_count 0$/m);
 });
+
+test('the refusals of a sealed node are not reported as failing requests', async (t) => {
+  const a = await startSite(t, 'a');
+  await a.must('POST', 'sys/seal');
+  for (let i = 0; i < 20; i++) assert.equal((await a.node.call('GET', 'secret/data/app')).status, 503);
+  assert.deepEqual((await a.node.call('GET', 'sys/health?faults=true')).json.faults, []);
+});

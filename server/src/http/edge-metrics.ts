@@ -2,13 +2,20 @@
 import type { Labels, Metrics } from '@holdfast/core/base/env';
 import type { Forwarder } from './forward.ts';
 
-/** Returns the function that counts one response. */
-export function statusCounter(metrics: Metrics): (status: number) => void {
+const HEALTH = /^\/v1\/sys\/health(?:\?|$)/;
+
+/** Returns the function that counts one response. Errors that only report the node's state are also counted as expected. */
+export function statusCounter(
+  metrics: Metrics,
+  isOutOfService?: () => boolean,
+): (status: number, url?: string) => void {
   const known: Labels[] = [];
-  return (status) => {
+  return (status, url = '') => {
     // The registry finds frozen labels without reading them.
     known[status] ??= Object.freeze({ code: String(status), type: `${Math.floor(status / 100)}xx` });
     metrics.increment('vault.core.response_status_code', 1, known[status]);
+    if (status >= 500 && (HEALTH.test(url) || (status === 503 && isOutOfService?.())))
+      metrics.increment('holdfast.core.expected_errors', 1, known[status]);
   };
 }
 

@@ -42,6 +42,8 @@ export type FrontDeps = Start & {
   pace(): Pace;
   /** undefined while the server starts: API requests wait for `started` then, and get 503 when that takes long. */
   handler(): RequestHandler | undefined;
+  /** The node is starting, sealed or fenced. Absent on a request worker, which serves nothing then. */
+  readonly isOutOfService?: () => boolean;
   /** undefined when the web interface is off. */
   readonly ui: Ui | undefined;
   /** What each answer tells of this node, as the configuration wishes; names in lower case. */
@@ -89,7 +91,7 @@ export function createFront(deps: FrontDeps): Front {
     forwards: deps.forwards ?? true,
     isOnWorker: deps.worker !== undefined,
   });
-  const countStatus = statusCounter(deps.metrics);
+  const countStatus = statusCounter(deps.metrics, deps.isOutOfService);
   let closing = false;
   /** Answers that never come to their end by themselves. */
   const following = new Set<HttpResponse>();
@@ -143,7 +145,7 @@ export function createFront(deps: FrontDeps): Front {
       }
       // A snapshot can still fail, and is counted once it is packed.
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
-      else if (answer.archive === undefined) countStatus(answer.status);
+      else if (answer.archive === undefined) countStatus(answer.status, request.url);
       if (response.destroyed) return;
       // An unread rest of the body would be taken for the next request's head, so such a connection ends.
       // A standby goes on until this node is no longer the active one.

@@ -17,7 +17,7 @@ test('a fault begins and ends with its metric, under any prefix', async () => {
   respond('200', 100);
   respond('500', 2);
   respond('503', 30);
-  metrics.increment('holdfast.health.unavailable', 30, { code: '503' });
+  metrics.increment('holdfast.core.expected_errors', 30, { code: '503' });
   assert.deepEqual(faults(), []);
 
   metrics.increment('vault.audit.sink.failure');

@@ -26,8 +26,8 @@ function faultsIn(all: readonly Series[], clock: Clock): readonly NodeFault[] {
   const hasRisen = (name: string) =>
     named(name).some(({ total, updated }) => total.sum > 0 && clock.monotonic() - updated < RECENT_MS);
   const responses = named('vault.core.response_status_code');
-  // A sealed or fenced node fails its health checks by design, and must not warn of them once it is back.
-  const errors = serverErrorsIn(responses) - serverErrorsIn(named('holdfast.health.unavailable'));
+  // A sealed or fenced node refuses requests by design, and must not warn of them once it is back.
+  const errors = serverErrorsIn(responses) - serverErrorsIn(named('holdfast.core.expected_errors'));
   const limit = named('vault.etcd.limit_bytes')[0]?.value ?? Number.POSITIVE_INFINITY;
   const found: Readonly<Record<NodeFault, boolean>> = {
     'etcd-corrupt': is('vault.etcd.corrupt_alarm', 1),

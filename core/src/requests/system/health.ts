@@ -176,7 +176,6 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   const faults = flagValue(fields.faults) ? core.env.faults?.() : undefined;
   const body = healthJson(core, standing);
   const code = given === undefined ? status : Number(given);
-  if (code >= 500) core.env.metrics.increment('holdfast.health.unavailable', 1, { code: String(code) });
   return { status: code, bare: faults ? { ...body, faults: [...faults] } : body };
 };
 

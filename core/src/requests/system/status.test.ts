@@ -44,17 +44,6 @@ describe('sys/health', () => {
     assert.equal(await status(), 503, 'sealed comes before DR secondary');
   });
 
-  test('only responses with a status of 500 or more count as unavailable', async () => {
-    const node = await systemNode();
-    await node.open();
-    await node.ask('read', 'sys/health');
-    node.become('fenced');
-    await node.ask('read', 'sys/health', { query: { fencedcode: '429' } });
-    assert.equal(node.env.metrics.value('holdfast.health.unavailable'), undefined);
-    await node.ask('read', 'sys/health');
-    assert.equal(node.env.metrics.value('holdfast.health.unavailable'), 1);
-  });
-
   test('standbyok and perfstandbyok change nothing for an active node', async () => {
     const node = await systemNode();
     await node.open();
