@@ -166,8 +166,21 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Problem {
       } as const);
   const down = inState(site, 'down');
   const [sealed] = inState(site, 'sealed');
-  if (sealed !== undefined && !lacksQuorum(site))
-    return { ...base, kind: 'sealed', text: `${name} is sealed.`, next: unsealStep(sealed, facts) };
+  if (sealed !== undefined && !lacksQuorum(site)) {
+    const step = unsealStep(sealed, facts);
+    const isFormerPrimaryAway = facts.sites.some(
+      ({ state, status }) => state === 'serving' && status?.lost_writes?.state === 'unknown',
+    );
+    const caution = isFormerPrimaryAway
+      ? ' If it is the former primary, keep clients away from it first: it may accept writes until it is fenced.'
+      : '';
+    return {
+      ...base,
+      kind: 'sealed',
+      text: `${name} is sealed.`,
+      next: { ...step, text: step.text + caution },
+    };
+  }
   if (lacksQuorum(site)) {
     const missing = down.length > 0 ? `the servers on ${listOf(down)}` : 'the missing voters';
     const text = `Start ${missing}, or repair the network between the nodes. ${isOutage ? failoverAdvice(site, facts) : ''}Only if they are lost for good, rebuild the quorum as the runbook describes.`;

@@ -306,6 +306,14 @@ test('a lost quorum leads to a failover only if its DR secondary can take over a
     assert.match(stepOf(survivor('b'), ...others), /between the nodes\. Only if/);
 });
 
+test('clients are kept from a sealed site only while a former primary is away', () => {
+  const stepBeside = (status: ReportedStatus) =>
+    summarize(of(a(status), site('b', 'sealed', undefined, SEALED, SEALED, SEALED))).problems[0]?.next.text ??
+    '';
+  assert.match(stepBeside(PROMOTED), /unseal it.* keep clients away/);
+  assert.match(stepBeside(ALONE), /primary's shares\.$/);
+});
+
 test('only its own state says whether the asked node needs key shares', () => {
   const needs = (asked: Node, others: Node) =>
     askedNeedsShares({
