@@ -123,7 +123,8 @@ test('health answers a load balancer as the page says, and a probe that replaces
 
 test('the log is followed through a change of role, up to the line that says that the server is sealed', async (t) => {
   const site = await startSite(t, 'a');
-  const followed = site.call('GET', 'sys/monitor?log_level=debug');
+  // At the debug level, a connection that the seal closes can be logged first, and end the stream.
+  const followed = site.call('GET', 'sys/monitor?log_level=info');
   await until('somebody follows the log', async () => {
     const { Gauges } = await site.must('GET', 'sys/metrics');
     const [inFlight] = Gauges.filter(

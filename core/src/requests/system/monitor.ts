@@ -18,7 +18,7 @@ const read: SystemHandler<typeof sysMonitor> = async ({ core, fields }) => {
       feed: (take, end) =>
         core.loggers.watch(level, format, (line) => {
           take(line);
-          // A sealed, demoted or fenced node knows no tokens. The line that says so is the last.
+          // A sealed, demoted or fenced node knows no tokens. The first line in that state is the last.
           if (core.nodeState() !== state) end();
         }),
     },
