@@ -86,8 +86,10 @@ test('a recovery learns of later revocations from incremental backups, across a 
   await a.call('POST', 'sys/rotate/root');
   await a.task('run');
   await a.call('DELETE', 'sys/auth/approle');
+  // The mount's data is purged in the background, so the WAL may grow past the next backup.
+  const deletedAt = a.ledger.head().index;
   await store();
-  await a.ledger.truncateBefore(a.ledger.head().index);
+  await a.ledger.truncateBefore(deletedAt + 1);
   assert.deepEqual((await recover(a, time, 'auth/approle/')).notes, []);
   await login('kept');
   await assert.rejects(login('destroyed'), /400/);
