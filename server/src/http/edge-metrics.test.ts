@@ -19,3 +19,12 @@ for (const [status, url, isOutOfService, faults] of [
     for (let i = 0; i < 5; i++) count(status, url);
     assert.deepEqual(faultReader(metrics, clock)(), faults);
   });
+
+test('only health responses with a status of 500 or more count as expected errors', () => {
+  const { metrics } = testEnv();
+  const count = statusCounter(metrics, () => true);
+  for (const status of [200, 429]) count(status, '/v1/sys/health');
+  assert.equal(metrics.value('holdfast.core.expected_errors'), undefined);
+  count(503, '/v1/sys/health');
+  assert.equal(metrics.value('holdfast.core.expected_errors'), 1);
+});
