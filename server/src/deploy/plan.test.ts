@@ -73,6 +73,15 @@ test('hosts and pods get the plugin directory, to which the server cannot write'
   assert.doesNotMatch(read('nodes/a1.test/holdfast.service'), /nonexistent/);
 });
 
+test('log rotation and a reload signal the server alone, because SIGHUP terminates its etcd and plugins', async (t) => {
+  const { generate, read } = workspace(t);
+  await generate({});
+  assert.deepEqual(read('nodes/a1.test/holdfast.logrotate').match(/systemctl [^|\n]*\w/g), [
+    'systemctl kill --kill-who=main --signal=HUP holdfast.service',
+  ]);
+  assert.match(read('nodes/a1.test/holdfast.service'), /^ExecReload=.*kill -HUP \$\{MAINPID\}'$/m);
+});
+
 test('a later run shows its changes, keeps the keys, and follows the hosts', async (t) => {
   const { generate, plan, read, path } = workspace(t);
   await generate({}, { now: Date.now() - 250 * DAY_MS });
