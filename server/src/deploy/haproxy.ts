@@ -11,18 +11,27 @@ const RESOLVERS = '\nresolvers system\n  parse-resolv-conf\n';
 /** A site of three nodes passes five checks a second, so this is about 30 s: longer than an election at the newer primary. */
 const CHECKS_PER_EPOCH = 150;
 
+/** `proc.newest` is the highest epoch seen times this, plus the checks that it still counts for. Threads share it, so it is one variable. */
+const EPOCH_SCALE = 1000;
+
 /**
- * A former primary that cannot reach its successor still passes the health check. `proc.newest` is the highest epoch seen, scaled. It
- * counts down, because a cluster that was restored from an old backup has a lower epoch too. `iflt` takes a maximum, `ifgt` a minimum.
- * A node without an epoch, such as one that is starting, changes neither.
+ * Forgets the highest epoch once it has not been seen for `CHECKS_PER_EPOCH` checks, because a cluster that was rebuilt or restored from an
+ * old backup has a lower one. The variable stops at 0: in HAProxy 2.6, subtracting from a negative number gives the largest integer.
  */
-const NEWEST_EPOCH_ONLY = `  # A primary fails the check until no higher epoch has passed it for ${CHECKS_PER_EPOCH} checks.
+const COUNT_DOWN = `  # The highest epoch is forgotten when it has not passed for ${CHECKS_PER_EPOCH} checks.
   http-check expect rstring '\\}\\s*$'
-  http-check set-var(proc.newest) var(proc.newest),sub(1)
+  http-check set-var(check.newest) var(proc.newest)
+  http-check set-var(check.counts) var(check.newest),mod(${EPOCH_SCALE}),bool
+  http-check set-var(proc.newest) var(check.newest),mul(check.counts),sub(check.counts)`;
+
+/**
+ * A former primary that cannot reach its successor still passes the health check. `iflt` takes a maximum. A node without an epoch, such as
+ * one that is starting, raises nothing.
+ */
+const NEWEST_EPOCH_ONLY = `  # Until then, a primary with a lower epoch fails the check.
   http-check set-var(check.epoch) var(proc.newest)
-  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${CHECKS_PER_EPOCH})
+  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${EPOCH_SCALE}),add(${CHECKS_PER_EPOCH})
   http-check set-var(proc.newest,iflt) var(check.epoch)
-  http-check set-var(proc.newest,ifgt) var(check.epoch),add(${CHECKS_PER_EPOCH})
   http-check set-var(check.refused) var(check.epoch),div(proc.newest),bool,iif(none,primary)
   http-check expect on-error "a newer primary exists" ! string-lf '"replication_dr_mode":"%[var(check.refused)]"'`;
 
@@ -47,7 +56,8 @@ export function haproxyConfig(description: Description): string {
   const backend = (label: string, query: string, condition: string) => `backend ${label}
   option httpchk
   http-check send meth GET uri /v1/sys/health${query} hdr X-Vault-Request true
-  http-check expect status 200${condition}
+  http-check expect status 200
+${COUNT_DOWN}${condition}
 ${NEWEST_EPOCH_ONLY}
 ${servers.join('\n')}`;
   return `${GENERATED_NOTICE}# For HAProxy 2.6 or newer.

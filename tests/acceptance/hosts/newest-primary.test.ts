@@ -74,6 +74,22 @@ test('HAProxy avoids a former primary that was never fenced, until the newer one
   await until('clients reach the only primary', async () => (await reached()) === a.node.name);
 });
 
+test('HAProxy keeps serving a cluster on which DR replication is enabled, disabled and enabled again', async (t) => {
+  const [a, stopped] = await Promise.all([startSite(t, 'a'), startSite(t, 'stopped')]);
+  await stopped.node.stop();
+  const reached = await balance(t, [a, stopped]);
+  // At first every node counts as healthy. The cluster then passes several checks without an epoch.
+  await pause(4000);
+  await until('clients reach the only cluster', async () => (await reached()) === a.node.name);
+  for (const command of ['enable', 'disable', 'enable']) {
+    await a.must('POST', `sys/replication/dr/primary/${command}`);
+    for (let count = 0; count < 15; count += 1) {
+      assert.equal(await reached(), a.node.name, `after ${command}`);
+      await pause(200);
+    }
+  }
+});
+
 test('HAProxy prefers the primary to a new cluster, and keeps it when its replication is disabled', async (t) => {
   const [a, rebuilt] = await Promise.all([startSite(t, 'a'), startSite(t, 'rebuilt')]);
   await a.must('POST', 'sys/replication/dr/primary/enable');
