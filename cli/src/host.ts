@@ -25,8 +25,10 @@ export type Host = {
   readonly stderr: Sink;
   readonly stdin: Source;
   readonly homeDirectory: string;
-  /** Who runs the command, given that all three streams are terminals. */
+  /** Who runs the command, given that all three streams are terminals. Input that is already waiting means a script. */
   caller(): Promise<Caller>;
+  /** False if a program, such as expect, holds the other end of the terminal. True does not prove a person. */
+  hasScreen(): Promise<boolean>;
   /** Opens an address in the person's browser. Throws Error when there is none. */
   openBrowser(address: string): Promise<void>;
 };

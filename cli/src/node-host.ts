@@ -1,14 +1,8 @@
 /** The real terminal, environment and home folder. */
 import { homeFolder } from '@holdfast/server/process/home-folder';
-import { type Host, NoInput, PromptInterrupted, type Sink, type Source, Unanswered } from './host.ts';
+import { type Host, NoInput, type Source } from './host.ts';
+import { LINE_MAX, rawLine } from './input/keyboard.ts';
 import { decoded } from './input/text-file.ts';
-
-/** Longest line taken at a prompt, in characters: no key and no password comes near. */
-const HIDDEN_LINE_MAX = 65_536;
-
-const CTRL_C = '\u0003';
-const CTRL_D = '\u0004';
-const BACKSPACES: readonly string[] = ['\u0008', '\u007f'];
 
 export function nodeHost(): Host {
   endWithReader();
@@ -18,7 +12,8 @@ export function nodeHost(): Host {
     stderr: { write: (text) => void process.stderr.write(text), isTerminal: process.stderr.isTTY === true },
     stdin: nodeStdin(),
     homeDirectory: homeFolder(process.env),
-    caller: async () => (await import('./input/caller.ts')).callerOf(process.pid),
+    caller: async () => (await import('./input/caller.ts')).currentCaller(),
+    hasScreen: async () => (await import('./input/caller.ts')).hasScreen(),
     openBrowser,
   };
 }
@@ -68,55 +63,6 @@ function nodeStdin(): Source {
   };
 }
 
-/** A line of the terminal in raw mode: the terminal itself echoes nothing, and Ctrl-C gives the terminal back as it was. */
-function rawLine(echo: Sink | undefined, firstKeyMs: number | undefined): Promise<string> {
-  // A value that was read up to Ctrl-D has ended the stream, but not the terminal.
-  const input = process.stdin.readableEnded
-    ? new (process.getBuiltinModule('node:tty').ReadStream)(0)
-    : process.stdin;
-  return new Promise((resolve, reject) => {
-    let line = '';
-    const giveUp = () => end(() => reject(new Unanswered('no key was pressed')));
-    const timer = firstKeyMs === undefined ? undefined : setTimeout(giveUp, firstKeyMs);
-    const end = (finish: () => void): void => {
-      clearTimeout(timer);
-      input.off('data', take);
-      input.setRawMode(false);
-      if (input === process.stdin) input.pause();
-      else input.destroy();
-      finish();
-    };
-    const take = (chunk: Buffer): void => {
-      // An end of input from before the raw mode arrives as NUL, and is no key.
-      for (const character of chunk.toString('utf8').replaceAll('\0', '')) {
-        clearTimeout(timer);
-        const finish = typed(character);
-        if (finish !== undefined) {
-          end(finish);
-          return;
-        }
-      }
-    };
-    /** What ends the input, undefined while it goes on. */
-    const typed = (character: string): (() => void) | undefined => {
-      if (character === '\r' || character === '\n') return () => resolve(line);
-      if (character === CTRL_C) return () => reject(new PromptInterrupted('interrupted'));
-      if (character === CTRL_D && line === '') return () => reject(new NoInput('end of input'));
-      if (BACKSPACES.includes(character)) {
-        if (line !== '') echo?.write('\b \b');
-        line = line.slice(0, -1);
-      } else if (line.length < HIDDEN_LINE_MAX) {
-        if (character >= ' ') echo?.write(character);
-        line += character;
-      }
-      return undefined;
-    };
-    input.setRawMode(true);
-    input.resume();
-    input.on('data', take);
-  });
-}
-
 /** Reads a pipe or file line by line, for prompts that are answered by a script. */
 function pipedLines(): () => Promise<string> {
   let chunks: AsyncIterator<unknown> | undefined;
@@ -124,7 +70,7 @@ function pipedLines(): () => Promise<string> {
   return async () => {
     process.stdin.ref?.();
     chunks ??= process.stdin[Symbol.asyncIterator]();
-    while (!text.includes('\n') && text.length <= HIDDEN_LINE_MAX) {
+    while (!text.includes('\n') && text.length <= LINE_MAX) {
       const next = await chunks.next();
       if (next.done === true) break;
       text += String(next.value);

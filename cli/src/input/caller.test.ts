@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Caller } from '../host.ts';
-import { callerOf } from './caller.ts';
+import { callerOf, isUnderExpect } from './caller.ts';
 
 /** The command and its ancestors, each as "process group, foreground group, command line". */
 const CASES: readonly (readonly [string, Caller, readonly string[]])[] = [
@@ -19,19 +19,22 @@ const CASES: readonly (readonly [string, Caller, readonly string[]])[] = [
   ['without a process table', 'unknown', []],
 ];
 
+function tableOf(chain: readonly string[]) {
+  const processes = chain.map((line, at) => {
+    const [group, foreground, ...words] = line.split(' ');
+    return { parent: at + 1, group: Number(group), foreground: Number(foreground), command: words.join(' ') };
+  });
+  return (pid: number) => processes[pid];
+}
+
 for (const [name, expected, chain] of CASES)
   test(`the caller of a command ${name} is: ${expected}`, () => {
-    const processes = chain.map((line, at) => {
-      const [group, foreground, ...words] = line.split(' ');
-      return {
-        parent: at + 1,
-        group: Number(group),
-        foreground: Number(foreground),
-        command: words.join(' '),
-      };
-    });
-    assert.equal(
-      callerOf(0, (pid) => processes[pid]),
-      expected,
-    );
+    assert.equal(callerOf(0, tableOf(chain)), expected);
   });
+
+test('expect is found behind a shell', () => {
+  const under = (command: string) => isUnderExpect(0, tableOf(['9 9 node', '5 9 bash', `3 3 ${command}`]));
+  assert.equal(under('/usr/bin/expect -f ./restore.exp'), true);
+  assert.equal(under('tclsh8.6 /usr/bin/unbuffer bash'), true);
+  assert.equal(under('sshd: expect [priv]'), false);
+});

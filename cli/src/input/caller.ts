@@ -3,8 +3,9 @@
  * started it, so the streams do not tell. Job control does: a shell gives a typed command its own process group, and a script does not.
  */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { fstatSync, readFileSync } from 'node:fs';
 import type { Caller } from '../host.ts';
+import { hasWaitingInput } from './keyboard.ts';
 
 export type Process = {
   readonly parent: number;
@@ -19,7 +20,32 @@ const WRAPPER = /^(?:\S*\/)?(?:sudo|doas|time|npm exec|(?:ba|da|a|k|z)?sh -l?c) 
 const WRAPPERS_MAX = 8;
 /** A shell that was given no script file. */
 const SHELL = /^\S*sh(?: --(?:init-file|rcfile) \S+| -\S+)* ?$/;
+const EXPECT = /^(?:\S*\/)?(?:expect|tclsh)[\d.]* /;
+/** The major device number of /dev/pts on Linux (devices.txt in the kernel's admin guide). */
+const PTS_MAJOR = 136;
 const PS_MS_MAX = 2000;
+
+export async function currentCaller(): Promise<Caller> {
+  const caller = callerOf(process.pid);
+  if (caller === 'script') return caller;
+  // In a shell, keys without a newline are those of a person who types ahead.
+  return (await hasWaitingInput({ isPartial: caller === 'unknown' })) ? 'script' : caller;
+}
+
+/** A pseudo-terminal gets its size from a window, so it has none under `ssh -tt` with redirected input. A serial console has none either. */
+export function hasScreen(): boolean {
+  const isPseudo = ((fstatSync(0).rdev >> 8) & 0xfff) === PTS_MAJOR;
+  return !(isPseudo && process.stderr.columns === 0) && !isUnderExpect(process.pid);
+}
+
+export function isUnderExpect(pid: number, find: (pid: number) => Process | undefined = processOf): boolean {
+  let ancestor = find(pid);
+  for (let depth = 0; ancestor !== undefined && depth <= WRAPPERS_MAX; depth += 1) {
+    if (EXPECT.test(ancestor.command)) return true;
+    ancestor = find(ancestor.parent);
+  }
+  return false;
+}
 
 /** Unknown if the terminal was made for this command, as by `ssh -t` or `docker -t`: the caller is on its other side. */
 export function callerOf(pid: number, find: (pid: number) => Process | undefined = processOf): Caller {

@@ -98,9 +98,14 @@ test('what replaces nothing does not ask', async () => {
     assert.doesNotMatch((await attempt(line, { typed: 'no' })).err, /Type "/, line);
 });
 
-test('an unknown caller may decline, and silence continues as in a script', async () => {
-  assert.ok(!(await attempt(`write ${ENABLE}`, { caller: 'unknown', typed: 'no' })).wrote);
-  assert.ok((await attempt(`write ${ENABLE}`, { caller: 'unknown', typed: '' })).wrote);
+test('every caller that is asked may decline, and silence continues as in a script', async () => {
+  for (const caller of ['person', 'unknown'] as const)
+    for (const hasScreen of [true, false]) {
+      assert.ok(!(await attempt(`write ${ENABLE}`, { caller, hasScreen, typed: 'no' })).wrote);
+      const silent = await attempt(`write ${ENABLE}`, { caller, hasScreen, typed: '', isSilent: true });
+      assert.ok(silent.wrote);
+      assert.match(silent.err, hasScreen ? /CONTINUES in 20s/ : /CONTINUES in 5s/);
+    }
 });
 
 test('a cluster that hides its name is confirmed by its address', async () => {

@@ -4,7 +4,7 @@ import type { Client } from '../client/client.ts';
 import type { BaseCall } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
-import { type Caller, Unanswered } from '../host.ts';
+import { type Host, Unanswered } from '../host.ts';
 import { textOf } from '../output/tree.ts';
 import { wrap } from '../output/wrap.ts';
 import { askShown } from './hidden.ts';
@@ -28,7 +28,8 @@ export const yesFlag = flags({
   yes: { kind: 'bool', usage: 'Do not ask for confirmation at a terminal. It overrides no check.' },
 });
 
-const UNATTENDED_MS = 30_000;
+/** How long a question waits for the first key. By default, pexpect gives a command 30 seconds, and expect 10. */
+const FIRST_KEY_MS = { screen: 20_000, program: 5000 };
 
 /** Asks unless a script runs the command. `client` is undefined for work without a server. Throws Failure 1 if the person declines. */
 export async function confirm(
@@ -36,33 +37,50 @@ export async function confirm(
   client: Client | undefined,
   question: Question,
 ): Promise<void> {
-  const caller = await whoConfirms(call, client);
-  if (caller === 'script') return;
+  if (await isScript(call, client)) return;
+  const name = await clusterName(client);
+  const firstKeyMs = await firstKeyMsOf(call.host);
+  // What has arrived during that request is no answer to a question that is not shown yet.
+  if (await isScript(call, client)) return;
   try {
-    await requireAnswer(call, client, question, caller === 'unknown' ? UNATTENDED_MS : undefined);
+    await ask(call, client, question, name, firstKeyMs);
   } catch (error) {
     if (!(error instanceof Unanswered)) throw error;
     call.terminal.warn('Nobody answered. Continuing as in a script; add -yes to skip the wait.');
   }
 }
 
-export async function whoConfirms(call: ConfirmedCall, client: Client | undefined): Promise<Caller> {
+export async function isScript(call: ConfirmedCall, client: Client | undefined): Promise<boolean> {
   const { host, nonInteractive, terminal } = call;
-  if (call.flags.yes || nonInteractive || client?.settings.generate !== undefined) return 'script';
-  if (!/^(?:|0|false)$/i.test(host.env['CI'] ?? '')) return 'script';
-  if (!host.stdout.isTerminal || !host.stderr.isTerminal || !host.stdin.isTerminal) return 'script';
+  if (call.flags.yes || nonInteractive || client?.settings.generate !== undefined) return true;
+  if (!/^(?:|0|false)$/i.test(host.env['CI'] ?? '')) return true;
+  if (!host.stdout.isTerminal || !host.stderr.isTerminal || !host.stdin.isTerminal) return true;
   const caller = await host.caller();
-  return caller === 'unknown' && (terminal.format !== 'table' || call.field !== '') ? 'script' : caller;
+  return caller === 'script' || (caller === 'unknown' && (terminal.format !== 'table' || call.field !== ''));
 }
 
-/** Asks on standard input, even if that is a pipe. Throws Failure 1 unless they agree, and Unanswered after `firstKeyMs`. */
+/** The time limit of a question that a released script does not expect. */
+export async function firstKeyMsOf(host: Host): Promise<number> {
+  return FIRST_KEY_MS[(await host.hasScreen()) ? 'screen' : 'program'];
+}
+
+/** Asks on standard input, even if that is a pipe. Throws Failure 1 unless they agree. */
 export async function requireAnswer(
+  call: BaseCall,
+  client: Client | undefined,
+  question: Question,
+): Promise<void> {
+  await ask(call, client, question, call.host.stdin.isTerminal ? await clusterName(client) : '');
+}
+
+/** `name` is the cluster's. Throws Unanswered after `firstKeyMs`. */
+async function ask(
   { host, terminal, nonInteractive }: BaseCall,
   client: Client | undefined,
   { effect, byName, preview, verb = 'continue', declined }: Question,
+  name: string,
   firstKeyMs?: number,
 ): Promise<void> {
-  const name = host.stdin.isTerminal ? await clusterName(client) : '';
   const expected = (byName && name) || 'yes';
   if (preview !== undefined) host.stderr.write(`${preview}\n\n`);
   if (client !== undefined) terminal.warn(placeText(client, name));

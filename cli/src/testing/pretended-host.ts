@@ -13,10 +13,13 @@ export type Pretence = {
   readonly stdin?: string;
   /** What a person types at hidden prompts, one line each; there is a terminal on stdin then. */
   readonly typed?: string;
+  /** No key is pressed within the time limit of a question. */
+  readonly isSilent?: true;
   /** stdout is a terminal. */
   readonly person?: boolean;
   /** Who runs the command at a terminal; a person by default. */
   readonly caller?: Caller;
+  readonly hasScreen?: boolean;
   /** What the browser does with an address. Without it there is none. */
   readonly browser?: (address: string) => void;
 };
@@ -34,7 +37,7 @@ export function pretendedHost(pretence: Pretence): PretendedHost {
       isTerminal: pretence.typed !== undefined,
       readAll: async () => pretence.stdin ?? '',
       readLine: async (echo, firstKeyMs) => {
-        if (firstKeyMs !== undefined && pretence.typed === '') throw new Unanswered();
+        if (firstKeyMs !== undefined && pretence.isSilent) throw new Unanswered();
         const line = lines.shift();
         if (line === undefined) throw new NoInput('inappropriate ioctl for device');
         if (pretence.typed !== undefined) echo?.write(line);
@@ -42,6 +45,7 @@ export function pretendedHost(pretence: Pretence): PretendedHost {
       },
     },
     caller: async () => pretence.caller ?? 'person',
+    hasScreen: async () => pretence.hasScreen ?? true,
     openBrowser: async (address) => {
       if (pretence.browser === undefined) throw new Error('no browser');
       pretence.browser(address);

@@ -64,7 +64,9 @@ export async function missingTime(
 
 /** Each request spends a use of the token, and a script may have counted them. A person may pipe the output. */
 async function mayLookUp({ host, nonInteractive }: BaseCall): Promise<boolean> {
-  return !nonInteractive && host.stdin.isTerminal && (await host.caller()) === 'person';
+  return (
+    !nonInteractive && host.stdin.isTerminal && (await host.caller()) === 'person' && (await host.hasScreen())
+  );
 }
 
 /** The time in a recovery window that is nearest to ten minutes ago. Not every token may read the windows. */

@@ -7,11 +7,15 @@ import { Failure } from '../../../failure.ts';
 import { askKeyShare, askShown } from '../../../input/hidden.ts';
 import { LINE } from './secret-flag.ts';
 
-/** '' if nobody answers. The line of a pipe is not shown, because it may be a key share. */
-export async function askName({ host, nonInteractive }: BaseCall, { cluster }: Plan): Promise<string> {
+/** '' if nobody answers. The line of a pipe is not shown, because it may be a key share. Throws Unanswered after `firstKeyMs`. */
+export async function askName(
+  { host, nonInteractive }: BaseCall,
+  { cluster }: Plan,
+  firstKeyMs?: number,
+): Promise<string> {
   const text = `Type "${cluster.cluster_name}" to continue: `;
   if (!host.stdin.isTerminal) return pastedText(await askKeyShare(host, text));
-  return nonInteractive ? '' : pastedText(await askShown(host, { ...LINE, text }));
+  return nonInteractive ? '' : pastedText(await askShown(host, { ...LINE, text, firstKeyMs }));
 }
 
 export function isNameOf({ cluster }: Plan, text: string): boolean {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../../run.ts';
 import { fakeServer } from '../../../testing/fake-server.ts';
-import { pretendedHost } from '../../../testing/pretended-host.ts';
+import { type Pretence, pretendedHost } from '../../../testing/pretended-host.ts';
 import { TOKEN, twoShares } from './testing/two-shares.ts';
 
 const DR = '/v1/sys/replication/dr';
@@ -10,7 +10,7 @@ const OWN = 'hvb.on-call';
 const SHARE = Buffer.alloc(33, 7);
 
 /** Runs `line` with a batch token in the environment. `used` is the token of the role change, if there was one. */
-async function changeRole(line: string, input: { stdin: string } | { typed: string }) {
+async function changeRole(line: string, input: Pretence) {
   await using server = await twoShares();
   const [command = '', ...flags] = line.split(' ');
   const verb = command === 'promote' ? 'failover' : command;
@@ -36,6 +36,12 @@ async function changeRole(line: string, input: { stdin: string } | { typed: stri
   const sent = server.takeAsked().find(({ body }) => body.includes('dr_operation_token'));
   return { code, said: host.err(), used: sent && JSON.parse(sent.body).dr_operation_token };
 }
+
+test('after silence at a terminal, promote prompts for key shares and leaves the token unused', async () => {
+  const shares = [SHARE, Buffer.alloc(33, 8)].map((share) => share.toString('hex')).join('\n');
+  const { used, said } = await changeRole('promote', { typed: shares, isSilent: true });
+  assert.equal(used, TOKEN, said);
+});
 
 for (const command of ['promote', 'failover', 'switchover', 'failback']) {
   test(`${command} does not start on a token in the environment alone`, async () => {

@@ -9,6 +9,8 @@ import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError, TransportError } from '../../../client/errors.ts';
 import { Failure, RequestError } from '../../../failure.ts';
+import { Unanswered } from '../../../host.ts';
+import { firstKeyMsOf } from '../../../input/confirmation.ts';
 import { askDr } from './answers.ts';
 import { askName, checkName, isNameOf } from './cluster-name.ts';
 import { ATTEMPT, makeToken } from './make-token.ts';
@@ -76,7 +78,8 @@ export class RoleChangeToken {
     const { yes, cluster } = this.#call.flags;
     // A rejoin promotes no cluster and discards no write.
     if (plan === undefined || isConfirmed || yes || this.#workflow === 'follow') return token;
-    const answer = cluster || (await askName(this.#call, plan));
+    const answer = cluster || (await this.#askName(plan));
+    if (answer === undefined) return this.#generate();
     if (answer === '') {
       const flags = cluster === undefined ? '-yes' : `-cluster=${plan.cluster.cluster_name} or -yes`;
       throw new Failure(1, `Nothing has changed. In a script, confirm with ${flags}.`);
@@ -93,6 +96,17 @@ export class RoleChangeToken {
     await this.#reader
       .write('sys/replication/dr/secondary/operation-token/delete', { dr_operation_token: this.#generated })
       .catch(() => {});
+  }
+
+  /** Undefined after silence at a terminal: a script of 0.3.0 waits there for the prompt for key shares. */
+  async #askName(plan: Plan): Promise<string | undefined> {
+    try {
+      return await askName(this.#call, plan, await firstKeyMsOf(this.#call.host));
+    } catch (error) {
+      if (!(error instanceof Unanswered)) throw error;
+      this.#call.terminal.warn('Nobody answered, so your token is not used. Continuing with key shares.');
+      return undefined;
+    }
   }
 
   async #obtain(): Promise<string> {
