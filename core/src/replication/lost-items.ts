@@ -1,29 +1,39 @@
 /**
  * Requests that end an item which a failover or a restore has lost. They succeed, because an unattended client retries a refusal
- * forever. A cluster that cannot have lost a write refuses them as Vault does.
+ * forever. Invariants:
+ * - An item that cannot have been lost is refused as Vault does. That includes a malformed identifier, and one that is in use elsewhere.
+ * - Such a success has a warning, because a typo looks the same.
  */
 
+import { paceOf } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
 import type { Context } from '../model/logical/context.ts';
 import { MARKS_FEATURE } from '../model/logical/ended-marks.ts';
-import { NO_CONTENT, type Response } from '../model/logical/request.ts';
+import { type Response, warned } from '../model/logical/request.ts';
+import type { MountEntry } from '../model/mounts/mount.ts';
+import { eachMount } from '../model/mounts/walk.ts';
 import { inNamespace } from '../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../storage/barrier/store.ts';
 import { featureKey } from '../storage/ledger/features.ts';
-import { lastLossTime } from './dr/restores.ts';
+import { type Area, restoreMayHaveLost } from './dr/restore-losses.ts';
+import { hasFailedOver, lastRestoreTime } from './dr/restores.ts';
 import { loadEpochs } from './performance/rows.ts';
 
 type Cluster = Pick<Context, 'epochs'> & { readonly tx: ReadTx };
+type Deletion = Cluster & Pick<Context, 'mount' | 'useFeature'>;
 
-/** Whether clients may hold items that this cluster has no trace of. A migrated one lacks what followed the source's snapshot. */
-export async function mayLackWrites(cluster: Cluster): Promise<boolean> {
-  if ((await lossTime(cluster)) > 0) return true;
+/** A search of that many takes a few milliseconds. */
+const SEARCHED_MOUNTS_MAX = 100;
+
+/** Whether clients may hold items of `area` that this cluster has no trace of. A migrated one lacks what followed the source's snapshot. */
+export async function mayLackWrites(cluster: Cluster, area: Area): Promise<boolean> {
+  if (await mayHaveLost(cluster, area)) return true;
   return (await inNamespace(cluster.tx, undefined).get(featureKey('local-imported-tokens'))) !== undefined;
 }
 
 /** Whether the deletion of an unknown item may succeed. Older versions refuse it, and their put-back would ignore its mark. */
-export async function mayEndUnknown(call: Cluster & Pick<Context, 'useFeature'>): Promise<boolean> {
-  if ((await lossTime(call)) === 0) return mayLackWrites(call);
+export async function mayEndUnknown(call: Deletion): Promise<boolean> {
+  if (!(await mayHaveLost(call, call.mount))) return mayLackWrites(call, call.mount);
   try {
     await call.useFeature(MARKS_FEATURE);
     return true;
@@ -34,21 +44,39 @@ export async function mayEndUnknown(call: Cluster & Pick<Context, 'useFeature'>)
 }
 
 /** Answers the deletion of an unknown item. */
-export async function endUnknown(
-  call: Parameters<typeof mayEndUnknown>[0],
-  refusal: Refusal,
-): Promise<Response> {
-  if (await mayEndUnknown(call)) return NO_CONTENT;
+export async function endUnknown(call: Deletion, kind: string, refusal: Refusal): Promise<Response> {
+  if (await mayEndUnknown(call)) return warned([lostWarning(kind)]);
   throw refusal;
 }
 
-/** Also after a switchover: the former primary may keep the set of a restore. */
-export async function mayHaveStrandedSets(cluster: Cluster): Promise<boolean> {
-  return cluster.epochs().length > 1 || (await lossTime(cluster)) > 0;
+/** It repeats nothing of the request, which may hold a secret. */
+export function lostWarning(kind: string): string {
+  return `No such ${kind} was found, so nothing was revoked or deleted. The request is accepted because a failover, restore or migration may have lost it. If you typed the request, check it for a typo.`;
 }
 
-async function lossTime({ tx, epochs }: Cluster): Promise<number> {
+/** The other mounts of the same type that a request may have meant. They are in its namespace, so no tenant learns of another's items. */
+export async function* siblingMounts({
+  tx,
+  env,
+  mount,
+}: Pick<Context, 'env' | 'mount'> & { readonly tx: ReadTx }): AsyncGenerator<MountEntry> {
+  const ofType = { order: 'type', value: mount.type } as const;
+  let count = 0;
+  for await (const other of eachMount({ read: (work) => work(tx) }, paceOf(env), mount.table, ofType)) {
+    if (other.uuid === mount.uuid) continue;
+    yield other;
+    if (++count === SEARCHED_MOUNTS_MAX) return;
+  }
+}
+
+/** Also after a switchover: the former primary may keep the set of a restore. */
+export async function mayHaveStrandedSets({ tx, epochs }: Cluster): Promise<boolean> {
   const root = inNamespace(tx, undefined);
-  const promotionInSet = (await loadEpochs(root)).slice(1).at(-1);
-  return Math.max(await lastLossTime(root, epochs()), promotionInSet?.time ?? 0);
+  return epochs().length > 1 || (await lastRestoreTime(root)) > 0 || (await loadEpochs(root)).length > 1;
+}
+
+async function mayHaveLost({ tx, epochs }: Cluster, area: Area): Promise<boolean> {
+  const root = inNamespace(tx, undefined);
+  if ((await loadEpochs(root)).slice(1).some(({ isLossless }) => !isLossless)) return true;
+  return (await hasFailedOver(root, epochs())) || restoreMayHaveLost(root, area);
 }

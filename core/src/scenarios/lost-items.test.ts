@@ -50,6 +50,8 @@ function displaceMarks({ vault }: Site): Promise<void> {
   });
 }
 
+const UUID = '4a4a4a4a-4a4a-4a4a-4a4a-4a4a4a4a4a4a';
+
 const isGated = ({ vault }: Site) => vault.core.barrier.ledger.features().includes('local-ended-items');
 
 test('a lost certificate is revoked by its serial number, and stays on the CRL of its own issuer', async () => {
@@ -143,7 +145,7 @@ for (const isPlanned of [true, false]) {
     for (const [operation, path, body] of [
       ['update', 'pki/revoke', { serial_number: '4a'.repeat(20) }],
       ['update', 'auth/token/revoke-orphan', { token: 'unknown' }],
-      ['update', 'auth/approle/role/app/secret-id-accessor/destroy', { secret_id_accessor: 'unknown' }],
+      ['update', 'auth/approle/role/app/secret-id-accessor/destroy', { secret_id_accessor: UUID }],
       ['update', 'ldap/library/pool/check-in', {}],
       ['delete', 'transit/keys/app', {}],
       ['delete', 'auth/cert/crls/list', {}],

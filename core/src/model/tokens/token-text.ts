@@ -29,6 +29,15 @@ export function isBatchText(text: string): boolean {
   return text.startsWith(BATCH_PREFIX) || text.startsWith('b.');
 }
 
+/** Whether a service token can have this text. A custom ID has no dot, and a namespace adds its ID behind one. */
+export function isServiceText(text: string): boolean {
+  return (
+    !text.includes('.') ||
+    isLongToken(text) ||
+    /^(?:hv)?s\.[0-9A-Za-z]{24}(?:\.[0-9A-Za-z]{5,6})?$/.test(text)
+  );
+}
+
 /** Whether `text` has the shape of a JWT: three dotted parts, the first a base64url JSON object. */
 export function isJwt(text: string): boolean {
   return text.startsWith('eyJ') && text.split('.').length === 3;

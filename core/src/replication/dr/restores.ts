@@ -69,12 +69,23 @@ export async function plannedEpochs(tx: ReadTx): Promise<ReadonlySet<string>> {
   return new Set([...(await tx.list(SWITCHOVERS)), ...(await tx.list(CUT_OVERS))]);
 }
 
-/** Of the last failover or restore that may have lost writes; 0 for never. */
-export async function lastLossTime(tx: ReadTx, epochs: readonly EpochStart[]): Promise<number> {
-  const restored = await lastRestoreTime(tx);
-  for (const { id, time } of epochs.slice(1).reverse())
-    if ((await tx.get(SWITCHOVERS + id)) === undefined) return Math.max(time, restored);
-  return restored;
+/** Whether a promotion other than a switchover has opened one of `epochs`. The restores among them are left out. */
+export async function hasFailedOver(tx: ReadTx, epochs: readonly EpochStart[]): Promise<boolean> {
+  for (const { id } of epochs.slice(1).reverse())
+    if (!id.includes('@') && (await tx.get(SWITCHOVERS + id)) === undefined) return true;
+  return false;
+}
+
+/** How often this cluster has restored a backup or snapshot; undefined when that is too often to count. */
+export async function restoreCount(tx: ReadTx): Promise<number | undefined> {
+  const { length } = await tx.scan(OWN_NOTES, NOTES_MAX);
+  return length < NOTES_MAX ? length : undefined;
+}
+
+/** The keys of the notes that former primaries have copied here. */
+export async function inheritedNotes(tx: ReadTx): Promise<readonly string[]> {
+  const own = new Set(await names(tx, OWN_NOTES));
+  return (await names(tx, NOTES)).filter((note) => !own.has(note)).map((note) => NOTES + note);
 }
 
 /** The IDs of the epochs in which this cluster has restored a backup or snapshot. */
@@ -93,21 +104,19 @@ export async function takeCopyNote(tx: Tx): Promise<boolean> {
 }
 
 /**
- * The notes, oldest first. With `copies`, new ones are stored for the secondaries, unless there is no mount of one of `types`:
+ * The notes, oldest first. `copy` stores new ones for the secondaries, unless there is no mount of one of `types`:
  * the restored data then keeps its Merkle root.
  */
 export async function readRestores(
   store: Store,
   types: readonly string[],
-  copies = true,
+  copy?: (tx: Tx, key: string) => Promise<void>,
 ): Promise<readonly string[]> {
-  const names = async (tx: Tx, prefix: string) =>
-    (await tx.scan(prefix, NOTES_MAX)).map((key) => key.slice(prefix.length));
   return store.transact(async (tx) => {
     const known = await names(tx, NOTES);
     const fresh = (await names(tx, OWN_NOTES)).filter((note) => !known.includes(note));
     if (fresh.length === 0 || !(await isAnyMounted(tx, types))) return known.reverse();
-    if (copies) for (const note of fresh) tx.put(NOTES + note, EMPTY);
+    for (const note of fresh) await copy?.(tx, NOTES + note);
     return [...known, ...fresh].sort().reverse();
   });
 }
@@ -117,6 +126,10 @@ export function withRestores(epochs: readonly EpochStart[], notes: readonly stri
   if (notes.length === 0) return epochs;
   const restores = notes.map((id) => ({ id, time: TIME_MAX - Number.parseInt(id, 10) }));
   return epochs.flatMap((epoch) => [epoch, ...restores.filter(({ id }) => id.endsWith(epoch.id))]);
+}
+
+async function names(tx: ReadTx, prefix: string): Promise<string[]> {
+  return (await tx.scan(prefix, NOTES_MAX)).map((key) => key.slice(prefix.length));
 }
 
 async function isAnyMounted(tx: ReadTx, types: readonly string[]): Promise<boolean> {

@@ -120,6 +120,8 @@ export type StoredEpoch = SetEpoch & {
   readonly time: number;
   /** The last position in the former primary's WAL that this primary had at its promotion. */
   readonly from?: Position | undefined;
+  /** It had every shared write of that primary. Releases up to 0.4.0 do not say. */
+  readonly isLossless?: true;
 };
 
 export const NO_EPOCH: SetEpoch = { counter: 0, id: '' };
@@ -200,7 +202,7 @@ export function openEpoch(
   tx: Tx,
   env: Env,
   before: readonly StoredEpoch[],
-  facts: Pick<StoredEpoch, 'memberId' | 'from'>,
+  facts: Pick<StoredEpoch, 'memberId' | 'from' | 'isLossless'>,
   above = 0,
 ): void {
   const counter = Math.max(before.at(-1)?.counter ?? 0, above) + 1;

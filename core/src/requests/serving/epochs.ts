@@ -1,5 +1,6 @@
 /** The ledger's epochs, with the snapshot restores that engines treat like a failover. */
 
+import { copyNote } from '../../replication/dr/restore-losses.ts';
 import { plannedEpochs, readRestores, withRestores } from '../../replication/dr/restores.ts';
 import type { Core } from '../kernel/core.ts';
 
@@ -9,7 +10,7 @@ export async function loadEpochs(
 ): Promise<Core['epochs']> {
   const tracking = backends.filter(({ secrets, tracksRestores }) => tracksRestores ?? secrets?.promisedUntil);
   const types = tracking.map(({ name }) => name);
-  const restores = await readRestores(store, types, node === 'active');
+  const restores = await readRestores(store, types, node === 'active' ? copyNote : undefined);
   const all = () => withRestores(barrier.ledger.epochs(), restores);
   const planned = await barrier.read(plannedEpochs);
   if (planned.size === 0) return all;

@@ -52,6 +52,10 @@ export function getRole(view: ReadTx, given: string): Promise<Role | undefined> 
   return getJson<Role>(view, ROLES + roleName(given));
 }
 
+export function noSuchRole(given: string): string {
+  return `role ${JSON.stringify(given)} does not exist`;
+}
+
 /** The role that logins name by `roleId`, or undefined. */
 export async function roleOfId(view: ReadTx, env: Env, roleId: string): Promise<Role | undefined> {
   const salt = await getFrozenJson<string>(view, SALT);

@@ -88,6 +88,10 @@ export async function findByAccessor(
   return hash === undefined ? undefined : findByHash(ids, env, role, hash);
 }
 
+export function unknownAccessor(accessor: string): string {
+  return `failed to find accessor entry for secret_id_accessor: ${JSON.stringify(accessor)}`;
+}
+
 export async function findByHash(
   ids: ReadTx,
   env: Env,

@@ -9,28 +9,27 @@ import {
   approleSecretIdLookup,
 } from '@holdfast/api/endpoints/approle';
 import { shownTime } from '../../../base/as-migrated.ts';
-import { lowerUuid, uuid } from '../../../base/ids.ts';
+import { uuid } from '../../../base/ids.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { seconds, ZERO_TIME } from '../../../base/time.ts';
 import { type Context, type Route, route, withSubject } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { Subject } from '../../../model/logical/subject.ts';
-import { endUnknown, mayEndUnknown } from '../../../replication/lost-items.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
+import { destroyByAccessor, destroySecretId } from './destroy.ts';
 import { parseMetadata } from './metadata.ts';
 import { checkDuration, checkRanges, checkWithin } from './options.ts';
-import { checkCredential, getRole, keyedHash, type Role } from './role.ts';
+import { checkCredential, getRole, keyedHash, noSuchRole, type Role } from './role.ts';
 import {
   addSecretId,
-  endedName,
   findByAccessor,
   findSecretId,
   listAccessors,
-  removeSecretId,
   type SecretId,
   secretIdsOf,
   subjectOfSecretIds,
+  unknownAccessor,
 } from './secret-id.ts';
 
 type Asked = {
@@ -46,35 +45,11 @@ type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: s
 type Making = Omit<Context, 'fields'> & { readonly fields: Asked };
 
 async function destroy(call: Context<typeof approleSecretIdDestroy>): Promise<Response> {
-  const text = required('secret_id', call.fields.secret_id);
-  if (await isRoleLost(call)) {
-    // Without the role's key the secret ID cannot be recognized later.
-    await call.markEnded(endedName(call.mount, 'role', call.fields.role_name));
-    return NO_CONTENT;
-  }
-  const { role, ids } = await roleOf(call, 400);
-  const found = await findSecretId(ids, call.env, role, text);
-  if (found !== undefined) removeSecretId(ids, role, found);
-  else
-    for (const one of new Set([text, lowerUuid(text)]))
-      await call.markEnded(endedName(call.mount, 'hash', keyedHash(call.env, role.key, one)));
-  return NO_CONTENT;
+  return destroySecretId(call, required('secret_id', call.fields.secret_id));
 }
 
-async function destroyByAccessor(call: Context<typeof approleSecretIdAccessorDestroy>): Promise<Response> {
-  const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
-  const at = (await isRoleLost(call)) ? undefined : await roleOf(call, 400);
-  const found = at && (await findByAccessor(at.ids, call.env, at.role, accessor));
-  if (at === undefined || found === undefined) {
-    await call.markEnded(endedName(call.mount, 'accessor', `${call.fields.role_name}/${accessor}`));
-    return endUnknown(call, new Refusal(404, unknownAccessor(accessor)));
-  }
-  removeSecretId(at.ids, at.role, found);
-  return NO_CONTENT;
-}
-
-async function isRoleLost(call: Call): Promise<boolean> {
-  return (await getRole(call.view, call.fields.role_name)) === undefined && mayEndUnknown(call);
+async function destroyAccessor(call: Context<typeof approleSecretIdAccessorDestroy>): Promise<Response> {
+  return destroyByAccessor(call, required('secret_id_accessor', call.fields.secret_id_accessor));
 }
 
 export const secretIdRoutes: readonly Route[] = [
@@ -123,8 +98,8 @@ export const secretIdRoutes: readonly Route[] = [
   ),
   withSubject(
     route(approleSecretIdAccessorDestroy, {
-      update: destroyByAccessor,
-      delete: destroyByAccessor,
+      update: destroyAccessor,
+      delete: destroyAccessor,
     }),
     subject,
   ),
@@ -140,10 +115,6 @@ function required(field: string, given: string | undefined): string {
   return given;
 }
 
-function unknownAccessor(accessor: string): string {
-  return `failed to find accessor entry for secret_id_accessor: ${JSON.stringify(accessor)}`;
-}
-
 /** The role of the path and the storage of its secret ids. Refusal with `status` when there is no such role. */
 async function roleOf(
   call: Call,
@@ -151,7 +122,7 @@ async function roleOf(
 ): Promise<{ readonly role: Role; readonly ids: Tx }> {
   const role = await getRole(call.view, call.fields.role_name);
   if (role === undefined) {
-    const why = `role ${JSON.stringify(call.fields.role_name)} does not exist`;
+    const why = noSuchRole(call.fields.role_name);
     throw new Refusal(status, status === 500 ? errorList([why]) : why);
   }
   return { role, ids: secretIdsOf(call, role) };

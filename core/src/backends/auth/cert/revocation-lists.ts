@@ -83,10 +83,11 @@ async function published(world: World, url: string): Promise<RevocationList> {
   }
 }
 
-async function remove({ view, fields, tx, epochs, useFeature }: Call): Promise<Response> {
+async function remove(call: Call): Promise<Response> {
+  const { view, fields } = call;
   const name = roleName(fields.name);
   const origin = await getOrigin(view, name);
-  if (origin === undefined) return endUnknown({ tx, epochs, useFeature }, badRequest(`no such CRL ${name}`));
+  if (origin === undefined) return endUnknown(call, 'CRL', badRequest(`no such CRL ${name}`));
   deleteList(view, name, origin);
   return NO_CONTENT;
 }

@@ -8,7 +8,7 @@ import {
 } from '@holdfast/api/endpoints/auth-token';
 import { badRequest, permissionDenied } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import {
   lookupByAccessor,
   lookupToken,
@@ -18,8 +18,8 @@ import {
 import { isInReach } from '../../../model/tokens/owner.ts';
 import { revokeOrphan, revokeTree } from '../../../model/tokens/revoke.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
-import { tokenIdOf } from '../../../model/tokens/token-text.ts';
-import { mayLackWrites } from '../../../replication/lost-items.ts';
+import { isServiceText, tokenIdOf } from '../../../model/tokens/token-text.ts';
+import { lostWarning, mayLackWrites } from '../../../replication/lost-items.ts';
 import { callerOf, depsOf, hasSudo } from './deps.ts';
 
 async function revoke(call: Context<typeof tokenRevoke>): Promise<Response> {
@@ -51,12 +51,18 @@ async function revokeAlone(call: Context<typeof tokenRevokeOrphan>): Promise<Res
   if (!hasSudo(call)) throw badRequest('root or sudo privileges required to revoke and orphan');
   const entry = await byText(call, text);
   if (entry === undefined) {
-    if (await mayLackWrites(call)) return NO_CONTENT;
+    if (await mayBeLost(call, text)) return warned([lostWarning('token')]);
     throw badRequest('token to revoke not found');
   }
   refuseBatch(entry);
   await revokeOrphan(call.tx, depsOf(call), entry.id);
   return NO_CONTENT;
+}
+
+/** An accessor in place of its token looks like a custom token ID. */
+async function mayBeLost(call: Context, text: string): Promise<boolean> {
+  if (!isServiceText(text) || (await tokenIdOfAccessor(call.tx, text)) !== undefined) return false;
+  return mayLackWrites(call, 'token');
 }
 
 async function byText(call: Context, text: string): Promise<TokenEntry | undefined> {

@@ -23,6 +23,10 @@ export function checkAccountName(field: string, name: string): void {
     throw badRequest(`${field} must have 1 to ${NAME_LENGTH_MAX} characters, and no control characters`);
 }
 
+export async function isManaged({ view, env }: Place<ReadTx>, name: string): Promise<boolean> {
+  return (await view.get(MANAGED + accountId(env, name))) !== undefined;
+}
+
 /** `keeper` is the path of a role or a set. Refusal 400 when another one has any of the accounts. */
 export async function refuseManaged(
   { view, env }: Place<ReadTx>,

@@ -61,7 +61,11 @@ async function read(call: Call<typeof pkiKey>): Promise<Response> {
   const { view, env, fields } = call;
   const catalog = await getCatalog(view);
   // Terraform recreates a lost key after a 404. Vault's 500 fails its whole plan.
-  if (isUuid(fields.key_ref ?? '') && !findKey(catalog, fields.key_ref) && (await mayLackWrites(call)))
+  if (
+    isUuid(fields.key_ref ?? '') &&
+    !findKey(catalog, fields.key_ref) &&
+    (await mayLackWrites(call, call.mount))
+  )
     throw new Refusal(404, `unable to find PKI key for reference: ${fields.key_ref}`);
   const key = requireKey(catalog, fields.key_ref);
   if (!isHeld(key))

@@ -7,14 +7,17 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { localPrefix, mountPrefix } from '../../../model/mounts/mount.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
-import { mayLackWrites } from '../../../replication/lost-items.ts';
+import { mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
+import { viewOf } from '../../../storage/barrier/view.ts';
 import { authorityOf, getCatalog, issuerCertificate, type Place } from './catalog.ts';
 import { getRecovered } from './crl-number.ts';
 import { missingListWarnings } from './crl-store.ts';
-import { recordRevocation } from './revocation.ts';
+import { recordRevocation, signerOf } from './revocation.ts';
 import {
   CERTIFICATE_PREFIX,
+  getCertificate,
   getRevocation,
   type Revocation,
   shownRevocation,
@@ -39,10 +42,11 @@ const ELSEWHERE = 'If another cluster issued the certificate, also revoke it the
 export async function revokeLost(call: Call, serial: string): Promise<Response | undefined> {
   const { view } = call;
   if (!GENERATED_SERIAL.test(serial) || (await view.get(CERTIFICATE_PREFIX + serial))) return undefined;
-  if (!(await mayLackWrites(call)) && (await getRecovered(view)) === undefined) return undefined;
+  if (!(await mayLackWrites(call, call.mount)) && (await getRecovered(view)) === undefined) return undefined;
   const catalog = await getCatalog(view);
   const own = catalog.issuers.find((issuer) => issuer.serial === serial);
   if (own !== undefined) throw badRequest(`adding issuer (id: ${own.id}) to its own CRL is not allowed`);
+  if (await isOfOtherMount(call, serial)) return undefined;
   const known = await getRevocation(view, serial);
   if (!known && (await view.scan(`listed/${unknownList(serial)}/`, UNKNOWN_MAX)).length === UNKNOWN_MAX)
     throw badRequest(TOO_MANY);
@@ -53,6 +57,17 @@ export async function revokeLost(call: Call, serial: string): Promise<Response |
     ...missingListWarnings(catalog, catalog.issuers),
   ];
   return { data: { ...shownRevocation(time), state: 'revoked' }, ...(otherLists && { warnings }) };
+}
+
+/** Whether another mount has the certificate. One that this mount has signed, such as an intermediate CA, is still its own. */
+async function isOfOtherMount(call: Call, serial: string): Promise<boolean> {
+  for await (const other of siblingMounts(call)) {
+    for (const prefix of new Set([mountPrefix(other), localPrefix(other)])) {
+      const certificate = await getCertificate(viewOf(call.tx, prefix), serial);
+      if (certificate !== undefined) return (await signerOf(call, certificate)) === undefined;
+    }
+  }
+  return false;
 }
 
 export async function recordUnknown(place: Place, serial: string, maxTtlMs = 0): Promise<Revocation> {

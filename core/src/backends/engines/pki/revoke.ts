@@ -42,7 +42,7 @@ export async function revokeLeased(internal: Json, { write, readAll, env, epochs
     if (certificate !== undefined) await revokeCertificate({ view, env }, certificate);
     return certificate !== undefined;
   });
-  if (isStored || !(await readAll((tx) => mayLackWrites({ tx, epochs })))) return;
+  if (isStored || !(await readAll((tx) => mayLackWrites({ tx, epochs }, 'lease')))) return;
   await write(async (view) => (await getRevocation(view, serial)) ?? recordUnknown({ view, env }, serial));
 }
 

@@ -73,11 +73,11 @@ async function create(call: Call, made: Made | undefined): Promise<Response> {
   return shownKey(call, made.key);
 }
 
-async function remove({ view, fields, tx, epochs, useFeature }: Call): Promise<Response> {
+async function remove(call: Call): Promise<Response> {
+  const { view, fields } = call;
   const key = await getKey(view, fields.name);
   const refused = (why: string) => userError(`error deleting policy ${fields.name}: ${why}`);
-  if (key === undefined)
-    return endUnknown({ tx, epochs, useFeature }, refused('could not delete key; not found'));
+  if (key === undefined) return endUnknown(call, 'key', refused('could not delete key; not found'));
   if (!key.deletionAllowed) throw refused('deletion is not allowed for this key');
   deleteKey(view, key);
   return NO_CONTENT;

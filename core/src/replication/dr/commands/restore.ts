@@ -47,6 +47,7 @@ import {
 import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, Plan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
+import { type Losses, lossesWith, storeLosses } from '../restore-losses.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
@@ -278,7 +279,8 @@ async function restoreInPlace(
       // Requests have drained only now, and one of them may have been a rekey.
       shares = await sharesAfter(barrier, staged.ledger, options);
       const isRekeyed = await wasRekeyed(ledger, staged.ledger);
-      stranded = await keepWhatIsMissing(dr, staged, setId);
+      const missing = await keepWhatIsMissing(dr, staged, setId);
+      stranded = missing.newSetId;
       await continueAfter(env, ledger, staged.ledger);
       await bringUnderPresentKey(env, barrier, beside, shares);
       await carryOwn(ledger, staged.ledger);
@@ -293,7 +295,10 @@ async function restoreInPlace(
       if (shares === 'restored') await noteRestoredShares(env, ledger, beside);
       else if (isRekeyed && !(await beside.read(isSetReadOnly))) await keepRekeyBackup(barrier, beside);
       const link = { ended: ledger.head(), restored: head, resumed: staged.ledger.head() };
-      await beside.transact(async (tx) => putRestoreLink(tx, link));
+      await beside.transact((tx) => {
+        putRestoreLink(tx, link);
+        return storeLosses(tx, missing.losses);
+      });
       if (beside.rootKeyInfo().id !== barrier.rootKeyInfo().id) throw new Refusal(503, ROTATED);
       beside.seal();
     },
@@ -321,18 +326,22 @@ function isRefused(error: unknown): boolean {
   return error instanceof Refusal;
 }
 
-/** Acknowledged writes that the snapshot lacks stay readable, as those of a primary that was replaced. Gives the ID of a new set. */
-async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise<string | undefined> {
+/** Acknowledged writes that the snapshot lacks stay readable, as those of a primary that was replaced. */
+async function keepWhatIsMissing(
+  dr: Dr,
+  staged: Staged,
+  setId: string,
+): Promise<{ readonly losses: Losses; readonly newSetId?: string | undefined }> {
   const { barrier, env } = dr.deps;
   const { ledger } = barrier;
   const { index, hash } = staged.read.head;
   const last = ledger.head();
-  if (last.index === index && last.hash === hash) return undefined;
+  if (last.index === index && last.hash === hash) return { losses: await lossesWith(barrier, undefined) };
   const known = await hashAt(ledger, index);
   const fork = known === hash ? index : undefined;
   const facts = { setId, fork, assumed: Math.min(index, last.index), now: env.clock.now() };
   const { set, before } = await keepStranded(barrier, { ...facts, cause: 'restore' });
-  if (isEmpty(set)) return undefined;
+  if (isEmpty(set)) return { losses: await lossesWith(barrier, undefined) };
   dr.stranded.add(set, before);
   if (!set.complete) await keepDifferences(barrier, staged.ledger, set.id);
   dr.log.write(
@@ -345,7 +354,7 @@ async function keepWhatIsMissing(dr: Dr, staged: Staged, setId: string): Promise
       complete: set.complete,
     },
   );
-  return before === undefined ? set.id : undefined;
+  return { losses: await lossesWith(barrier, set), newSetId: before === undefined ? set.id : undefined };
 }
 
 /**

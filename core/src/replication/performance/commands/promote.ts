@@ -50,8 +50,10 @@ export function promote(
       const epochs = await loadEpochs(tx);
       const { epoch, index, hash } = position ?? barrier.ledger.head();
       const above = (newer?.epoch ?? (await followedEpoch(tx))).counter;
-      openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);
       const loss = secondary.loss();
+      const facts = { memberId: row.memberId, from: { epoch, index, hash } };
+      const isLossless = loss.kind === 'nothing' && !force;
+      openEpoch(tx, env, epochs, isLossless ? { ...facts, isLossless } : facts, above);
       if (loss.kind !== 'nothing') {
         const link = secondary.follower?.link ?? forgotten;
         await openGap(tx, row.memberId, {

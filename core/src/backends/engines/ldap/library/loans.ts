@@ -16,11 +16,12 @@ import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { reaching, type World, writesMount } from '../../../../model/logical/reach.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
-import { mayLackWrites } from '../../../../replication/lost-items.ts';
+import { lostWarning, mayLackWrites } from '../../../../replication/lost-items.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { getPlan } from '../../../accounts/agenda.ts';
 import { lifeFor } from '../../../accounts/life.ts';
 import { refuseWith } from '../../../directory/session.ts';
+import { isManaged } from '../managed.ts';
 import { nameIn } from '../names.ts';
 import {
   type Account,
@@ -51,7 +52,11 @@ type CheckIn = Context<typeof ldapCheckIn | typeof ldapManageCheckIn>;
 /** `name` is the spelling of the set. */
 type Shelved = { readonly name: string; readonly place: string; readonly account: Account };
 
+type Returned = { readonly loans: readonly Borrowed[]; readonly warnings: readonly string[] };
+
 const NONE_AVAILABLE = 'No service accounts available for check-out.';
+const UNKNOWN_ACCOUNT =
+  'This library set lacks one of the accounts, so that one was not checked in. The request is accepted because a failover, restore or migration may have lost it. If you typed the request, check it for a typo.';
 
 async function needSet(view: ReadTx, name: string): Promise<LibrarySet> {
   const set = await getSet(view, name);
@@ -124,8 +129,16 @@ async function prepareAny(places: readonly string[], world: World): Promise<true
   return true;
 }
 
-async function loansToEnd(call: CheckIn, isForced: boolean): Promise<readonly Borrowed[]> {
-  if ((await getSet(call.view, nameIn(call))) === undefined && (await mayLackWrites(call))) return [];
+/** An account that another set or a static role has is not lost. */
+async function mayBeLost(call: CheckIn, names: Iterable<string>): Promise<boolean> {
+  for (const name of names) if (await isManaged(call, name)) return false;
+  return mayLackWrites(call, call.mount);
+}
+
+async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
+  const names = call.fields.service_account_names ?? [];
+  if ((await getSet(call.view, nameIn(call))) === undefined && (await mayBeLost(call, names)))
+    return { loans: [], warnings: [lostWarning('library set')] };
   const { set, shelf } = await shelfOf(call);
   const { entityId, tokenHash, namespaceId: home } = borrowerOf(call);
   const mayReturn = (loan: Loan) =>
@@ -133,7 +146,6 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<readonly Bo
     set.isCheckInOpen ||
     (entityId !== '' && loan.entityId === entityId && (loan.namespaceId ?? home) === home) ||
     (tokenHash !== '' && loan.tokenHash === tokenHash);
-  const names = call.fields.service_account_names ?? [];
   const asked = new Map(names.map((name) => [placeOf(call.env, set.name, name), name]));
   const loans: Borrowed[] = [];
   for (const { name, place, account } of shelf) {
@@ -147,24 +159,24 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<readonly Bo
       );
   }
   const [unknown] = asked.values();
-  if (unknown !== undefined && !(await mayLackWrites(call)))
+  if (unknown !== undefined && !(await mayBeLost(call, asked.values())))
     throw badRequest(`${JSON.stringify(unknown)} is not an account of this library set`);
   if (names.length === 0 && loans.length > 1)
     throw badRequest(
       'when multiple service accounts are checked out, the "service_account_names" to check in must be provided',
     );
-  return loans;
+  return { loans, warnings: unknown === undefined ? [] : [UNKNOWN_ACCOUNT] };
 }
 
 function checkingIn(isForced: boolean) {
   return reaching({
     ask: (call: CheckIn) => loansToEnd(call, isForced),
-    async reach(loans, world) {
+    async reach({ loans, warnings }, world) {
       for (const { name, place, id } of loans)
         await makeReady(world, place, id).catch(refuseWith(`failed to check in "${name}"`));
-      return loans.map(({ name }) => name);
+      return { data: { check_ins: loans.map(({ name }) => name) }, warnings };
     },
-    handle: async (_call, names) => ({ data: { check_ins: names } }),
+    handle: async (_call, response) => response,
   });
 }
 
