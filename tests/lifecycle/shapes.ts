@@ -33,6 +33,7 @@ const FORMAT_1 = { release: { commit: 'bfbb7e1', format: 1 }, seal: 'shamir' } a
 const FORMAT_2 = { release: { commit: 'bb850ac', format: 2 }, seal: 'shamir' } as const;
 const FORMAT_3 = { release: { commit: 'de73b59', format: 3 } } as const;
 const FORMAT_4 = { release: { commit: '6d6508ce', format: 4 } } as const;
+const RELEASE_0_4 = { release: { commit: '03d203d9', format: 4 } } as const;
 const PRODUCTION = {
   storage: 'raft',
   nodes: { start: 3, min: 3, max: 3 },
@@ -60,6 +61,14 @@ export const SHAPES: readonly Shape[] = [
   { name: 'format-3-raft', about: 'three Raft nodes of 0.2.0', storage: 'raft', nodes: THREE, ...FORMAT_3 },
   { name: 'format-4', about: 'one node of 0.3.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_4 },
   { name: 'format-4-raft', about: 'three Raft nodes of 0.3.0', storage: 'raft', nodes: THREE, ...FORMAT_4 },
+  {
+    name: 'format-4-0.4',
+    about: 'one node of 0.4.0',
+    storage: 'raft',
+    nodes: GROWING,
+    ...FEATURES,
+    ...RELEASE_0_4,
+  },
   { name: 'production', about: 'the generated deployment', ...PRODUCTION },
   { name: 'production-upgrade', about: 'the generated deployment on 0.3.0', ...PRODUCTION, ...FORMAT_4 },
   {
