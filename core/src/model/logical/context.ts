@@ -67,6 +67,8 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly apiAddress: string;
   /** Config `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean | undefined;
+  /** Whether the token is of the root namespace, whose policies alone allow the request. Those that a tenant's group gives do not count. */
+  readonly isGrantedByRoot: () => Promise<boolean>;
   /** Names this node among all that may ever serve this data, those of other clusters included: `<cluster ID>/<node ID>`. */
   readonly node: string;
   /** Oldest first. The last records of each but the current one may be lost, while their effects outside remain. */

@@ -11,20 +11,20 @@ import type { Backend } from './backend.ts';
 import type { Context } from './context.ts';
 
 /** `mount` is the one that gets the plugins. */
-type Entering = Pick<Context, 'tx' | 'mount' | 'caller' | 'sharesCredentials'>;
+type Entering = Pick<Context, 'tx' | 'mount' | 'isGrantedByRoot' | 'sharesCredentials'>;
 
-/** Refusal 400 for a tenant. A caller of the root namespace gets warnings instead. */
+/** Refusal 400 for a tenant, wherever it logged in. A caller whom the root namespace has authorized gets warnings instead. */
 export async function admitPlugins(
-  { tx, mount, caller, sharesCredentials }: Entering,
+  { tx, mount, isGrantedByRoot, sharesCredentials }: Entering,
   plugins: Iterable<PluginId | undefined> | AsyncIterable<PluginId | undefined>,
 ): Promise<readonly string[]> {
   if (mount.namespace === undefined || sharesCredentials) return [];
   const warnings = new Set<string>();
   for await (const id of plugins) {
     if (id === undefined || (await resolvePlugin(tx, id))?.isAllowedInNamespaces) continue;
-    if (caller === undefined || caller.token.namespace !== undefined)
+    if (!(await isGrantedByRoot()))
       throw badRequest(
-        `plugin "${id.name}" can use the server's credentials and files, so this needs a token of the root namespace, unless this version of it is registered with allow_in_namespaces=true or the server sets allow_server_credentials_in_namespaces`,
+        `plugin "${id.name}" can use the server's credentials and files, so this needs a token of the root namespace whose policies there allow the request, unless this version of it is registered with allow_in_namespaces=true or the server sets allow_server_credentials_in_namespaces`,
       );
     warnings.add(
       `The administrators of the namespace can have plugin "${id.name}" use the server's credentials and files.`,

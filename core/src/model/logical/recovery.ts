@@ -48,6 +48,8 @@ export type Recovering = Pick<Context, 'env' | 'tx' | 'view' | 'mount' | 'caller
   /** The mount in the snapshot, whose view cannot write. */
   readonly past: Pick<Context, 'view' | 'mount'> & { readonly time: number };
   readonly later: Later;
+  /** As in `Context`, for the recovery of the whole mount, or of the item at this path below it. */
+  readonly isGrantedByRoot: (path?: string) => Promise<boolean>;
   /** Tells the operator what does not come back. */
   readonly note: (text: string) => void;
   /** Whether the same recovery also writes the item at this path below the mount. */

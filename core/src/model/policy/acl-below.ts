@@ -28,6 +28,7 @@ export function aclBelow(acl: Acl, prefix: string): Acl {
     reaches: (mount) => acl.reaches(full(mount)),
     allowsEvent: (path, type) => acl.allowsEvent(full(path), type),
     subscribable: () => acl.subscribable().flatMap((pattern) => patternBelow(pattern, names) ?? []),
+    grantedFrom: (namespace) => aclBelow(acl.grantedFrom(namespace), prefix),
     resultant: () => resultantBelow(acl.resultant(), names),
   };
 }

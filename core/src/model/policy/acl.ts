@@ -81,6 +81,8 @@ export interface Acl {
   allowsEvent(path: string, type: string): boolean;
   /** The paths of the rules with `subscribe`, with their wildcards. */
   subscribable(): readonly string[];
+  /** Without the policies that groups outside of `namespace` and its ancestors give. Those of the token's own namespace stay. */
+  grantedFrom(namespace: Namespace | undefined): Acl;
   /** Every rule as sys/internal/ui/resultant-acl shows them: prefixes without their `*`. */
   resultant(): ResultantAcl;
 }

@@ -15,7 +15,7 @@ import {
   reachesBelow,
 } from '@holdfast/api/policy-pattern';
 import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics';
-import type { Namespace } from '../../base/namespace.ts';
+import { isWithin, type Namespace } from '../../base/namespace.ts';
 import { atOnce } from '../../base/pace.ts';
 import type {
   AccessAnswer,
@@ -58,6 +58,7 @@ export const ROOT_ACL: Acl = {
   reaches: () => true,
   allowsEvent: () => true,
   subscribable: () => ['*'],
+  grantedFrom: () => ROOT_ACL,
   resultant: () => ({ root: true, exact_paths: {}, glob_paths: {} }),
 };
 
@@ -190,6 +191,11 @@ class CompiledAcl implements Acl {
     const near = (entry: Entry) =>
       mayBeginWith(entry.text, bare) && (entry.text === bare || reachesBelow(patternOf(entry), parts));
     return this.#sums((index) => index.sorted.filter(near)).some(({ value }) => grants(value));
+  }
+
+  grantedFrom(namespace: Namespace | undefined): Acl {
+    const kept = this.#parts.filter((part) => isWithin(namespace, part.namespace));
+    return new CompiledAcl(kept, 0, this.expiries);
   }
 
   allowsEvent(path: string, type: string): boolean {

@@ -29,7 +29,7 @@ async function read({ tx, fields }: Call): Promise<Response> {
 }
 
 const update = changingMount(async (call: Call) => ({
-  mount: await planMount(call.tx, mountDeps(call.core), mountInput(call, 'auth')),
+  mount: await planMount(call.tx, mountDeps(call.core), await mountInput(call, 'auth')),
 }));
 
 async function remove({ tx, fields, core }: Call): Promise<Response> {

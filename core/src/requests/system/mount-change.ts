@@ -23,7 +23,7 @@ export type MountChange = {
   readonly notices?: readonly string[];
 };
 
-type Place = Pick<SystemContext, 'tx' | 'core' | 'caller' | 'sharesCredentials'>;
+type Place = Pick<SystemContext, 'tx' | 'core' | 'isGrantedByRoot' | 'sharesCredentials'>;
 
 export function changingMount<Call extends Place>(
   plan: (call: Call) => Promise<MountChange>,

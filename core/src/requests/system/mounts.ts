@@ -23,14 +23,16 @@ import { checkDurabilityCaller } from './mounts/tune.ts';
 type Call = SystemContext<typeof sysMount>;
 
 /** The members of a mount request for the table of secrets engines or of auth methods. */
-export function mountInput(
+export async function mountInput(
   {
-    caller,
+    isGrantedByRoot,
     fields,
-  }: Pick<Call, 'caller'> & { readonly fields: Omit<Call['fields'], 'path'> & { readonly path: string } },
+  }: Pick<Call, 'isGrantedByRoot'> & {
+    readonly fields: Omit<Call['fields'], 'path'> & { readonly path: string };
+  },
   table: MountEntry['table'],
-): MountInput {
-  checkDurabilityCaller(caller, fields.config?.['durability']);
+): Promise<MountInput> {
+  await checkDurabilityCaller({ isGrantedByRoot }, fields.config?.['durability']);
   return {
     table,
     path: fields.path,
@@ -55,7 +57,7 @@ async function read({ tx, fields }: Call): Promise<Response> {
 }
 
 const update = changingMount(async (call: Call) => ({
-  mount: await planMount(call.tx, mountDeps(call.core), mountInput(call, 'mounts')),
+  mount: await planMount(call.tx, mountDeps(call.core), await mountInput(call, 'mounts')),
 }));
 
 async function remove({ tx, fields, core }: Call): Promise<Response> {

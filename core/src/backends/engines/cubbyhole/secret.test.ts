@@ -28,7 +28,7 @@ function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
     mountPath: 'auth/token/',
     lastRenewalTime: undefined,
   };
-  const acl = {
+  const acl: Caller['acl'] = {
     root: false,
     decide: () => ({ allowed: true, sudo: false }),
     grantingPolicies: () => [],
@@ -39,6 +39,7 @@ function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
     capabilities: () => [],
     reaches: () => true,
     allowsEvent: () => true,
+    grantedFrom: () => acl,
     subscribable: () => [],
     resultant: () => ({ root: false, exact_paths: {}, glob_paths: {} }),
   };

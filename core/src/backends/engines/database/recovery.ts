@@ -43,7 +43,8 @@ const ITEMS: readonly Recoverable[] = [
       const apply = async () => {
         await plan?.apply();
         const connection = await getConnection(at.view, to);
-        for (const warning of await admitPlugins(at, [connection && pluginOfConnection(connection)]))
+        const entering = { ...at, isGrantedByRoot: () => at.isGrantedByRoot(CONNECTION.folder + to) };
+        for (const warning of await admitPlugins(entering, [connection && pluginOfConnection(connection)]))
           at.note(warning);
       };
       return plan && { ...plan, apply };

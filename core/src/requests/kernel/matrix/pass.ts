@@ -325,6 +325,7 @@ export function contextOf(
   pass: Pick<Pass, 'core' | 'request' | 'tx' | 'view' | 'validated' | 'caller' | 'identityChanged'> & {
     readonly target: Pick<Target, 'mount' | 'route'>;
     readonly probe?: Pass['probe'];
+    readonly asked?: Pass['asked'];
   },
 ): SystemContext<Endpoint> {
   const { core, target, request } = pass;
@@ -353,6 +354,12 @@ export function contextOf(
     maxLeaseTtlMs,
     apiAddress: core.config.apiAddress,
     sharesCredentials: core.config.sharesCredentials,
+    async isGrantedByRoot() {
+      const { caller, asked } = pass;
+      if (caller === undefined || asked === undefined || caller.token.namespace !== undefined) return false;
+      const { allowed, sudo } = caller.acl.grantedFrom(undefined).decide(asked);
+      return allowed && (sudo || target.route.endpoint.operations[request.operation]?.access !== 'sudo');
+    },
     epochs: core.epochs,
     node: `${core.identity()?.clusterId ?? ''}/${core.config.raftNodeId ?? ''}`,
     backends: core.backends,

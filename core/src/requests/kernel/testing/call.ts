@@ -140,6 +140,7 @@ export function contextOf(
     instance: mounts.of(mount),
     mounts,
     caller: undefined,
+    isGrantedByRoot: async () => false,
     env,
     cipher: PLAIN_CIPHER,
     defaultLeaseTtlMs: mount.config.defaultLeaseTtlMs || SYSTEM_TTL_MS,

@@ -44,9 +44,14 @@ export async function tuning(tx: ReadTx, core: Core, path: string): Promise<Resp
 }
 
 /** A synchronous mount can hold up every revocation of a token, so it is a matter for those who run the cluster. */
-export function checkDurabilityCaller(caller: Call['caller'], durability: unknown): void {
-  if (durability !== undefined && caller?.token.namespace !== undefined)
-    throw badRequest('only a token of the root namespace can set durability');
+export async function checkDurabilityCaller(
+  { isGrantedByRoot }: Pick<Call, 'isGrantedByRoot'>,
+  durability: unknown,
+): Promise<void> {
+  if (durability !== undefined && !(await isGrantedByRoot()))
+    throw badRequest(
+      'only a token of the root namespace can set durability, and its policies there must allow the request',
+    );
 }
 
 /** What the request changes of the mount at `path`. */
@@ -54,12 +59,12 @@ export async function tune(
   {
     tx,
     core,
-    caller,
+    isGrantedByRoot,
     fields,
-  }: Pick<Call, 'tx' | 'core' | 'caller'> & { readonly fields: Omit<Call['fields'], 'path'> },
+  }: Pick<Call, 'tx' | 'core' | 'isGrantedByRoot'> & { readonly fields: Omit<Call['fields'], 'path'> },
   path: string,
 ): Promise<MountChange> {
-  checkDurabilityCaller(caller, fields.durability);
+  await checkDurabilityCaller({ isGrantedByRoot }, fields.durability);
   const planned = await planTune(tx, mountDeps(core), path, {
     defaultLeaseTtl: fields.default_lease_ttl,
     maxLeaseTtl: fields.max_lease_ttl,

@@ -14,6 +14,8 @@ const USES = [
   [CONNECTION, { plugin_name: 'x' }],
 ] as const;
 
+type Tenancy = Awaited<ReturnType<typeof tenancy>>;
+
 async function tenancy(sharesCredentials = false) {
   const world = new RecoveryWorld();
   world.config = { sharesCredentials };
@@ -95,6 +97,79 @@ test('that includes a connection that changed its plugin after the snapshot', as
   await site.write(CONNECTION, { plugin_name: 'y' });
   await world.remove(site, 'team/sys/mounts/db');
   await assert.rejects(past.recover('db/'), REFUSAL);
+});
+
+/** A login of the root namespace with these rules there, which a group of the tenant makes its administrator. */
+async function member({ site }: Pick<Tenancy, 'site'>, name: string, policy = '# Nothing.'): Promise<string> {
+  await site.write(`sys/policies/acl/${name}`, { policy });
+  await site.write(`sys/auth/${name}`, { type: 'userpass' });
+  await site.write(`auth/${name}/users/lead`, { password: 'p', token_policies: name });
+  const login = await site.write(`auth/${name}/login/lead`, { password: 'p' });
+  await site.write('team/sys/policies/acl/leads', { policy: rule('*', ADMIN['*']) });
+  const group = { policies: 'leads', member_entity_ids: login.text('auth.entity_id') };
+  await site.write('team/identity/group', group);
+  return login.text('auth.client_token');
+}
+
+function rule(path: string, capabilities: string): string {
+  return `path "${path}" {\n capabilities = ${JSON.stringify(capabilities.split(' '))}\n}\n`;
+}
+
+test("a tenant's group gives a login of the root namespace no plugin and no durability", async () => {
+  const { site, allow } = await tenancy();
+  const narrow = rule('team/*', 'read list') + rule('sys/mounts/*', 'create update sudo');
+  const leads = [await member({ site }, 'plain'), await member({ site }, 'narrow', narrow)];
+  const refused = async (path: string, body: Json, text = REFUSAL) => {
+    for (const lead of leads) await assert.rejects(site.write(path, body, lead), text);
+  };
+  for (const [path, body] of USES) await refused(path, body);
+  const withoutSudo = await member({ site }, 'no-sudo', rule('team/*', 'create update'));
+  await assert.rejects(site.write(...USES[1], withoutSudo), REFUSAL);
+  await refused('team/sys/mounts/db/tune', { durability: 'remote:1' }, /can set durability/);
+  await refused(
+    'team/sys/mounts/s',
+    { type: 'kv', config: { durability: 'remote:1' } },
+    /can set durability/,
+  );
+
+  const operator = await member({ site }, 'operator', rule('team/*', ADMIN['*']));
+  for (const [path, body] of USES)
+    assert.match((await site.write(path, body, operator)).headerWarnings, /files/);
+  await site.write('team/sys/mounts/db/tune', { durability: 'local' }, operator);
+  await site.write('team/sys/namespaces/sub');
+  for (const from of ['m', 'db']) await refused('team/sys/remount', { from, to: 'sub/n' });
+  await allow(true);
+  await register(site, '2');
+  await refused('team/sys/mounts/m/tune', { plugin_version: '2' });
+  await site.write('team/sys/remount', { from: 'm', to: 'sub/n' }, operator);
+});
+
+test("nor does it let that login recover a plugin, or a parent's quota", async () => {
+  const RECOVERING = rule('sys/storage/*', 'read update') + rule('team/sys/storage/*', 'read update');
+  for (const [removed, path, granted] of [
+    ['team/sys/mounts/m', 'm/', 'team/sys/mounts/m'],
+    ['team/sys/mounts/db', 'db/', 'team/sys/mounts/db'],
+    [CONNECTION, 'db/config/c', CONNECTION],
+  ] as const) {
+    const { world, site } = await tenancy();
+    for (const [at, body] of USES) await site.write(at, body);
+    const lead = await member({ site }, 'lead', RECOVERING);
+    const operator = await member({ site }, 'operator', RECOVERING + rule(granted, 'read recover sudo'));
+    const past = await world.snapshot(site);
+    await world.remove(site, removed);
+    await assert.rejects(past.as(lead, 'team/').recover(path), REFUSAL);
+    await past.as(operator, 'team/').recover(path);
+    await site.read(removed);
+  }
+  for (const isOperator of [false, true]) {
+    const { world, site } = await tenancy();
+    const lead = await member({ site }, 'lead', isOperator ? rule('team/*', ADMIN['*']) : RECOVERING);
+    await site.write('sys/quotas/rate-limit/db', { path: 'team/db/', rate: 1000 });
+    const past = await world.snapshot(site);
+    await world.remove(site, 'team/sys/mounts/db');
+    await past.as(lead, 'team/').recover('db/');
+    assert.equal((await site.send('read', 'sys/quotas/rate-limit/db')).status, isOperator ? 200 : 404);
+  }
 });
 
 test('a performance secondary refuses a tenant too', async () => {

@@ -115,6 +115,7 @@ export async function recoveringOf(
     mount,
     caller,
     sharesCredentials: core.config.sharesCredentials,
+    isGrantedByRoot: (item) => permits.comeFrom(undefined, { namespace: mount.namespace, mount, item }),
     past: { view: await viewFor(core, past, mounts.past, isLocal), mount: mounts.past, time: snapshot.time },
     later,
     isPlanned: (path) => planned?.has(mountRequestPath(mount) + path) === true,

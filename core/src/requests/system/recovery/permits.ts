@@ -1,11 +1,11 @@
 /** What today's policies let the caller see and recover. Each namespace is asked by itself, as for a request to it. */
 
-import { type Namespace, namespaceId, namespacePath, relativeTo } from '../../../base/namespace.ts';
+import { isWithin, type Namespace, namespaceId, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, invalidToken, type Refusal } from '../../../base/refusal.ts';
 import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import type { MountEntry } from '../../../model/mounts/mount.ts';
+import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { descend, liveChain } from '../../../model/namespaces/registry.ts';
 import type { AccessPath, Acl } from '../../../model/policy/acl.ts';
@@ -29,6 +29,13 @@ import { asHandled, routeAt } from '../capabilities-on.ts';
 export type PolicyPath = { readonly namespace: Namespace | undefined; readonly path: string };
 
 export type Permit = PolicyPath & { readonly needs: readonly ('read' | 'recover' | 'sudo')[] };
+
+/** A namespace, a mount in it, or the item at a path below that mount. */
+type Recovered = {
+  readonly namespace: Namespace | undefined;
+  readonly mount?: MountEntry | undefined;
+  readonly item?: string | undefined;
+};
 
 const OF_WHOLE: Permit['needs'] = ['recover', 'sudo'];
 
@@ -104,6 +111,24 @@ export class Permits {
       rules.add(`${permit.needs.map(quoted).join(' and ')} on ${quoted(path)}`);
     }
     return deniedByPolicy(`it needs ${[...rules].join(', and ')}`);
+  }
+
+  /** Whether the policies of `grantor` and its ancestors alone allow a recovery that includes this. Those of a group below do not count. */
+  async comeFrom(grantor: Namespace | undefined, { namespace, mount, item }: Recovered): Promise<boolean> {
+    if (!isWithin(grantor, this.#caller.token.namespace)) return false;
+    const grants = async (folder: string, { path, needs }: Omit<Permit, 'namespace'>) => {
+      const acl = (await this.below(folder)).grantedFrom(grantor);
+      const { allowed, sudo } = acl.decide({ path, operation: 'recover', body: {}, wrapTtlMs: undefined });
+      return allowed && (sudo || !needs.includes('sudo'));
+    };
+    let folder = '';
+    for (const name of namespacePath(namespace).split('/').slice(0, -1)) {
+      if (await grants(folder, namespacePermit(undefined, name))) return true;
+      folder += `${name}/`;
+    }
+    if (mount === undefined) return false;
+    if (await grants(folder, mountPermit(namespace, mount))) return true;
+    return item !== undefined && grants(folder, { path: pathInNamespace(mount) + item, needs: ['recover'] });
   }
 
   /** Whether the caller may learn that the path exists or existed. */

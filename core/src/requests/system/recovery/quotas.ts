@@ -1,6 +1,6 @@
 /** The quotas that were deleted with a mount or a namespace return with their last limits, in the commit that recovers it. Today's quotas stay as they are. */
 
-import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import { type Namespace, namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { getQuota, listQuotas, QUOTA_TYPES, type Quota, quotaFolder } from '../../../model/mounts/quotas.ts';
@@ -10,6 +10,7 @@ import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { rivalOf, storeQuota } from '../quotas/scope.ts';
+import { Permits } from './permits.ts';
 import type { Run } from './task.ts';
 
 /** Without `mounts`, those of the namespace itself and of its built-in mounts. */
@@ -25,6 +26,7 @@ export async function recoverQuotas(
     sameNamespace(namespace, home.past) &&
     path.startsWith(from) &&
     (mounts !== undefined || /^(?:$|(?:sys|identity|cubbyhole|auth\/token)\/)/.test(path.slice(from.length)));
+  const permits = new Permits(run.core, run.caller);
   const owners = [undefined, ...((await liveChain(tx, home.now)) ?? [])];
   for (const [depth, owner] of [undefined, ...((await liveChain(run.past, home.past)) ?? [])].entries()) {
     const owned = inNamespace(tx, owners[depth]);
@@ -41,7 +43,7 @@ export async function recoverQuotas(
           ...(past.caselessIn && { caselessIn: to + past.caselessIn.slice(from.length) }),
           ...(past.localMount && mounts && { localMount: mounts.now.uuid }),
         };
-        if (!isWithin(owned.namespace, run.caller.token.namespace))
+        if (!(await permits.comeFrom(owned.namespace, { namespace: home.now, mount: mounts?.now })))
           run.note(to, 'A quota that a parent namespace had set for it is not recovered.');
         else if ((await getQuota(owned, type, quota.name)) || (await rivalOf(owned, type, quota)))
           run.note(
