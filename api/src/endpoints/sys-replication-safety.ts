@@ -58,7 +58,10 @@ A write is "ready" when this cluster has not changed its path since the failover
 "same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
 "cas" that the list shows for it. So is a write that is "done": put back, and changed since. Values are never shown. "left" has
 the paths that cannot be put back, why, and what to do instead. A deletion that a restore undid is a conflict that naming its
-path overwrites. "complete" is false when the set may lack writes, and "reason" then says what to do.`,
+path overwrites. "complete" is false when the set may lack writes, and "reason" then says what to do.
+
+A write returns only at the path where it was written, and only after the lost restrictions that governed it. Until then it is a
+conflict. A token that may read and update the path in both places can override that with "to".`,
   fields: {
     id: { type: 'string', in: 'path', description: 'ID of the stranded set, or a unique prefix of it.' },
     prefix: { type: 'string', default: '', description: 'Only paths that begin with this.' },
@@ -67,6 +70,12 @@ path overwrites. "complete" is false when the set may lack writes, and "reason" 
     cas: {
       type: 'kvpairs',
       description: 'By path, the "cas" of the list: the write replaces exactly that state.',
+    },
+    to: {
+      type: 'string',
+      default: '',
+      description:
+        'Present path of a mount, from the root namespace. Its chosen writes return there, even if they were written at another path or under other policies.',
     },
   },
   operations: {

@@ -103,6 +103,7 @@ test('put-back repeats a deletion that a restore undid only when it is named', a
   await a.call('POST', 'sys/policies/acl/app', { policy: 'path "kv/*" { capabilities = ["read"] }' });
   await a.task('run');
   const time = world.pass();
+  await write('changed', 2);
   for (const path of [
     'kv/metadata/removed',
     'kv/data/deleted',
@@ -111,7 +112,7 @@ test('put-back repeats a deletion that a restore undid only when it is named', a
     'transit/keys/app/soft-delete',
   ])
     await a.call('DELETE', path);
-  for (const name of ['remade', 'destroyed', 'changed']) await write(name, 2);
+  for (const name of ['remade', 'destroyed', 'after-policy']) await write(name, 2);
   await a.call('POST', 'kv/destroy/destroyed', { versions: [1] });
   assert.match(
     (await restore(a, { name: 'main', time, dry_run: true })).warnings.join(),
@@ -120,6 +121,8 @@ test('put-back repeats a deletion that a restore undid only when it is named', a
   assert.deepEqual((await restore(a, { name: 'main', time })).warnings, []);
 
   const held = [...secrets.map((name) => `kv/data/${name}`), 'sys/policies/acl/app', 'transit/keys/app'];
+  // The policy that the restore has brought back never governed this secret.
+  held.push('kv/data/after-policy');
   const conflicts = Object.fromEntries(held.map((path) => [path, 'conflict']));
   const { states, results, done, cas } = await putBack(a, { all: true });
   assert.deepEqual(states, { ...conflicts, 'kv/data/changed': 'ready' });

@@ -50,6 +50,8 @@ export type PutBackPlan = {
   readonly deletedAt?: readonly string[];
   /** Tells subscribers that it has ended. Put-back calls it whatever the state. */
   readonly announce?: () => Promise<void>;
+  /** For a change of the mount table: the mount that it changes, as this cluster has it. */
+  readonly mount?: Context['mount'];
   /** A first step: the next plan has the rest. */
   readonly isPartial?: boolean;
   /** Writes into the transaction that the plan was made in. Refusal when a conflict must not be overwritten. */

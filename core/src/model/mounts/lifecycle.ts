@@ -19,6 +19,7 @@ import { descendShown, isHidden, lackingMountOver } from './hidden.ts';
 import { parseLockout } from './lockout.ts';
 import { type MountEntry, pathInNamespace, publicType, splitTable } from './mount.ts';
 import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-path.ts';
+import { type MovePosition, recordMove } from './moves.ts';
 import { pluginToMount } from './plugin-choice.ts';
 import { quotasFollowMount } from './quotas.ts';
 import { noteDeleted } from './recently-deleted.ts';
@@ -42,6 +43,8 @@ export type MountDeps = {
   isStaged?(uuid: string): boolean;
   /** The index of the newest WAL entry. */
   walIndex?(): number;
+  /** Orders a move against the writes of a stranded set. */
+  position?(tx: ReadTx): Promise<MovePosition>;
 };
 
 export type MountInput = {
@@ -267,6 +270,7 @@ export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: strin
   await deps.revokeLeases(tx, entry, moved);
   await storeMount(tx, moved, writing);
   await quotasFollowMount(tx, entry, moved);
+  if (deps.position) await recordMove(tx, deps.env, await deps.position(tx), entry, moved);
   return moved;
 }
 

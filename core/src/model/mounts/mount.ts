@@ -92,12 +92,12 @@ export function localPrefix(mount: MountId): string {
 }
 
 /** Path of a mount as requests in its namespace name it: `auth/userpass/`, `secret/`. */
-export function pathInNamespace(mount: MountEntry): string {
+export function pathInNamespace(mount: Pick<MountEntry, 'table' | 'path'>): string {
   return mount.table === 'auth' ? `auth/${mount.path}` : mount.path;
 }
 
 /** The same from the root namespace: `team/auth/userpass/`. Leases, quotas, filters and reports use it. */
-export function mountRequestPath(mount: MountEntry): string {
+export function mountRequestPath(mount: Pick<MountEntry, 'namespace' | 'table' | 'path'>): string {
   return namespacePath(mount.namespace) + pathInNamespace(mount);
 }
 

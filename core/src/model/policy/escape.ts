@@ -9,6 +9,10 @@ import { limitsParameters, type Permissions } from './permissions.ts';
 /** Stands for any text that no rule names. Request paths have no control characters. */
 export const UNNAMED = '\u0001';
 
+export const READING: readonly Capability[] = ['read', 'list', 'scan'];
+/** Outside of KV, a write signs, decrypts or issues. */
+export const USING: readonly Capability[] = [...READING, 'create', 'update', 'patch', 'delete'];
+
 /**
  * Whether `copy` allows one of the operations that `original` refuses or limits. A `deny` on only one side always counts: the data
  * would leave a path, or reach a path, that the caller must keep away from.
@@ -80,7 +84,8 @@ function demandAt({ segments, last, glob }: Pattern, at: number) {
   return text === '+' ? { text: '', isExact: false } : { text, isExact: true };
 }
 
-function limitsOf(rule: Permissions): unknown {
+/** The parameter constraints and wrapping TTLs of a rule, in a form that can be compared. */
+export function limitsOf(rule: Permissions): unknown {
   return [
     Object.fromEntries(rule.allowedParameters ?? []),
     Object.fromEntries(rule.deniedParameters ?? []),

@@ -1,33 +1,20 @@
 /** Whether a change of a policy or a role certainly takes no access away. Each answer errs towards "it may". */
 
-import { parsePattern } from '@holdfast/api/policy-pattern';
 import { isObject } from '@holdfast/api/values';
 import { sameJson } from '../../base/json.ts';
-import { inTurns, type Pace } from '../../base/pace.ts';
-import { Refusal } from '../../base/refusal.ts';
+import type { Pace } from '../../base/pace.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
+import { grantsOf, overlap } from './grants.ts';
 import { getPolicy } from './policies.ts';
-import { isTemplated, readPolicy } from './policy.ts';
 
 /** Policies add up. Only these words let one forbid what another grants on the same path; an escape may hide any word. */
 const RESTRICTING = /deny|_parameters|_ttl|control_group|mfa_methods|pagination_limit|_filter_path|\\/i;
-/** Every rule is compared with every other. */
-const RULES_MAX = 300;
 
 /** Members of stored roles, by what widens them. */
 const ALLOWING = /^allow(?:_|[A-Z])/;
 const DEMANDING = /^(?:enforce_|require_|bindSecretId$)/;
 const LIFETIME = /^(?:ttl|max_ttl)$|[tT]tlMs$/;
 const ALLOWED_LIST = /^(?:allowed|bound|secretIdBound)(?!.*_template$)|^(?:names|namespaces|cidr_list)$/;
-
-type Grant = {
-  readonly id: string;
-  /** The text before its first wildcard or template. */
-  readonly stem: string;
-  readonly matches: 'stem' | 'all-below' | 'some-below';
-  /** Each pattern of `subscribe_event_types` counts as one. */
-  readonly capabilities: ReadonlySet<string>;
-};
 
 export function mayForbid(policyText: string): boolean {
   return RESTRICTING.test(policyText);
@@ -85,31 +72,6 @@ export async function roleOnlyWidens(
   if (name !== 'policies') return ALLOWED_LIST.test(name) && old.length > 0;
   for (const policy of now) if (!old.includes(policy) && (await mayRestrict(tx, policy))) return false;
   return true;
-}
-
-async function grantsOf(text: string, pace: Pace): Promise<readonly Grant[] | undefined> {
-  const policy = await inTurns(readPolicy(text), pace).catch((error: unknown) => {
-    if (!(error instanceof Refusal)) throw error;
-  });
-  if (policy === undefined || policy.rules.length > RULES_MAX) return undefined;
-  if (policy.rules.some(({ expireTime }) => expireTime !== undefined)) return undefined;
-  return policy.rules.map((rule) => {
-    const { text: path, firstWildcard, glob, wildcards } = parsePattern(rule.path[0]?.text ?? '');
-    const { capabilities, eventTypes } = rule.permissions;
-    const isPlain = wildcards === 0 && !isTemplated(rule);
-    return {
-      id: JSON.stringify(rule.path),
-      stem: path.slice(0, firstWildcard),
-      matches: isPlain ? (glob ? 'all-below' : 'stem') : 'some-below',
-      capabilities: new Set([...capabilities, ...eventTypes.map((type) => `event ${type}`)]),
-    };
-  });
-}
-
-function overlap(a: Grant, b: Grant): boolean {
-  const reaches = (rule: Grant, { stem }: Grant) =>
-    rule.matches === 'stem' ? stem === rule.stem : stem.startsWith(rule.stem);
-  return reaches(a, b) || reaches(b, a);
 }
 
 function itemsOf(value: unknown): readonly string[] | undefined {

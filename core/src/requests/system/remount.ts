@@ -48,6 +48,14 @@ export async function findMigration(tx: ReadTx, id: string): Promise<Migration |
   return (await getJson<Migration>(tx, SHARED + id)) ?? getJson<Migration>(tx, LOCAL + id);
 }
 
+/** The latest moves that were requested in the namespace of `tx`. */
+export async function listMigrations(tx: ReadTx): Promise<readonly Migration[]> {
+  const keys = [...(await tx.scan(SHARED, MIGRATIONS_MAX)), ...(await tx.scan(LOCAL, MIGRATIONS_MAX))];
+  return (await Promise.all(keys.map((key) => getJson<Migration>(tx, key)))).filter(
+    (one) => one !== undefined,
+  );
+}
+
 /** Keeps room for one more record. Ids are random, so which of the old ones goes is left to chance. */
 async function makeRoom(tx: Tx, prefix: string): Promise<void> {
   const kept = await tx.scan(prefix, MIGRATIONS_MAX);

@@ -23,6 +23,11 @@ export const PUT_BACK_FLAGS = flags({
     usage: 'ID or ID prefix of the stranded writes; required if there are several sets.',
   },
   prefix: { kind: 'string', usage: 'Only paths with this prefix.' },
+  to: {
+    kind: 'string',
+    usage:
+      'Present path of a mount whose writes were made at another path, or under other policies. Needs rights over both paths. Risk: whoever can read this mount gets them.',
+  },
   ...yesFlag,
 });
 
@@ -50,6 +55,11 @@ Usage: {program} operator dr put-back [options] [PATH...]
 
   A deletion that was undone by a restore is put back only if you name its
   path.
+
+  A write waits for the lost moves and restrictions that preceded it. To put
+  it back where its mount is now, an administrator names that mount:
+
+      $ {program} operator dr put-back -to=secret/ secret/data/app
 
   The exit code is 2 if a selected write was not put back.
 `,
@@ -164,15 +174,21 @@ async function putBack(
   sets: string,
   id: string,
 ): Promise<ExitCode> {
-  const { all, cas, prefix } = call.flags;
+  const { all, cas, prefix, to } = call.flags;
   const paths = call.args.map(sanitizePath);
-  const body = { all, prefix, paths, cas: new Map(cas === '' ? [] : paths.map((path) => [path, cas])) };
+  const body = {
+    all,
+    prefix,
+    paths,
+    cas: new Map(cas === '' ? [] : paths.map((path) => [path, cas])),
+    ...(to && { to }),
+  };
   const results = (data: TreeMap, ...kinds: string[]) =>
     rowsOf(data.get('results')).filter((row) => kinds.includes(textOf(row.get('result'))));
   const chosen = all ? `every ready write${prefix && ` under ${prefix}`}` : paths.join(', ');
   const conflicts = cas === '' ? 'Conflicts are skipped.' : 'With -cas it overwrites a newer change.';
   await confirm(call, client, {
-    effect: `This puts back ${chosen} of the stranded set ${id}, replacing the current values. ${conflicts}`,
+    effect: `This puts back ${chosen} of the stranded set ${id}, replacing the current values. ${conflicts}${to && ` Whoever can read ${to} gets them, wherever they were written.`}`,
   });
   const answer = client.write(`${sets}/${id}`, body);
   const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [

@@ -272,6 +272,8 @@ test('a put-back withholds a mount that was moved off an allow list, and none th
   await spare.write('open/new/x', { value: 'global' });
   await regions.rejoin(spare, a);
   await putBack(regions, spare, { all: true });
+  assert.equal(await data(spare, `open/app/${LATER}`), undefined);
+  await putBack(regions, spare, { all: true, to: 'open/app' });
   await regions.inStep(spare, b);
   assert.deepEqual(await data(spare, `open/app/${LATER}`), { value: 'eu' });
   assert.deepEqual([wasSent(LATER), await data(b, 'open/new/x')], [false, { value: 'global' }]);

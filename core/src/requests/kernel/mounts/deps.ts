@@ -6,8 +6,12 @@ import { needsStorage } from '../../../model/leases/owned.ts';
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import type { MountDeps } from '../../../model/mounts/lifecycle.ts';
 import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import type { MovePosition } from '../../../model/mounts/moves.ts';
 import { STAGED } from '../../../model/mounts/staging.ts';
 import { mountOwner } from '../../../model/tokens/owner.ts';
+import { currentEpoch } from '../../../replication/performance/rows.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../core.ts';
 import { tokenDeps } from '../matrix/steps.ts';
 
@@ -32,6 +36,13 @@ export function mountDeps(core: Core): MountDeps {
     },
     isStaged: (uuid) => core.memory.of(STAGED).has(uuid),
     walIndex: () => core.barrier.ledger.head().index,
+    position: (tx) => movePosition(core, tx),
     removed: (mount) => core.mounts.disabled(mount),
   };
+}
+
+export async function movePosition({ barrier }: Core, tx: ReadTx): Promise<MovePosition> {
+  const { index, epoch } = barrier.ledger.head();
+  const { counter } = await currentEpoch(inNamespace(tx, undefined));
+  return { index, epoch: epoch.counter, performanceEpoch: counter };
 }

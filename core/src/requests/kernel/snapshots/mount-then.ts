@@ -25,7 +25,7 @@ export function notInSnapshot(): Refusal {
   );
 }
 
-/** Today's `mount` where the snapshot has its data. Refusal 404 when `past` lacks it, or has it in another namespace. */
+/** Today's `mount` where the snapshot has its data, and with the path that it had. Refusal 404 when `past` lacks it, or has it in another namespace. */
 export async function sameMount(
   live: ReadTx,
   past: ReadTx,
@@ -35,7 +35,7 @@ export async function sameMount(
   const tenant = await tenantOf({ past, live }, namespace);
   const then = tenant && (mount === SYSTEM_MOUNT ? mount : await counterpart(past, tenant.past, mount));
   if (then === undefined) throw notInSnapshot();
-  return { ...mount, uuid: then.uuid, namespace: tenant?.past };
+  return { ...mount, uuid: then.uuid, path: then.path, namespace: tenant?.past };
 }
 
 /** For a path that leads to no mount today. Undefined for a mount that was only moved, or is filtered out here. */

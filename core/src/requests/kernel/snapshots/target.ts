@@ -19,6 +19,7 @@ import type { HelpDeps } from '../matrix/help.ts';
 import { type Target, undeclared } from '../matrix/pass.ts';
 import { inactiveMounts } from '../mounts/instances.ts';
 import type { Entered } from '../namespaces/enter.ts';
+import { AFTER_MOVE, admitReturn } from '../provenance.ts';
 import { hasValidIdentifiers, type Match } from '../routing/path-router.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 import { notInSnapshot, type Removed, removedMount, sameMount } from './mount-then.ts';
@@ -75,8 +76,22 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount | Removed,
   const reading = (context: Context) =>
     readSnapshot(core, id, async (past) => {
       const then = 'isGranted' in found ? mount : await sameMount(context.tx, past, request.namespace, mount);
+      const { caller } = context;
+      await admitReturn(
+        core,
+        { origins: [{ ...mount, path: then.path }], destination: mount, below: found.rest },
+        {
+          caller,
+          capabilities: [request.operation === 'list' ? 'list' : 'read'],
+          namesDestination: true,
+          remedy: AFTER_MOVE,
+        },
+      );
       // A static role shows the password that it had, and attempts no rotation.
-      return handler(await contextIn(past, { ...context, mount: then }), handler.ahead && []);
+      return handler(
+        await contextIn(past, { ...context, mount: { ...then, path: mount.path } }),
+        handler.ahead && [],
+      );
     });
   const isHere = core.backups.loaded.has(id) || endpoint.backend === 'cubbyhole';
   return { ...standIn(request, mount, match, reading, isHere ? 'serve' : 'forward'), snapshot: 'read' };

@@ -33,6 +33,7 @@ import { checkItemRights } from './item-rights.ts';
 import { askerOf } from './jobs.ts';
 import { LaterWrites } from './later-writes.ts';
 import { Permits } from './permits.ts';
+import { admitLaterWrites } from './provenance.ts';
 import { checkedPath, inSameMount } from './selection.ts';
 import { settingAt } from './settings.ts';
 
@@ -115,10 +116,12 @@ export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
       const { past, now } = order.mounts;
       const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };
-      const later = await new LaterWrites(run, [past]).of(order.rule.needsLater && past, now);
+      const history = new LaterWrites(run, [past]);
+      const later = await history.of(order.rule.needsLater && past, now);
       await checkItemRights(run, new Permits(core, caller), order, async (tx) =>
         planItem(await recoveringOf(run, tx, order.mounts, later), order),
       );
+      await admitLaterWrites({ ...run, history }, order.mounts, later);
       return { id, order, later };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),

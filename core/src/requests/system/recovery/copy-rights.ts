@@ -8,15 +8,11 @@ import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.t
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Capability } from '../../../model/policy/acl.ts';
-import { escapes, findEscape, UNNAMED } from '../../../model/policy/escape.ts';
+import { escapes, findEscape, READING, UNNAMED, USING } from '../../../model/policy/escape.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, keysBelow, viewFor } from './comparison.ts';
 import type { ItemOrder } from './item.ts';
 import type { Permits } from './permits.ts';
-
-/** A write to a copy of static secrets tells nothing about the original. Elsewhere a write signs, decrypts or issues. */
-const READING: readonly Capability[] = ['read', 'list', 'scan'];
-export const USING: readonly Capability[] = [...READING, 'create', 'update', 'patch', 'delete'];
 
 /** For a mount or a namespace. Both paths count from the root namespace. */
 export async function refuseEscape(
@@ -34,7 +30,7 @@ export async function refuseEscape(
   if (path !== undefined) throw escaping(from + path, to + path);
 }
 
-/** `from` is the last path of the original. */
+/** `from` is a path that the original has had. */
 export async function refuseMountEscape(
   comparison: Comparison,
   permits: Permits,
@@ -42,6 +38,7 @@ export async function refuseMountEscape(
   from: string,
 ): Promise<void> {
   const to = mountRequestPath(now);
+  // A write to a copy of static secrets tells nothing about the original.
   await refuseEscape(comparison, permits, from, to, now.type === 'kv' ? READING : USING);
   if (backendOf(past) !== 'kv-v2') return;
   // Undeleting is the one write that discloses a value.

@@ -23,6 +23,7 @@ import { type Comparison, rolledBack } from './comparison.ts';
 import { refuseKeyEscape } from './copy-rights.ts';
 import type { ItemOrder } from './item.ts';
 import { type Permits, takesBody } from './permits.ts';
+import { admitRecovery } from './provenance.ts';
 
 type Requester = Comparison & { readonly caller: Caller; readonly request: Request };
 
@@ -46,8 +47,11 @@ export async function checkItemRights(
   planIn: (tx: Tx) => Promise<RecoveryPlan>,
 ): Promise<void> {
   const { core, caller, live } = requester;
+  const { rule, from, to, mounts } = order;
+  // The namespace of the snapshot may have been recovered under a new ID.
+  const origins = [{ ...mounts.past, namespace: mounts.now.namespace }];
+  await admitRecovery(requester, { origins, destination: mounts.now, below: rule.folder + from });
   if (caller.acl.root) return;
-  const { rule, from, to } = order;
   // Their paths have a version or an escaped name, so the policies on their endpoints would not match.
   if (rule.kind === 'plugin' || rule.kind === 'plugin-pin')
     throw deniedByPolicy('only a root token recovers an entry or a pin of the plugin catalog');

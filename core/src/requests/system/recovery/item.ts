@@ -25,6 +25,7 @@ import { checkItemRights } from './item-rights.ts';
 import { IS_SET_BACK, RESTRICTING, RETURNS } from './later-changes.ts';
 import { WAL_IS_INCOMPLETE } from './later-writes.ts';
 import { type Permit, Permits } from './permits.ts';
+import { admitLaterWrites } from './provenance.ts';
 import { systemRecovery } from './system-items.ts';
 import type { Outcome, Run, Task } from './task.ts';
 
@@ -208,6 +209,7 @@ export function itemTask(order: ItemOrder, isDifferent = false): Task {
       const later = await run.history.of(follows, mounts.now);
       const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, mounts, later), order);
       await checkItemRights(run, permits, order, planIn);
+      await admitLaterWrites(run, mounts, later);
       let remarks: readonly Required<Remark>[] = [];
       const work = async (tx: Tx): Promise<Outcome> => {
         const at = await recoveringOf(run, tx, mounts, later);

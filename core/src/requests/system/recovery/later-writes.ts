@@ -7,6 +7,7 @@ import { Mutex } from '../../../base/mutex.ts';
 import {
   BUILTIN_TYPES,
   builtinUuid,
+  isWithin,
   type Namespace,
   namespaceId,
   namespacePath,
@@ -19,6 +20,7 @@ import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
 import type { Later, LaterWrite } from '../../../model/logical/recovery.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
+import { LocationHistory, type MountLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, pathInNamespace, uuidStem } from '../../../model/mounts/mount.ts';
 import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
 import {
@@ -33,6 +35,7 @@ import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
+import type { Return } from '../../kernel/provenance.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
 import { GUARDING } from './later-changes.ts';
@@ -40,9 +43,29 @@ import { readStranded, type Taker, undoneKeys } from './stranded-writes.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
 /** With `isStaged` a recovery wrote it, before the mount served. */
-type Write = LaterWrite & { readonly uuid: string; readonly isStaged: boolean };
+type Write = LaterWrite & {
+  readonly uuid: string;
+  readonly isStaged: boolean;
+  /** The WAL entry of the first write that it stands for, where only the last value is kept. */
+  readonly firstIndex: number;
+};
+
+/** A later key or credential that a recovery takes along. */
+export type CarriedWrite = Pick<Return, 'origins'> & {
+  readonly key: string;
+  readonly index: number;
+  readonly isKeyMaterial: boolean;
+};
+
+/** A later write to an entry that grants access. */
+export type RuleChange = Pick<Write, 'firstIndex' | 'value'> & {
+  readonly mount: MountEntry;
+  readonly key: string;
+};
 
 type Followed = {
+  /** As the snapshot has it. */
+  readonly past: MountEntry;
   readonly keys: KeyTable | undefined;
   readonly writes: Map<string, Write[]>;
   readonly stranded: Map<string, LaterWrite[]>;
@@ -88,6 +111,9 @@ export class LaterWrites {
   readonly passcodes: UsedPasscodes;
   /** The last value of each quota that was written, by its stored key. */
   readonly quotas: Map<string, Bytes> = new Map();
+  /** By the ID of a namespace in the snapshot, the lock that it had last. */
+  readonly locks: Map<string, NamespaceEntry['lock']> = new Map();
+  readonly #locations = new LocationHistory();
   readonly #comparison: Comparison;
   /** By the stem of the UUID. A built-in mount is there by its type and the ID of its namespace, and those of its recoveries. */
   readonly #followed = new Map<string, Followed>();
@@ -125,6 +151,7 @@ export class LaterWrites {
     };
     for (const mount of mounts) {
       this.#followed.set(followedAs(mount), {
+        past: mount,
         keys: keyTableOf(core.backends, mount),
         writes: new Map(),
         stranded: new Map(),
@@ -156,6 +183,48 @@ export class LaterWrites {
       ...(hasAllStranded ? [] : [STRANDED_UNKNOWN]),
     ];
     return { isKnown, writes, elsewhere, notes };
+  }
+
+  /** The keys and credentials among `later`, which `of` has returned for `mount`. */
+  *carried(mount: MountEntry, later: Later): Generator<CarriedWrite> {
+    const followed = this.#followed.get(followedAs(mount));
+    for (const key of later.writes.keys()) {
+      const family = familyOf(followed?.keys, key);
+      if (!family?.isFollowed || !GUARDING.includes(family.class)) continue;
+      const own = new Set(later.writes.get(key));
+      const writes = (followed?.writes.get(key) ?? []).filter((write) => own.has(write));
+      for (const [at, { uuid, index, value }] of writes.entries()) {
+        if (value === undefined) continue;
+        const until = writes[at + 1]?.index;
+        // `of` keeps only the writes of the same tenant, whose namespace may have had other IDs.
+        const origins = this.#locations
+          .during(uuid, uuid === mount.uuid ? mount : undefined, index, until)
+          .map((origin) =>
+            namespacePath(origin.namespace) === namespacePath(mount.namespace) && this.#isHome(mount, origin)
+              ? { ...origin, namespace: mount.namespace }
+              : origin,
+          );
+        yield { key, index, origins, isKeyMaterial: family.class === 'key-material' };
+      }
+    }
+  }
+
+  /** The changes of the roles of `mount`, and of the policies, identities and logins that are recovered with it and govern it. */
+  *ruleChanges(mount: MountEntry): Generator<RuleChange> {
+    for (const { past, keys, writes } of new Set(this.#followed.values())) {
+      const isOfAccess = past.table === 'auth' || SINGLETON_TYPES.has(past.type);
+      if (past.uuid !== mount.uuid && !(isOfAccess && isWithin(mount.namespace, past.namespace))) continue;
+      for (const [key, all] of writes) {
+        const family = familyOf(keys, key);
+        if (family?.class === 'grant' || (isOfAccess && family?.class === 'credential' && !family.revokes))
+          for (const { firstIndex, value } of all) yield { mount: past, key, firstIndex, value };
+      }
+    }
+  }
+
+  #isHome(mount: MountEntry, { namespace }: MountLocation): boolean {
+    const homes = this.#followed.get(followedAs(mount))?.homes.values() ?? [];
+    return [...homes].some((home) => sameNamespace(home, namespace));
   }
 
   /** A mount of the snapshot with its last path and settings, as far as `of` has read. */
@@ -233,7 +302,7 @@ export class LaterWrites {
     for (const { key, value } of ops) {
       if (value !== undefined) this.passcodes.takerOf(key)?.(await this.#plaintext(key, value), index);
       if (value !== undefined && partOfKey(key) !== undefined)
-        this.#seeMounts(mountsIn(key, await this.#plaintext(key, value)));
+        this.#seeMounts(index, mountsIn(key, await this.#plaintext(key, value)));
       if (value !== undefined && key.startsWith(CHILDREN))
         await this.#seeNamespace(parseJsonEntry(await this.#plaintext(key, value)));
       if (value !== undefined && QUOTA.test(key)) this.quotas.set(key, await this.#plaintext(key, value));
@@ -251,10 +320,12 @@ export class LaterWrites {
       const moved = last?.index === index && last.uuid === uuid ? known.pop() : undefined;
       // A login may write its entity anew, and a large group is large each time. Only their last values count.
       const isOutdated = !moved && value && last?.value && last.uuid === uuid;
-      if (isOutdated && (!family.isFollowed || below.startsWith(ENTITIES)))
-        this.#bytes -= WRITE_BYTES + (known.pop()?.value?.length ?? 0);
+      const outdated =
+        isOutdated && (!family.isFollowed || below.startsWith(ENTITIES)) ? known.pop() : undefined;
+      if (outdated) this.#bytes -= WRITE_BYTES + (outdated.value?.length ?? 0);
       known.push({
         index,
+        firstIndex: outdated?.firstIndex ?? index,
         uuid,
         isStaged: !homes.has(uuid),
         value: value ? await this.#plaintext(key, value) : moved?.value,
@@ -291,6 +362,7 @@ export class LaterWrites {
     addName(this.#followed.get(`system ${now.parentId}`), `${nameOf(now)}/`);
     const past = (await descend(this.#comparison.past, undefined, now.path)).chain.at(-1);
     if (past?.path !== now.path || !isSameTenant(past, now)) return;
+    this.locks.set(past.id, now.lock);
     for (const type of BUILTIN_TYPES) {
       const [followed, uuid] = [this.#followed.get(`${type} ${past.id}`), builtinUuid(type, now.id)];
       if (followed === undefined) continue;
@@ -301,12 +373,13 @@ export class LaterWrites {
     }
   }
 
-  #seeMounts(mounts: readonly MountEntry[]): void {
+  #seeMounts(index: number, mounts: readonly MountEntry[]): void {
     for (const mount of mounts) {
       const { uuid, namespace } = mount;
       addName(this.#followed.get(`system ${namespaceId(namespace)}`), pathInNamespace(mount));
       const followed = this.#followed.get(uuidStem(uuid));
       if (followed === undefined) continue;
+      this.#locations.see(index, mount);
       const { homes, moved } = followed;
       if (namespacePath(namespace) === namespacePath(followed.last.namespace)) followed.last = mount;
       if (!homes.has(uuid)) homes.set(uuid, namespace);

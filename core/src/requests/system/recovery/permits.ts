@@ -2,14 +2,12 @@
 
 import { isWithin, type Namespace, namespaceId, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, invalidToken, type Refusal } from '../../../base/refusal.ts';
-import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
-import { descend, liveChain } from '../../../model/namespaces/registry.ts';
+import { liveChain } from '../../../model/namespaces/registry.ts';
 import type { AccessPath, Acl } from '../../../model/policy/acl.ts';
-import { aclBelow } from '../../../model/policy/acl-below.ts';
 import {
   namesPermitted,
   type ParameterConstraints,
@@ -22,6 +20,7 @@ import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { accessQuestion } from '../../kernel/authorization/access-question.ts';
 import type { Core } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { rulesBelow } from '../../kernel/provenance.ts';
 import type { Match } from '../../kernel/routing/path-router.ts';
 import { asHandled, routeAt } from '../capabilities-on.ts';
 
@@ -163,14 +162,7 @@ export class Permits {
 
   /** The rules for the paths in a folder, which counts from the root namespace and need not exist. */
   below(folder: string): Promise<Acl> {
-    const { store, memory, env } = this.#core;
-    const known =
-      this.#acls.get(folder) ??
-      store.read(async (tx) => {
-        const { chain, rest } = await descend(tx, undefined, folder);
-        const home = inNamespace(tx, chain.at(-1));
-        return aclBelow((await callerOf(home, memory, this.#caller.token, '', env)).acl, rest);
-      });
+    const known = this.#acls.get(folder) ?? rulesBelow(this.#core, this.#caller, folder);
     this.#acls.set(folder, known);
     return known;
   }

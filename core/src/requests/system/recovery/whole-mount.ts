@@ -28,6 +28,7 @@ import {
   uuidStem,
 } from '../../../model/mounts/mount.ts';
 import { checkMountPath, PROTECTED_MOUNTS, quoted } from '../../../model/mounts/mount-path.ts';
+import { movesOf, recordMove } from '../../../model/mounts/moves.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
 import { writingOf } from '../../../model/mounts/stored-table.ts';
 import {
@@ -43,7 +44,7 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
-import { mountDeps } from '../../kernel/mounts/deps.ts';
+import { mountDeps, movePosition } from '../../kernel/mounts/deps.ts';
 import { type Pair, relativeOf } from '../../kernel/snapshots/counterparts.ts';
 import { configLists, lockoutInfo } from '../mount-info.ts';
 import { keyTableOf } from '../storage-keys.ts';
@@ -53,6 +54,7 @@ import { passVersionGate, recoveringOf, recoveryOf } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { MOVED_AWAY } from './later-writes.ts';
 import { mountPermit, refuseLocked } from './permits.ts';
+import { admitLaterKeys, admitLaterWrites } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Run, type Task } from './task.ts';
@@ -105,6 +107,8 @@ export function mountTask(
         const prepared = await prepare(run, past, target);
         const later = await run.history.of(past, target);
         await checkRights(run, prepared, permits);
+        await admitLaterWrites(run, prepared.mounts, later);
+        await admitLaterKeys(run, prepared.mounts, later);
         const remarks = await recoverMount(run, prepared, later, permits);
         return { result: 'create', remarks };
       } finally {
@@ -172,7 +176,10 @@ async function checkRights(run: Run, { mounts, original }: Prepared, needed: Tas
   const permits = await confirmPermits(run, needed);
   if (await permits.forbids(mountPermit(now.namespace, now), enablingBodies(now)))
     throw deniedByPolicy('a policy of this token forbids enabling such a mount');
-  await refuseMountEscape(run, permits, mounts, mountRequestPath(original ?? run.history.lastOf(past)));
+  // The snapshot may hold what was deleted before the original moved.
+  const last = original ?? run.history.lastOf(past);
+  for (const from of new Set([last, past].map(mountRequestPath)))
+    await refuseMountEscape(run, permits, mounts, from);
 }
 
 /** The shortest requests that would enable a mount with these settings. */
@@ -265,6 +272,16 @@ async function refuseSecondKeeper(
   }
 }
 
+/** A mount that returns at another path than its last one has moved, as far as its stranded writes are concerned. */
+async function recordReturn(run: Run, tx: Tx, { past, now }: Pair<MountEntry>, later: Later): Promise<void> {
+  const { core, history } = run;
+  const last = later.isKnown
+    ? history.lastOf(past)
+    : ((await movesOf(tx, core.env, past.uuid)).at(-1)?.to ?? past);
+  if (mountRequestPath(last) !== mountRequestPath(now))
+    await recordMove(tx, core.env, await movePosition(core, tx), last, now);
+}
+
 async function recoverMount(
   run: Run,
   prepared: Prepared,
@@ -331,6 +348,7 @@ async function recoverMount(
       if (mounts.now.closed) await run.core.replication.versionGate.use(tx, 'closed-items');
       await passVersionGate(run, tx, mounts.past);
       await storeMount(tx, mounts.now, writingOf(mountDeps(run.core)));
+      if (original === undefined) await recordReturn(run, tx, mounts, later);
       const at = await placeIn(tx);
       // Later writes may have brought other plugins than the snapshot has.
       await admit(at, at.view);

@@ -27,6 +27,7 @@ import {
   type NamespaceEntry,
   nameOf,
 } from '../../../model/namespaces/registry.ts';
+import { USING } from '../../../model/policy/escape.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts';
@@ -37,7 +38,7 @@ import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
 import { builtinData } from './builtin-data.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
-import { refuseEscape, USING } from './copy-rights.ts';
+import { refuseEscape } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
 import { recoverQuotas } from './quotas.ts';
 import { type StagedWrite, stage } from './staged.ts';
@@ -55,6 +56,8 @@ const FEATURES_OF_DATA: readonly Feature[] = [
 
 const NEW_ID =
   'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';
+
+const LOCKED_LATER = 'It was locked after the snapshot, and returns locked.';
 
 /** A namespace that an interrupted recovery has left gets what it lacks. It serves, so its lock and the policies on its paths apply. */
 export async function* namespaceTasks(
@@ -151,6 +154,7 @@ async function recoverNamespace(
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
   const data = await builtinData(run, pair);
+  if (run.history.locks.get(pair.past.id) && !now.lock) run.note(now.path, LOCKED_LATER);
   const fill = async (write?: StagedWrite) => {
     await data.copy(write);
     await checkRights();
@@ -160,7 +164,8 @@ async function recoverNamespace(
     await check(run, tx, pair, parent);
     for (const feature of FEATURES_OF_DATA)
       if (await past.get(featureKey(feature))) await core.replication.versionGate.use(tx, feature);
-    await createNamespace(inNamespace(tx, parent), core, now);
+    const lock = run.history.locks.get(pair.past.id);
+    await createNamespace(inNamespace(tx, parent), core, lock ? { ...now, lock } : now);
     for (const builtin of builtins) {
       const { config, description } = (await mountAt(past, builtin.table, builtin.path)) ?? builtin;
       await storeMount(tx, { ...builtin, config, description }, writingOf(mountDeps(core)));

@@ -147,7 +147,7 @@ test('a write that was put back and then deleted comes again only with its cas',
     [await list('state'), await putBack({ all: true }), (await b.read('moved/data/new')).status],
     [['done'], ['done'], 404],
   );
-  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['put-back']);
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas(), to: 'moved' }), ['put-back']);
 });
 
 test('new mounts, entities and groups come back whole, and the answer says why tokens do not', async () => {

@@ -10,19 +10,25 @@ import { mapInTurns, paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
+import { mountPath } from '../../../model/mounts/mount-path.ts';
 import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
 import { keepLostFilter } from '../../../replication/performance/filters/lost-filters.ts';
 import { incompleteText, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, type SystemContext, systemRoutes } from '../../kernel/core.ts';
+import { Admission, type Choice } from './put-back/admission.ts';
 import { Left } from './put-back/left.ts';
 import { lostWrites } from './put-back/lost-writes.ts';
 import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
 import { casOf, type LostWrite, type Plan, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
+import type { Prerequisite } from './put-back/prerequisites.ts';
+import { lostRestrictions } from './revived.ts';
 import { deniedTo, inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
 import { setJson, wholeId } from './stranded.ts';
 
 type Call = Pick<SystemContext<typeof sysReplicationDrPutBackSet>, 'core' | 'fields' | 'caller'>;
+
+type Comparison = { readonly core: Core; readonly set: StrandedSet; readonly admission: Admission };
 
 const NOTHING = 'the set holds nothing for this path that can be put back';
 const ON_PRIMARY =
@@ -62,23 +68,52 @@ function completeness(set: StrandedSet): Json {
   return { complete: set.complete, reason: set.complete ? '' : incompleteText(set) };
 }
 
-async function compared(core: Core, tx: Tx, set: StrandedSet, write: LostWrite): Promise<Json | undefined> {
+/** `isReady` says whether `all` also puts back a restriction that the write needs. */
+async function compared(
+  { core, set, admission }: Comparison,
+  tx: Tx,
+  write: LostWrite,
+  isReady: (restriction: Prerequisite) => boolean,
+): Promise<Json | undefined> {
   const { path, how, time } = write;
   const plan = await planOf(core, tx, write);
   if (plan === undefined) return undefined;
   const { action, state, name = '' } = plan;
   const cas = await casOf(core, tx, write, plan);
-  const isUndone = await isUndoneDeletion(set, write, plan);
+  const isOpen = state === 'ready' || state === 'conflict';
+  const obstacle =
+    (isOpen ? await admission.reason(tx, write, plan, isReady) : undefined) ??
+    ((await isUndoneDeletion(set, write, plan)) ? UNDONE : undefined);
   return {
     path,
     name,
     kind: how.kind,
     action,
     time: time === undefined ? null : rfc3339(time),
-    state: isUndone ? 'conflict' : state,
-    reason: isUndone ? UNDONE : reasonOf(plan),
+    state: obstacle === undefined ? state : 'conflict',
+    reason: obstacle ?? reasonOf(plan),
     cas,
   };
+}
+
+/** The restrictions that a put-back of all writes below `prefix` repeats. */
+async function readyAmong(
+  comparison: Comparison,
+  restrictions: readonly Prerequisite[],
+  prefix: string,
+): Promise<ReadonlySet<Prerequisite>> {
+  const ready = new Set<Prerequisite>();
+  for (const restriction of restrictions.toSorted(
+    (a, b) => (a.source.firstIndex ?? 0) - (b.source.firstIndex ?? 0),
+  )) {
+    const { source } = restriction;
+    if (!('changes' in source) || !source.path.startsWith(prefix)) continue;
+    const shown = await comparison.core.store.read((tx) =>
+      compared(comparison, withoutWrites(tx), source, (one) => ready.has(one)),
+    );
+    if (shown?.['state'] === 'ready') ready.add(restriction);
+  }
+  return ready;
 }
 
 async function compareSet({ core, fields }: Call): Promise<Response> {
@@ -91,8 +126,11 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
       if (ruling.way === 'none' && !owner?.isLost) left.count(ruling.rule, ruling.path);
     },
   });
+  const restrictions = await lostRestrictions(core, kept);
+  const comparison = { core, set: kept.set, admission: new Admission(core, kept, restrictions) };
+  const ready = await readyAmong(comparison, restrictions, fields.prefix);
   const all = await inBatches(core.env, writes, (write) =>
-    core.store.read((tx) => compared(core, withoutWrites(tx), kept.set, write)),
+    core.store.read((tx) => compared(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
   );
   const shown = all.filter((write) => write !== undefined);
   for (const [at, { how, path }] of writes.entries())
@@ -109,22 +147,27 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
   };
 }
 
-type Chosen = { readonly given: string | undefined; readonly isShared: boolean; readonly isNamed: boolean };
+type Chosen = Choice & { readonly given: string | undefined; readonly isShared: boolean };
 
 /** Where writes share a path, a cas is meant for the one that has it. */
 async function checkAndSet(
-  core: Core,
+  { core, set, admission }: Comparison,
   tx: Tx,
-  set: StrandedSet,
   write: LostWrite,
-  { given, isShared, isNamed }: Chosen,
+  chosen: Chosen,
 ): Promise<Outcome> {
+  const { given, isShared, isNamed } = chosen;
   const plan = await planOf(core, tx, write);
   if (plan === undefined) return { result: 'failed', reason: NOTHING };
   await plan.announce?.();
   if (plan.state === 'same') return { result: 'same', reason: '' };
   const fits = given !== undefined && given.trim().toLowerCase() === (await casOf(core, tx, write, plan));
   const hasCas = isShared ? fits : given !== undefined;
+  const refusal =
+    plan.state === 'done' && !hasCas
+      ? undefined
+      : await admission.refusal(tx, write, plan, { ...chosen, isNamed: isNamed || hasCas });
+  if (refusal !== undefined) return refusal;
   if (!hasCas && plan.state !== 'ready') return { result: plan.state, reason: reasonOf(plan) };
   if (!hasCas && !isNamed && (await isUndoneDeletion(set, write, plan)))
     return { result: 'conflict', reason: UNDONE };
@@ -165,12 +208,16 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
       `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
   await keepLostFilters(core, kept);
+  const admission = new Admission(core, kept, await lostRestrictions(core, kept));
+  const to = fields.to ? mountPath(fields.to) : undefined;
   const { outcomes, headers } = await mendEach(
     core,
     writes,
     async (tx, write) =>
       deniedTo(caller, write.path) ??
-      checkAndSet(core, tx, kept.set, write, {
+      checkAndSet({ core, set: kept.set, admission }, tx, write, {
+        caller,
+        to,
         given: cas.get(write.path),
         isShared: counts.get(write.path) !== 1,
         isNamed: paths.has(write.path),

@@ -17,8 +17,10 @@ import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
+import { Admission, givesNothing } from './put-back/admission.ts';
 import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
-import { type LostWrite, planOf, reasonOf } from './put-back/plan.ts';
+import { type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
+import type { Prerequisite } from './put-back/prerequisites.ts';
 import { Rules } from './put-back/rules.ts';
 import { Endings } from './revived/endings.ts';
 import { LOST_LEASE, lostSecret } from './revived/lost-secrets.ts';
@@ -40,7 +42,9 @@ type Found = RevivedCredential & {
   readonly changedSince?: boolean;
   /** Why only an operator can decide whether to apply it. Absent when it is safe. */
   readonly doubt?: string;
-};
+  /** The write that applying it repeats, unless it can only take access away. */
+  readonly repeats?: { readonly write: LostWrite; readonly plan: Plan };
+} & Pick<Prerequisite, 'closedMount' | 'closedNamespace'>;
 
 export type Revived = {
   readonly owner: Owner;
@@ -48,7 +52,14 @@ export type Revived = {
   readonly shown: Json;
   /** Undefined once it has ended here too. */
   readonly findIn: (tx: Tx) => Promise<Found | undefined>;
+  readonly admission: Admission;
 };
+
+/** A revived credential or a lost restriction, as it was found when the request began. */
+type Noted = Prerequisite & Pick<Revived, 'findIn' | 'item'> & { readonly id: string; readonly found: Found };
+
+/** What one set has, and why there may be more. */
+type OfSet = { readonly noted: Map<string, Noted>; readonly gaps: string[] };
 
 /** By id, and why there may be more. */
 type Findings = { readonly revived: Map<string, Revived>; readonly gaps: string[] };
@@ -68,13 +79,15 @@ export async function findRevived(core: Core): Promise<Findings> {
     );
   const findings: Findings = { revived: new Map(), gaps };
   for (const kept of sets) {
+    const ofSet: OfSet = { noted: new Map(), gaps };
     for (const search of [findCredentials, findRestrictions, findOpaque]) {
-      await search(core, kept, findings).catch((error: unknown) => {
+      await search(core, kept, ofSet).catch((error: unknown) => {
         if (!(error instanceof Refusal)) throw error;
         const gap = `A set was left out, or a part of it: ${error.message}.`;
         if (!gaps.includes(gap)) gaps.push(gap);
       });
     }
+    await addFindings(core, kept, ofSet, findings);
     const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
     if (!kept.set.complete && kept.set.cause !== 'damage')
       gaps.push(`The log of the set ${kept.set.id} does not go back to ${start}.`);
@@ -82,11 +95,18 @@ export async function findRevived(core: Core): Promise<Findings> {
   return findings;
 }
 
+/** The restrictions of a set that this cluster lacks. Refusal when some may be missing, because the set cannot be read. */
+export async function lostRestrictions(core: Core, kept: KeptSet): Promise<readonly Prerequisite[]> {
+  const ofSet: OfSet = { noted: new Map(), gaps: [] };
+  for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet);
+  return [...ofSet.noted.values()];
+}
+
 export function completeness({ gaps }: Findings): Json {
   return { complete: gaps.length === 0, reason: gaps.join(' ') };
 }
 
-async function findCredentials(core: Core, kept: KeptSet, findings: Findings): Promise<void> {
+async function findCredentials(core: Core, kept: KeptSet, findings: OfSet): Promise<void> {
   const endings = new Endings(tokenDeps(core));
   const rules = new Rules(core);
   /** When the set disabled a mount, by its uuid. */
@@ -116,7 +136,7 @@ async function findCredentials(core: Core, kept: KeptSet, findings: Findings): P
       find === undefined
         ? ((await lostSecret(core, tx, change, marks)) ?? endings.revived(tx, change, mark))
         : ofMount(core, tx, change, find, marks);
-    await note(core, kept, findings, { id: keyOfOwner(owner, key), owner, time }, findIn);
+    await note(core, findings, keyOfOwner(owner, key), change, findIn);
   }
   if (endings.unfinishedPrefix)
     findings.gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
@@ -150,7 +170,7 @@ async function ofMount(
   return possible && marked({ ...possible, changedSince: true, doubt: CHANGED });
 }
 
-async function findRestrictions(core: Core, kept: KeptSet, findings: Findings): Promise<void> {
+async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Promise<void> {
   const writes = await lostWrites(core, kept, {
     rule: (rule) => 'restrictions' in rule || 'restricts' in rule,
     carriesRows: false,
@@ -163,14 +183,14 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: Findings): 
     )) {
       const findIn = async (tx: Tx) =>
         (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
-      await note(core, kept, findings, { ...write, id: `${write.id} ${kind}` }, findIn);
+      await note(core, findings, `${write.id} ${kind}`, write, findIn);
     }
     await pace();
   }
 }
 
 /** Only a plugin can read its entries, so any lost one may be a restriction. */
-async function findOpaque(core: Core, kept: KeptSet, { gaps }: Findings): Promise<void> {
+async function findOpaque(core: Core, kept: KeptSet, { gaps }: OfSet): Promise<void> {
   if (!core.barrier.ledger.features().includes('plugins')) return;
   const pace = paceOf(core.env);
   const paths = new Set<string>();
@@ -217,6 +237,11 @@ async function restrictionsOf(
       action: plan.action,
       changedSince: plan.isTouched && plan.state === 'conflict' && !isCertain,
       ...(doubt !== '' && { doubt }),
+      ...(!isCertain &&
+        !givesNothing(write, plan) &&
+        how.kind !== 'namespace' && { repeats: { write, plan } }),
+      ...(how.kind === 'mount' && { closedMount: plan.mount }),
+      ...(how.kind === 'namespace' && { closedNamespace: plan.name }),
       async revoke() {
         if (apply === undefined) return plan.apply();
         await apply();
@@ -229,31 +254,55 @@ async function restrictionsOf(
 
 async function note(
   core: Core,
-  { set }: KeptSet,
-  { revived }: Findings,
-  of: Pick<LostWrite, 'id' | 'owner' | 'time' | 'item'>,
+  { noted }: OfSet,
+  name: string,
+  source: Noted['source'],
   findIn: Revived['findIn'],
 ): Promise<void> {
-  const id = toHex(core.env.crypto.sha256(utf8(of.id))).slice(0, ID_DIGITS);
-  // The former primary and a performance secondary may both keep a write. An incomplete set knows less about it.
-  if (!set.complete && revived.has(id)) return;
   const found = await core.store.read((tx) => findIn(withoutWrites(tx)));
   if (found === undefined) return;
-  const { owner, time, item } = of;
-  const { kind, name, path = mountRequestPath(owner.mount), action = 'revoke', doubt } = found;
-  const shown = {
-    id,
-    kind,
-    name,
-    path,
-    action,
-    revoked_time: time === undefined || kind === LOST_LEASE ? null : rfc3339(time),
-    set: set.id,
-    changed_since: found.changedSince === true,
-    needs_id: doubt !== undefined,
-    reason: doubt ?? '',
-  };
-  revived.set(id, { owner, item, shown, findIn });
+  const id = toHex(core.env.crypto.sha256(utf8(name))).slice(0, ID_DIGITS);
+  const { owner } = source;
+  const { path = mountRequestPath(owner.mount), changedSince = false } = found;
+  const item = 'item' in source ? source.item : undefined;
+  noted.set(id, { ...found, id, path, changedSince, owner, source, item, found, findIn });
+}
+
+async function addFindings(
+  core: Core,
+  kept: KeptSet,
+  { noted }: OfSet,
+  { revived }: Findings,
+): Promise<void> {
+  const { set } = kept;
+  const admission = new Admission(core, kept, [...noted.values()]);
+  const certain = new Set<Prerequisite>([...noted.values()].filter(({ found }) => found.doubt === undefined));
+  const pace = paceOf(core.env);
+  for (const { id, kind, path, changedSince, owner, source, item, found, findIn } of noted.values()) {
+    await pace();
+    // The former primary and a performance secondary may both keep a write. An incomplete set knows less about it.
+    if (!set.complete && revived.has(id)) continue;
+    const { name, action = 'revoke', repeats } = found;
+    const waits =
+      repeats &&
+      (await core.store.read((tx) =>
+        admission.reason(withoutWrites(tx), repeats.write, repeats.plan, (one) => certain.has(one)),
+      ));
+    const doubt = waits ?? found.doubt;
+    const shown = {
+      id,
+      kind,
+      name,
+      path,
+      action,
+      revoked_time: source.time === undefined || kind === LOST_LEASE ? null : rfc3339(source.time),
+      set: set.id,
+      changed_since: changedSince,
+      needs_id: doubt !== undefined,
+      reason: doubt ?? '',
+    };
+    revived.set(id, { owner, item, shown, findIn, admission });
+  }
 }
 
 async function listRevived({ core }: { readonly core: Core }): Promise<Response> {

@@ -111,6 +111,11 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
     linesOf(probed.filter(({ fate }) => fates.includes(fate))),
     'a probe shows nothing',
   );
+  // The revived tokens have the root policy, so all data waits for their revocation.
+  const tokens = (await b.read(`${DR}/revived`))
+    .rows('data.credentials', 'kind', 'id')
+    .filter((row) => row.startsWith('token'));
+  await sites.settle(b.write(`${DR}/revived/revoke`, { ids: tokens.map((row) => row.split(' ')[1]) }));
   const conflicts = (await b.read(`${DR}/put-back/${id}`))
     .rows('data.writes', 'state', 'path', 'cas')
     .filter((row) => row.startsWith('conflict'));
@@ -122,6 +127,8 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
       'pki-gone/key/ID',
       'pki/issuer/ID',
       'pki/key/ID',
+      // It allows a new domain, which the deleted issuer never signed.
+      'pki/roles/narrow',
       'ssh-gone/issuer/ID',
       'ssh/issuer/ID',
       'sys/auth/gone',
@@ -131,7 +138,7 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
       'transit/keys/gone',
       'transit/keys/trimmed',
     ],
-    'only what destroys keys or mounts needs a cas',
+    'only what destroys keys or mounts needs a cas, or waits for one',
   );
   const cas = Object.fromEntries(conflicts.map((row) => row.split(' ').slice(1)));
   await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true, cas }));

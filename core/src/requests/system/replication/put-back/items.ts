@@ -22,6 +22,8 @@ export type LostItem = Noted & {
   readonly owner: Owner;
   readonly rule: Collection;
   readonly lost: unknown;
+  /** As in the last `LostChange` of its collection. */
+  readonly uuid: string;
   /** The records that changed it, as far as they can be told. */
   readonly records: readonly Moment[];
   /** Call it in each transaction that puts the item back. */
@@ -49,6 +51,7 @@ export class ItemChanges {
   readonly #changedIn = new Map<string, Moment[]>();
   #first: (Moment & { readonly keys: readonly string[] }) | undefined;
   #last: Moment | undefined;
+  #uuid = '';
 
   constructor(owner: Owner, rule: Collection, name: string) {
     this.#owner = owner;
@@ -61,6 +64,7 @@ export class ItemChanges {
     const before = entry?.last.value;
     if (entry === undefined) this.#entries.set(change.key, { first: change, last: change });
     else entry.last = change;
+    this.#uuid = change.uuid;
     if (record === undefined) return;
     const moment = { index: record.index, time: record.time };
     this.#last = moment;
@@ -92,7 +96,14 @@ export class ItemChanges {
       const moments = [isFirst ? this.#first : undefined, ...(this.#changedIn.get(one.id) ?? [])];
       const known = moments.filter((moment) => moment !== undefined);
       const records = known.length > 0 || this.#last === undefined ? known : [this.#last];
-      return { ...one, owner: this.#owner, rule: this.#rule, lost: late.get(one.id), records };
+      return {
+        ...one,
+        owner: this.#owner,
+        rule: this.#rule,
+        lost: late.get(one.id),
+        uuid: this.#uuid,
+        records,
+      };
     });
     return { items, remember };
   }

@@ -5,7 +5,8 @@ import { mapInTurns, paceOf } from '../../../../base/pace.ts';
 import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
 import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
-import { firstUuid, type MountEntry } from '../../../../model/mounts/mount.ts';
+import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { mountByUuid } from '../../../../model/mounts/table.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import { withoutWrites } from '../../../../storage/barrier/store.ts';
@@ -31,7 +32,9 @@ import {
   newMountOf,
   newMountPutBack,
   sameMountHere,
+  tunedTo,
 } from './of-mounts.ts';
+import { Origins, pathAsWritten } from './origins.ts';
 import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
 import { apiPath, Rules, type Ruling } from './rules.ts';
 
@@ -40,11 +43,14 @@ export type Choice = {
   readonly rule?: (rule: PutBack | Collection) => boolean;
   /** False leaves out the rows that come with a lost mount. */
   readonly carriesRows?: boolean;
-  /** Hears of every operation of the set. */
+  /** Hears of every operation of the set, with the path at which it was written. */
   readonly sees?: (op: LostOp, ruling: Ruling) => void;
 };
 
-type Draft = Omit<LostWrite, 'related' | 'fork' | 'mark' | 'time' | 'isCollateral'>;
+type Draft = Pick<LostWrite, 'id' | 'path' | 'owner' | 'how' | 'changes' | 'item'>;
+
+/** A write with the path that its mount has on this cluster. */
+type Unplaced = Omit<LostWrite, 'origins' | 'below'>;
 
 /** The chosen writes: those to the mount tables, then the others in the order of the log. */
 export async function lostWrites(
@@ -53,17 +59,22 @@ export async function lostWrites(
   { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees }: Choice,
 ): Promise<readonly LostWrite[]> {
   const rules = new Rules(core);
-  const { drafts: ofMounts, recovered } = await mountWrites(core, kept, rules);
+  const { drafts: ofMounts, recovered, origins } = await mountWrites(core, kept, rules);
   const lostMounts = ofMounts.filter(({ owner }) => owner.isLost);
   const carriers = new Map(
     lostMounts
       .filter(({ path, item }) => carriesRows && isChosen(path) && item && isWanted(item.rule))
       .map((write) => [write.owner.mount.uuid, write]),
   );
-  const isOwnWrite = (ruling: Ruling): ruling is Ruling & { way: 'rows' } =>
+  const isOwnWrite = (
+    ruling: Ruling,
+    { owner, uuid }: Pick<LostOp, 'owner' | 'uuid'>,
+  ): ruling is Ruling & { way: 'rows' } =>
     ruling.way === 'rows' &&
     isWanted(ruling.rule) &&
-    (ruling.rule.locate !== undefined || isChosen(ruling.path));
+    (ruling.rule.locate !== undefined ||
+      isChosen(ruling.path) ||
+      (owner !== undefined && origins.hasMoved(owner.mount, uuid)));
   const carrierOf = ({ mount }: Owner, ruling: Ruling) =>
     ruling.way !== 'rows' || ruling.rule.withMount ? carriers.get(mount.uuid) : undefined;
   const collectionsOf = (ruling: Ruling) =>
@@ -77,12 +88,18 @@ export async function lostWrites(
   const lostUuids = new Set(lostMounts.map(({ owner }) => owner.mount.uuid));
   const halfRecovered = new Set<string>();
   const changes = await lostChanges(core, kept, {
+    meets: (mount) => origins.load(mount),
     wants(op) {
-      const { owner, key } = op;
+      const { owner, key, uuid, record } = op;
       const ruling = rules.ruling(op);
-      sees?.(op, ruling);
+      sees?.(op, {
+        ...ruling,
+        path: owner
+          ? pathAsWritten(ruling.path, owner.mount, origins.of(owner.mount, uuid, record?.index))
+          : ruling.path,
+      });
       if (owner === undefined) return false;
-      if (isOwnWrite(ruling) || carrierOf(owner, ruling) !== undefined) return true;
+      if (isOwnWrite(ruling, op) || carrierOf(owner, ruling) !== undefined) return true;
       return collectionsOf(ruling).length > 0 || rules.isRelated(owner, key);
     },
     each: (change, record) => collected.add(collectionsOf(rulingOf(change)), change, record),
@@ -110,7 +127,7 @@ export async function lostWrites(
     const ruling = rulingOf(change);
     if (rules.isRelated(owner, key)) relatedOf(owner.mount.uuid).set(key, value);
     carrierOf(owner, ruling)?.changes.push({ ...change, key: keyOfOwner(owner, key) });
-    if (isOwnWrite(ruling)) {
+    if (isOwnWrite(ruling, change)) {
       const { id, path, rule } = ruling;
       const draft = drafts.get(id) ?? { id, path, owner, how: rule, changes: [] };
       drafts.set(id, draft);
@@ -132,12 +149,13 @@ export async function lostWrites(
     ...drafts.values(),
   ];
   const writes: LostWrite[] = [];
-  for (const write of await mapInTurns(all, pace, (draft): LostWrite => {
+  for (const write of await mapInTurns(all, pace, (draft): Unplaced => {
     const { uuid } = draft.owner.mount;
-    const time = (draft.item?.records ?? draft.changes).reduce(
-      (last, one) => Math.max(last, one.time ?? 0),
-      0,
-    );
+    const moments = draft.item?.records ?? draft.changes;
+    const time = moments.reduce((last, one) => Math.max(last, one.time ?? 0), 0);
+    const firstIndex = (
+      draft.item?.records.map(({ index }) => index) ?? draft.changes.map((one) => one.firstIndex)
+    ).reduce<number>((first, index) => Math.min(first, index ?? 0), kept.set.to);
     return {
       ...draft,
       how: isHalfRecovered(draft, halfRecovered)
@@ -149,11 +167,16 @@ export async function lostWrites(
       fork: forkOf(kept),
       mark: markKey(core, kept.set.id, draft.id),
       time: time || undefined,
+      firstIndex: moments.length > 0 ? firstIndex : undefined,
+      lastIndex: [...moments, ...draft.changes].reduce(
+        (last, one) => Math.max(last, one.index ?? 0),
+        kept.set.from,
+      ),
       isCollateral: time >= (disabled.get(uuid) ?? Number.POSITIVE_INFINITY),
     };
   })) {
-    const path = write.how.locate === undefined ? write.path : await located(core, write);
-    if (isChosen(path)) writes.push({ ...write, path });
+    const placed = await placeOf(core, origins, write);
+    if (isChosen(placed.path)) writes.push({ ...write, ...placed });
     await pace();
   }
   return writes;
@@ -164,7 +187,11 @@ export async function mountWrites(
   core: Core,
   kept: KeptSet,
   rules: Rules,
-): Promise<{ readonly drafts: readonly Draft[]; readonly recovered: readonly Recovered[] }> {
+): Promise<{
+  readonly drafts: readonly Draft[];
+  readonly recovered: readonly Recovered[];
+  readonly origins: Origins;
+}> {
   const tables = (owner: Owner, key: string) =>
     rules
       .of(owner)
@@ -173,13 +200,17 @@ export async function mountWrites(
           'items' in rule && isOfMounts(rule) && rule.collectionOf(key) !== undefined,
       );
   const collected = new Collected();
+  const origins = new Origins(core, kept.set);
   const filledAt = new Map<string, number>();
   await lostChanges(core, kept, {
     sees({ ops, index }) {
       for (const uuid of ordersEndedBy(ops)) filledAt.set(uuid, index);
     },
     wants: ({ owner, key }) => owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0,
-    each: (change, record) => collected.add(tables(change.owner, change.key), change, record),
+    each(change, record) {
+      collected.add(tables(change.owner, change.key), change, record);
+      origins.see(change);
+    },
   });
   const drafts: Draft[] = [];
   const pace = paceOf(core.env);
@@ -208,7 +239,7 @@ export async function mountWrites(
     await pace();
   }
   const isUndone = ({ item }: Draft) => item && recovered.some(({ here }) => disables(item, here));
-  return { drafts: drafts.filter((draft) => !isUndone(draft)), recovered };
+  return { drafts: drafts.filter((draft) => !isUndone(draft)), recovered, origins };
 }
 
 /** `uuids` are those of mounts whose recovery began before the set. A namespace goes by its built-in mounts. */
@@ -249,7 +280,30 @@ function draftOf(core: Core, item: LostItem): Draft {
   };
 }
 
-function located(core: Core, write: LostWrite): Promise<string> {
+/** Where a write was made. A tune belongs to the mount that it changes. */
+async function placeOf(
+  core: Core,
+  origins: Origins,
+  write: Unplaced,
+): Promise<Pick<LostWrite, 'path' | 'origins' | 'below'>> {
+  const { owner, item, changes, lastIndex } = write;
+  const tuned = tunedTo(item);
+  if (item && tuned) {
+    const here = await core.store.read((tx) => mountByUuid(tx, tuned, item.id));
+    await origins.load(here ?? tuned);
+    return { path: write.path, below: undefined, origins: origins.of(here ?? tuned, tuned.uuid, lastIndex) };
+  }
+  const path = write.how.locate === undefined ? write.path : await located(core, write);
+  const base = mountRequestPath(owner.mount);
+  const isInMount = path.startsWith(base) && !(item && isOfMounts(item.rule));
+  const below = isInMount ? path.slice(base.length) : undefined;
+  if (owner.prefix === '') return { path, below, origins: undefined };
+  const last = changes.reduce((a, b) => ((b.index ?? 0) > (a?.index ?? 0) ? b : a), changes[0]);
+  const written = origins.of(owner.mount, last?.uuid ?? item?.uuid ?? '', last ? last.index : lastIndex);
+  return { path: pathAsWritten(path, owner.mount, written), below, origins: written };
+}
+
+function located(core: Core, write: Unplaced): Promise<string> {
   return core.store.read(async (tx) => {
     const at = await mendingOf(core, withoutWrites(tx), write.owner, write.changes, write);
     const below = at && (await write.how.locate?.(at, rowsOf(write)));

@@ -5,13 +5,14 @@
 
 import { assert } from '../../../../base/assert.ts';
 import { sameJson } from '../../../../base/json.ts';
-import { namespacePath, parseBuiltinUuid, sameNamespace } from '../../../../base/namespace.ts';
+import { parseBuiltinUuid, sameNamespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import type { Collection, LostRule, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { backendAt } from '../../../../model/mounts/catalog.ts';
 import { isBeingDeleted, LOCAL_ORDERS } from '../../../../model/mounts/deletions.ts';
 import { moveMount, removeMount } from '../../../../model/mounts/lifecycle.ts';
+import { enablingPath } from '../../../../model/mounts/location.ts';
 import {
   type MountEntry,
   mountRequestPath,
@@ -72,7 +73,7 @@ export function mountRules(core: Core): readonly LostRule[] {
     compared: slotOf,
     itemPath(_id, lost, before) {
       const mount = lost ?? before;
-      return mount && (lost && before ? MOVE : `/${pathOfMount(mount)}`);
+      return mount && (lost && before ? MOVE : `/${enablingPath(mount)}`);
     },
     change({ tx }, { lost, here }) {
       if (here === undefined) return lost === undefined ? { apply() {} } : undefined;
@@ -80,12 +81,14 @@ export function mountRules(core: Core): readonly LostRule[] {
       if (lost === undefined)
         return {
           name: from,
+          mount: here,
           danger: DISABLES,
           apply: () => removeMount(inNamespace(tx, here.namespace), mountDeps(core), here.table, here.path),
         };
       const to = mountRequestPath(lost);
       return {
         name: from === to ? to : `${from} to ${to}`,
+        mount: here,
         danger: MOVES,
         async apply() {
           // Without the namespace of that ID, the path leads into a parent or to another tenant.
@@ -106,11 +109,12 @@ export function mountRules(core: Core): readonly LostRule[] {
       config,
       ...(plugin ? [plugin.version] : []),
     ],
-    itemPath: (_id, lost, before) => lost && before && `/${pathOfMount(before)}/tune`,
+    itemPath: (_id, lost, before) => lost && before && `/${enablingPath(before)}/tune`,
     change: ({ tx }, { lost, here }) =>
       lost &&
       here && {
         name: mountRequestPath(here),
+        mount: here,
         apply() {
           // A key-value mount that has got versions here never loses them.
           const { options, versionedSince } = here.versionedSince === undefined ? lost : here;
@@ -135,10 +139,6 @@ export function mountRules(core: Core): readonly LostRule[] {
 
 const MOVE = 'remount';
 
-function pathOfMount({ namespace, table, path }: MountEntry): string {
-  return `${namespacePath(namespace)}sys/${table}/${path.slice(0, -1)}`;
-}
-
 /** Whether it is one of the mounts that a namespace is created with. */
 export function isBuiltin({ uuid }: Pick<MountEntry, 'uuid'>): boolean {
   return parseBuiltinUuid(uuid) !== undefined;
@@ -146,7 +146,7 @@ export function isBuiltin({ uuid }: Pick<MountEntry, 'uuid'>): boolean {
 
 /** The lost write that brings `mount` back. */
 export function pathToPutBack(mount: MountEntry): string {
-  return mount.namespace && isBuiltin(mount) ? pathOfNamespace(mount.namespace) : pathOfMount(mount);
+  return mount.namespace && isBuiltin(mount) ? pathOfNamespace(mount.namespace) : enablingPath(mount);
 }
 
 /** Built-in mounts come and go with their namespace, which is a write of its own. */
@@ -158,6 +158,18 @@ export function comesWithNamespace({ rule, id }: LostItem): boolean {
 export function newMountOf({ rule, path, lost }: LostItem): MountEntry | undefined {
   // The items of that rule are mounts.
   return rule.kind === 'mount' && path !== MOVE ? (lost as MountEntry | undefined) : undefined;
+}
+
+/** The mount after a lost move. */
+export function movedTo(item: LostItem | undefined): MountEntry | undefined {
+  // The items of that rule are mounts.
+  return item?.rule.kind === 'mount' && item.path === MOVE ? (item.lost as MountEntry) : undefined;
+}
+
+/** The mount after a lost tune. */
+export function tunedTo(item: LostItem | undefined): MountEntry | undefined {
+  // The items of that rule are mounts.
+  return item?.rule.kind === 'tune' ? (item.lost as MountEntry | undefined) : undefined;
 }
 
 /** This cluster's mount that is `lost` under another UUID, because one of the two was recovered. `items` are the lost changes of the tables. */
@@ -183,7 +195,7 @@ export function disables({ id, lost }: LostItem, { uuid }: MountEntry): boolean 
 export function asTune(core: Core, item: LostItem, here: MountEntry): LostItem {
   const rule = mountRules(core).find((one): one is Collection => one.kind === 'tune');
   assert(rule !== undefined, 'tunes have a rule');
-  return { ...item, rule, id: here.uuid, path: `/${pathOfMount(here)}/tune`, was: null };
+  return { ...item, rule, id: here.uuid, path: `/${enablingPath(here)}/tune`, was: null };
 }
 
 /** Its rows have whole storage keys. It is not certain when it may be older than the loss window, and removed here since. */

@@ -12,12 +12,14 @@ import type {
   RelatedRows,
   Restriction,
 } from '../../../../model/logical/lost-writes.ts';
+import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { featureOfEntry } from '../../../../model/mounts/restrictions.ts';
 import { findMountInCluster, mountByUuid } from '../../../../model/mounts/table.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Core } from '../../../kernel/core.ts';
+import type { Return } from '../../../kernel/provenance.ts';
 import { keyOfOwner, type LostChange, mendingOf, type Owner, storedHash } from '../stranded/lost-changes.ts';
 import { hasMark, putMark } from '../stranded/marks.ts';
 import { digestOf, type LostItem } from './items.ts';
@@ -39,6 +41,12 @@ export type LostWrite = {
   readonly time: number | undefined;
   /** It came with or after the lost disable of its mount. */
   readonly isCollateral: boolean;
+  /** Of the WAL entries of its first and its last change. A change without one counts as made just before the first of the set. */
+  readonly firstIndex: number | undefined;
+  readonly lastIndex: number;
+  /** See `Return`. Absent for a built-in mount, which never moves, and for a write that says where its mount is. */
+  readonly origins: Return['origins'] | undefined;
+  readonly below: Return['below'];
 };
 
 export type Plan = Omit<PutBackPlan, 'state'> & {
@@ -46,6 +54,8 @@ export type Plan = Omit<PutBackPlan, 'state'> & {
   readonly state: PutBackPlan['state'] | 'done';
   /** This cluster has written it since the failover, or may have. */
   readonly isTouched: boolean;
+  /** The mount that it changes, where that is now. */
+  readonly mount: MountEntry;
   readonly restrictions: () => Promise<readonly Restriction[]>;
 };
 
@@ -62,7 +72,7 @@ const OF_UNLOGGED =
 const OF_EITHER =
   'both clusters have changed the list that holds it, so this difference may be a change made here since the failover';
 
-export function rowsOf({ changes }: LostWrite): LostRows {
+export function rowsOf({ changes }: Pick<LostWrite, 'changes'>): LostRows {
   return new Map(changes.map(({ key, value }) => [key, value]));
 }
 
@@ -86,13 +96,15 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Plan
     ((await how.restrictions?.(at, rows, plan)) ?? []).map((one) =>
       one.apply ? { ...one, apply: gated(one.apply) } : one,
     );
-  if (plan.state === 'same') return { ...plan, isTouched, restrictions };
+  const { mount = at.mount } = plan;
+  if (plan.state === 'same') return { ...plan, mount, isTouched, restrictions };
   const isCollateral = write.isCollateral && plan.action !== 'write';
   const deletion = await deletionOf(at, write, plan);
   const isUnlogged = changes.some(({ was }) => was === undefined);
   return {
     ...(isUnlogged && { danger: OF_UNLOGGED }),
     ...plan,
+    mount,
     isTouched,
     restrictions,
     state: wasPutBack ? 'done' : isCollateral || deletion ? 'conflict' : plan.state,
@@ -150,15 +162,16 @@ export function itemPutBack(core: Core, { rule, id, lost, was }: LostItem): Lost
 /** Why a write that is otherwise ready could undo a client's deletion. */
 async function deletionOf(
   at: Mending,
-  { path, how, changes, item }: LostWrite,
+  { path, below, origins, how, changes, item }: LostWrite,
   plan: PutBackPlan,
 ): Promise<string | undefined> {
   const storesData = item?.lost !== undefined || changes.some(({ value }) => value !== undefined);
   if (plan.state !== 'ready' || !storesData || UNDELETABLE.includes(how.kind)) return undefined;
-  const found = await findMountInCluster(at.tx, path);
+  const here = origins && below !== undefined ? mountRequestPath(at.mount) + below : path;
+  const found = await findMountInCluster(at.tx, here);
   if (found === undefined) return undefined;
-  for (const below of [found.rest, ...(plan.deletedAt ?? [])]) {
-    const ended = await wasEnded(at, endedItem(found.mount, below));
+  for (const rest of [found.rest, ...(plan.deletedAt ?? [])]) {
+    const ended = await wasEnded(at, endedItem(found.mount, rest));
     if (ended !== 'no') return OF_DELETED[ended];
   }
   return undefined;

@@ -54,7 +54,7 @@ export class Rules {
     return rules;
   }
 
-  ruling({ owner, key, value }: Omit<LostOp, 'record'>): Ruling {
+  ruling({ owner, key, value }: Pick<LostOp, 'owner' | 'key' | 'value'>): Ruling {
     if (owner === undefined) return { way: 'none', rule: OF_REMOVED_MOUNT, path: `sys/raw/${key}` };
     const { mount } = owner;
     const family = familyOf(tableOf(owner), key);

@@ -17,12 +17,16 @@ async function revokeRevived({ core, fields, caller }: Call): Promise<Response> 
   if ([...ids].some((id) => !findings.revived.has(id)))
     throw badRequest('one of the ids is not in the list of revived credentials; nothing was revoked');
   const chosen = [...findings.revived].filter(([id]) => fields.all || ids.has(id)).map(([, one]) => one);
-  const { outcomes, headers } = await mendEach(core, chosen, async (tx, { findIn }) => {
+  const { outcomes, headers } = await mendEach(core, chosen, async (tx, { findIn, admission }) => {
     const found = await findIn(tx);
     const denied = found?.writes && deniedTo(caller, found.writes);
     if (denied) return denied;
     if (found?.doubt !== undefined && fields.all)
       return { result: 'skipped', reason: `${found.doubt}: name its id to revoke it` };
+    const { write, plan } = found?.repeats ?? {};
+    const refusal =
+      write && plan && (await admission.refusal(tx, write, plan, { caller, isNamed: !fields.all }));
+    if (refusal) return refusal.waits ? { ...refusal, result: 'skipped' } : refusal;
     await found?.revoke();
     return { result: 'revoked', reason: '' };
   });

@@ -45,6 +45,11 @@ export type LostChange = {
   /** What the first lost write left, when that is small. */
   readonly first: Bytes | undefined;
   readonly time: number | undefined;
+  /** The WAL entries of its first and its last change; undefined when the set has none. */
+  readonly firstIndex: number | undefined;
+  readonly index: number | undefined;
+  /** The UUID that its mount had then, or ''. */
+  readonly uuid: string;
 };
 
 /** One operation of the set. `record` is undefined for an entry that a repair replaced. */
@@ -52,6 +57,8 @@ export type LostOp = {
   /** Undefined for a key of a mount that this cluster lacks. */
   readonly owner: Owner | undefined;
   readonly key: string;
+  /** As in `LostChange`. */
+  readonly uuid: string;
   readonly value: () => Bytes | undefined;
   readonly record: LogRecord | undefined;
 };
@@ -64,6 +71,8 @@ export type Fold = {
   readonly sees?: (record: LogRecord) => void;
   /** Hears of each change of a key that is wanted. */
   readonly each?: (change: LostChange, record: LogRecord | undefined) => void;
+  /** Hears of each mount that is not built in, before its first operation. */
+  readonly meets?: (mount: MountEntry) => Promise<void>;
   /** Mounts that own their keys, whether this cluster has them or not. */
   readonly lostMounts?: readonly MountEntry[];
   readonly recovered?: readonly Recovered[];
@@ -163,7 +172,7 @@ function writesIn({ ops }: LogRecord): LogRecord['ops'] {
 async function folded(
   core: Core,
   { set, rows }: KeptSet,
-  { wants, sees, each, lostMounts = [], recovered = [] }: Fold,
+  { wants, sees, each, meets, lostMounts = [], recovered = [] }: Fold,
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);
   const open = keyring && core.barrier.openerOf(keyring);
@@ -175,18 +184,16 @@ async function folded(
   const take = async (op: Pick<Op, 'key' | 'value'>, replaced: string | undefined, record?: LogRecord) => {
     await pace();
     const owner = await ownerOf(op.key);
+    const uuid = owner?.prefix ? (op.key.split('/')[2] ?? '') : '';
+    if (owner?.prefix) await meets?.(owner.mount);
     const key = (owner?.prefix === '' && logicalKey(op.key)?.key) || op.key.slice(owner?.prefix.length);
     const keyHere = owner?.prefix ? owner.prefix + key : op.key;
     const relatives = recovered.filter(({ here }) => here.uuid === owner?.mount.uuid);
     // The purge before a recovery and its copies are no writes of clients. A copy would bring back what was revoked here.
     if (record && isPurge && (keyHere !== op.key || relatives.length > 0)) return;
-    if (
-      record &&
-      relatives.some(({ uuid, filledAt }) => record.index <= filledAt && op.key.split('/')[2] === uuid)
-    )
-      return;
+    if (record && relatives.some((one) => record.index <= one.filledAt && one.uuid === uuid)) return;
     const opened = () => op.value && open?.(op.key, op.value);
-    if (!wants({ owner, key, value: opened, record }, op) || owner === undefined) return;
+    if (!wants({ owner, key, uuid, value: opened, record }, op) || owner === undefined) return;
     const value = opened();
     if (op.value !== undefined && value === undefined)
       throw new Fault('the keys of this cluster do not open it');
@@ -194,7 +201,18 @@ async function folded(
     if (before !== undefined && record === undefined) return;
     const was = before?.was ?? replaced;
     const small = (value?.length ?? 0) <= FIRST_BYTES_MAX ? value : undefined;
-    const change = { owner, key, was, value, first: before ? before.first : small, time: record?.time };
+    const { first, firstIndex } = before ?? { first: small, firstIndex: record?.index };
+    const change = {
+      owner,
+      key,
+      uuid,
+      was,
+      value,
+      first,
+      firstIndex,
+      index: record?.index,
+      time: record?.time,
+    };
     each?.(change, record);
     if (was === '' && value === undefined) changes.delete(keyHere);
     else changes.set(keyHere, change);

@@ -10,7 +10,12 @@ import { DURABILITY_HEADER } from '../../../kernel/durability/await-secondaries.
 import { demandOfMount } from '../../../kernel/durability/mount-demands.ts';
 import type { Owner } from './lost-changes.ts';
 
-export type Outcome = { readonly result: string; readonly reason: string };
+export type Outcome = {
+  readonly result: string;
+  readonly reason: string;
+  /** Another change of the same request may remove the cause. */
+  readonly waits?: true;
+};
 
 /** Transactions that share a commit, or a turn of the disk. */
 const TOGETHER = 16;
@@ -59,12 +64,12 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
     ))
       tried.push(outcome);
     for (const outcome of tried) outcomes.set(outcome.item, outcome);
-    const left = tried.filter(({ result }) => result === 'failed').map(({ item }) => item);
+    const left = tried.filter(({ result, waits }) => result === 'failed' || waits).map(({ item }) => item);
     open = left.length < open.length ? left : [];
   }
   const durability = await guard.confirm(demands);
   return {
-    outcomes: [...outcomes.values()],
+    outcomes: [...outcomes.values()].map(({ waits: _tried, ...outcome }) => outcome),
     headers: durability === undefined ? {} : { [DURABILITY_HEADER]: durability },
   };
 }

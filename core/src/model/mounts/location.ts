@@ -1,0 +1,55 @@
+/** Where a mount is. Policies, locks and quotas name paths, so its location decides who can use its data. */
+
+import { namespacePath, sameNamespace } from '../../base/namespace.ts';
+import { type MountEntry, mountRequestPath } from './mount.ts';
+
+export type MountLocation = Pick<MountEntry, 'namespace' | 'table' | 'path'>;
+
+export function locationOf({ namespace, table, path }: MountLocation): MountLocation {
+  return { ...(namespace && { namespace: { id: namespace.id, path: namespace.path } }), table, path };
+}
+
+/** A namespace that was deleted and created again is another one. */
+export function sameLocation(a: MountLocation, b: MountLocation): boolean {
+  return sameNamespace(a.namespace, b.namespace) && mountRequestPath(a) === mountRequestPath(b);
+}
+
+/** The API path that enables a mount there, from the root namespace. */
+export function enablingPath({ namespace, table, path }: MountLocation): string {
+  return `${namespacePath(namespace)}sys/${table}/${path.slice(0, -1)}`;
+}
+
+/** The locations of mounts over a range of the WAL, from the entries that wrote the mount tables. */
+export class LocationHistory {
+  /** By UUID, oldest first. `index` is that of the first WAL entry that showed the mount there. */
+  readonly #stays = new Map<string, { readonly index: number; readonly location: MountLocation }[]>();
+
+  /** Call it in the order of the WAL. */
+  see(index: number, mount: MountEntry): void {
+    const stays = this.#stays.get(mount.uuid) ?? [];
+    const last = stays.at(-1);
+    if (last !== undefined && sameLocation(last.location, mount)) return;
+    stays.push({ index, location: locationOf(mount) });
+    this.#stays.set(mount.uuid, stays);
+  }
+
+  has(uuid: string): boolean {
+    return this.#stays.has(uuid);
+  }
+
+  /**
+   * Where the mount was at the WAL entry `from`, followed by each location that it moved to before the entry `until`. `initial` is
+   * its location at the start of the range, if that is known.
+   */
+  during(
+    uuid: string,
+    initial: MountLocation | undefined,
+    from: number,
+    until: number = Number.POSITIVE_INFINITY,
+  ): readonly MountLocation[] {
+    const stays = this.#stays.get(uuid) ?? [];
+    const first = stays.findLast(({ index }) => index <= from)?.location ?? initial;
+    const later = stays.filter(({ index }) => index > from && index < until).map(({ location }) => location);
+    return first ? [first, ...later] : later;
+  }
+}

@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { RecoveryWorld } from '../../../testing/recovery.ts';
+import type { Site } from '../../../testing/sites.ts';
+
+const ON_CALL = { '*': 'recover sudo' };
+const CA = { common_name: 'CA', key_type: 'ec' };
+
+const move = (site: Site, from: string, to: string) => site.write('sys/remount', { from, to });
+
+test('keys that a mount got at another path do not return at its former one', async () => {
+  const keys = [
+    ['transit', 'keys/cards', {}, 'keys/cards'],
+    ['totp', 'keys/bank', { generate: true, issuer: 'bank', account_name: 'ann', qr_size: 0 }, 'keys/bank'],
+    ['pki', 'root/generate/internal', CA, 'issuer/default'],
+    ['ssh', 'config/ca', { key_type: 'ssh-ed25519' }, 'config/ca'],
+  ] as const;
+  for (const [type, path, body, shown] of keys) {
+    const { world, a } = await RecoveryWorld.with({ staging: type });
+    const onCall = await world.token(a, ON_CALL);
+    const past = await world.snapshot(a);
+    await move(a, 'staging', 'prod');
+    await a.write(`prod/${path}`, body);
+    await world.remove(a, 'sys/mounts/prod');
+    for (const asker of [past.as(onCall), past])
+      await assert.rejects(
+        asker.recover('staging/'),
+        /400.*written at prod\/, and would return at staging\//s,
+        type,
+      );
+    await assert.rejects(past.as(onCall).recover('staging/', 'third/'), /403/, type);
+    await past.recover('staging/', 'prod/');
+    assert.equal((await a.read(`prod/${shown}`)).status, 200, type);
+  }
+});
+
+test('a key returns if it moved back with its mount, but not if it was deleted before that', async () => {
+  for (const isDeleted of [false, true]) {
+    const { world, a } = await RecoveryWorld.with({ staging: 'totp' });
+    await a.write('sys/namespaces/payroll');
+    const past = (await world.snapshot(a)).as(await world.token(a, ON_CALL));
+    await move(a, 'staging', 'payroll/totp');
+    await a.write('payroll/totp/keys/bank', { key: 'JBSWY3DPEHPK3PXP' });
+    if (isDeleted) await world.remove(a, 'payroll/totp/keys/bank');
+    await move(a, 'payroll/totp', 'staging');
+    await world.remove(a, 'sys/mounts/staging');
+    if (isDeleted) await assert.rejects(past.recover('staging/'), /written at payroll\/totp\//);
+    else assert.equal((await past.recover('staging/')).counts.create, 1);
+  }
+});
+
+test('a secret that was deleted before its mount moved is read or recovered only with rights over both paths', async () => {
+  const { world, a } = await RecoveryWorld.with({ prod: 'kv' });
+  await a.write('prod/db', { v: 1 });
+  const past = await world.snapshot(a);
+  await world.remove(a, 'prod/db');
+  await move(a, 'prod', 'staging');
+  const mounts = { 'sys/mounts/*': 'recover sudo', 'copy/*': 'read' };
+  const staging = past.as(await world.token(a, { ...mounts, 'staging/*': 'read recover' }));
+  const both = past.as(await world.token(a, { 'staging/*': 'read recover', 'prod/*': 'read recover' }));
+  assert.equal((await staging.read('staging/db')).status, 403);
+  await assert.rejects(staging.atPath('staging/db'), /403.*written at prod\//s);
+  await assert.rejects(staging.recover('staging/', 'copy/'), /403/);
+  const onCall = past.as(await world.token(a, ON_CALL));
+  await assert.rejects(onCall.recover('staging/db'), /403.*choose a time after the move/s);
+  assert.equal((await onCall.recover('staging/')).counts.refused, 1);
+  assert.equal((await a.read('staging/db')).status, 404);
+
+  assert.deepEqual((await both.read('staging/db')).data, { v: 1 });
+  assert.equal((await both.recover('staging/db')).counts.create, 1);
+});
+
+test('a later CA does not return under a role that was narrowed before it existed', async () => {
+  for (const isNarrowedFirst of [true, false]) {
+    const { world, a } = await RecoveryWorld.with({ pki: 'pki' });
+    await a.write('pki/roles/web', { allow_any_name: true });
+    const past = await world.snapshot(a);
+    const steps = [
+      () => a.write('pki/roles/web', { allowed_domains: 'example.com' }),
+      () => a.write('pki/root/generate/internal', CA),
+    ];
+    for (const step of isNarrowedFirst ? steps : steps.toReversed()) await step();
+    await world.remove(a, 'sys/mounts/pki');
+    const onCall = past.as(await world.token(a, ON_CALL));
+    if (isNarrowedFirst) await assert.rejects(onCall.recover('pki/'), /403.*change of pki\/roles\/web/s);
+    assert.equal((await (isNarrowedFirst ? past : onCall).recover('pki/')).counts.create, 1);
+  }
+});
+
+test('a namespace returns with its last lock, and without keys that its former policies never governed', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  for (const name of ['team', 'frozen']) await a.write(`sys/namespaces/${name}`);
+  await a.write('team/sys/mounts/transit', { type: 'transit' });
+  await a.write('team/sys/policies/acl/dev', { policy: 'path "transit/*" { capabilities = ["update"] }' });
+  const past = (await world.snapshot(a)).as(await world.token(a, ON_CALL));
+  await world.remove(a, 'team/sys/policies/acl/dev');
+  await a.write('team/transit/keys/cards');
+  await a.write('sys/namespaces/api-lock/lock/frozen');
+  await world.remove(a, 'sys/namespaces/team', 'sys/namespaces/frozen');
+  assert.equal((await past.recover('team/')).counts.refused, 1);
+  assert.equal((await a.read('team/transit/keys/cards')).status, 404);
+  await past.recover('frozen/');
+  assert.equal((await a.read('sys/namespaces/frozen')).at('data.locked'), true);
+});

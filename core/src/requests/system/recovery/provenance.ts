@@ -1,0 +1,100 @@
+/** Presents what a recovery brings back to the rule of kernel/provenance.ts. */
+
+import { sameValue } from '../../../base/bytes.ts';
+import type { Later } from '../../../model/logical/recovery.ts';
+import { sameLocation } from '../../../model/mounts/location.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { mayAllowMore } from '../../../model/policy/grants.ts';
+import { POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.ts';
+import { roleOnlyWidens } from '../../../model/policy/widening.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import { AFTER_MOVE, admitReturn, type Requester, type Return } from '../../kernel/provenance.ts';
+import type { Pair } from '../../kernel/snapshots/counterparts.ts';
+import { Rules } from '../replication/put-back/rules.ts';
+import { type Comparison, ownerFor, viewFor } from './comparison.ts';
+import type { RuleChange } from './later-writes.ts';
+import type { Run } from './task.ts';
+
+type Asking = Comparison & Pick<Run, 'caller'>;
+
+const LATER_KEYS =
+  'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
+const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
+
+/** The path of a recovery is its destination, unless it is the path that the snapshot has. */
+export function admitRecovery(
+  { core, caller }: Asking,
+  data: Return,
+  more: Partial<Requester> = {},
+): Promise<void> {
+  const capabilities =
+    data.below === undefined ? (['read', 'update'] as const) : (['read', 'recover'] as const);
+  return admitReturn(core, data, {
+    caller,
+    capabilities,
+    namesDestination: true,
+    remedy: AFTER_MOVE,
+    ...more,
+  });
+}
+
+/** The keys and credentials that were written after the snapshot come along, and their mount may have been elsewhere then. */
+export async function admitLaterWrites(
+  run: Asking & Pick<Run, 'history'>,
+  { past, now }: Pair<MountEntry>,
+  later: Later,
+): Promise<void> {
+  const admitted = new Set<string>();
+  for (const { origins } of run.history.carried(past, later)) {
+    await run.pace();
+    const name = JSON.stringify(origins);
+    // What may be done with the data of the snapshot is checked by itself.
+    if (admitted.has(name) || origins.some((origin) => sameLocation(origin, past))) continue;
+    const isRenamed = mountRequestPath(now) !== mountRequestPath(past);
+    await admitRecovery(
+      run,
+      { origins, destination: now },
+      { namesDestination: isRenamed, remedy: LATER_KEYS },
+    );
+    admitted.add(name);
+  }
+}
+
+/** A whole mount gets its later keys, but the roles of the snapshot. With its namespace it also gets the policies of the snapshot. */
+export async function admitLaterKeys(run: Run, { past, now }: Pair<MountEntry>, later: Later): Promise<void> {
+  let newest = 0;
+  for (const { index, isKeyMaterial } of run.history.carried(past, later))
+    if (isKeyMaterial) newest = Math.max(newest, index);
+  if (newest === 0) return;
+  for (const change of run.history.ruleChanges(past)) {
+    await run.pace();
+    if (change.firstIndex >= newest || !(await mayRestrict(run, change))) continue;
+    const { mount, key, value } = change;
+    const { path } = new Rules(run.core).ruling({
+      owner: ownerFor(run.core, mount),
+      key,
+      value: () => value,
+    });
+    const lacks = `the mount got keys after a change of ${path}, which the recovery would undo`;
+    return admitRecovery(run, { origins: [now], destination: now, lacks }, { remedy: AFTER_CHANGE });
+  }
+}
+
+/** Whether the entry allowed less after the change than it does in the snapshot. */
+async function mayRestrict(
+  { core, past, pace }: Comparison,
+  { mount, key, value }: RuleChange,
+): Promise<boolean> {
+  const then = await (await viewFor(core, past, mount)).get(key);
+  if (sameValue(then, value)) return false;
+  if (key.startsWith(POLICY_PREFIX)) {
+    const [before = '', after = ''] = [then, value].map(
+      (one) => one && parseJsonEntry<PolicyEntry>(one).policy,
+    );
+    return (await mayAllowMore(before, after, pace)).length > 0;
+  }
+  if (then === undefined || value === undefined) return then !== undefined;
+  const tx = inNamespace(past, mount.namespace);
+  return !(await roleOnlyWidens(tx, parseJsonEntry(then), parseJsonEntry(value)));
+}

@@ -1,0 +1,323 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Json } from '../../../../model/logical/request.ts';
+import { RecoveryWorld } from '../../../../testing/recovery.ts';
+import { DR, type Site, Sites } from '../../../../testing/sites.ts';
+
+type Act = (site: Site, world: RecoveryWorld) => Promise<unknown>;
+
+const ALL = 'create read update delete list sudo';
+const ON_CALL = {
+  [`${DR}/put-back*`]: 'read update sudo',
+  [`${DR}/revived*`]: 'read update sudo',
+  '*': 'recover sudo',
+};
+
+const policy = (site: Site, name: string, ...paths: string[]) =>
+  site.write(name.replace(/[^/]*$/, 'sys/policies/acl/$&'), {
+    policy: paths.map((path) => `path "${path}" { capabilities = ["read", "update"] }`).join('\n'),
+  });
+const move = (site: Site, from: string, to: string) => site.write('sys/remount', { from, to });
+const holder = async (site: Site, ...policies: string[]) =>
+  (await site.write('auth/token/create', { policies })).text('auth.client_token');
+const reads = async (site: Site, path: string, token?: string) =>
+  (await site.send('read', path, {}, token)).at('data.v');
+
+/** A crash failover between sites with the tenants shop and payroll, and a KV mount in shop. */
+async function failover(story: { readonly before?: Act; readonly lost: Act; readonly since?: Act }) {
+  const world = new RecoveryWorld();
+  const { a, b } = await Sites.pair({}, world);
+  for (const name of ['shop', 'payroll']) await a.write(`sys/namespaces/${name}`);
+  await a.write('shop/sys/mounts/secret', { type: 'kv' });
+  const onCall = await world.token(a, ON_CALL);
+  await story.before?.(a, world);
+  await world.part(a, b);
+  await story.lost(a, world);
+  await world.settle(b.operate('promote'));
+  await story.since?.(b, world);
+  await world.rejoin(b, a);
+  const set = `${DR}/put-back/${(await b.read(`${DR}/put-back`)).text('data.sets.0.id')}`;
+  const list = async (...fields: string[]) => (await b.read(set)).rows('data.writes', 'path', ...fields);
+  const putBack = async (body: Json, token: string | undefined = onCall) =>
+    (await b.send('update', set, body, token)).rows('data.results', 'path', 'result');
+  const withCas = async (path: string, token?: string, more: Json = {}) => {
+    const cas = (await list('cas')).find((row) => row.startsWith(`${path} `))?.split(' ')[1];
+    return putBack({ paths: [path], cas: { [path]: cas }, ...more }, token);
+  };
+  const revoke = async (body: Json = { all: true }) =>
+    (await b.send('update', `${DR}/revived/revoke`, body, onCall)).rows('data.results', 'kind', 'result');
+  return { world, b, root: b.keys.root, list, putBack, withCas, revoke };
+}
+
+test('a write that follows a lost move is listed where it was written, and waits for the move', async () => {
+  const { b, root, list, putBack, withCas } = await failover({
+    async lost(a) {
+      await a.write('shop/secret/own', { v: 'shop' });
+      await move(a, 'shop/secret', 'payroll/secret');
+      await a.write('payroll/secret/bank', { v: 'payroll' });
+    },
+  });
+  assert.deepEqual(await list('state'), [
+    'sys/remount conflict',
+    'shop/secret/own ready',
+    'payroll/secret/bank conflict',
+  ]);
+  await putBack({ all: true });
+  await putBack({ all: true, prefix: 'shop/' }, root);
+  for (const token of [undefined, root])
+    assert.deepEqual(await withCas('payroll/secret/bank', token), ['payroll/secret/bank conflict']);
+  assert.deepEqual(
+    [await reads(b, 'shop/secret/own'), await reads(b, 'shop/secret/bank')],
+    ['shop', undefined],
+  );
+
+  assert.deepEqual(await withCas('sys/remount'), ['sys/remount put-back']);
+  assert.deepEqual(await putBack({ all: true, prefix: 'payroll/secret/b' }), [
+    'payroll/secret/bank put-back',
+  ]);
+  assert.equal(await reads(b, 'payroll/secret/bank'), 'payroll');
+});
+
+test('a write to a mount that this cluster has moved needs rights over both places, and the destination', async () => {
+  const { world, b, list, putBack } = await failover({
+    lost: (a) => a.write('shop/secret/own', { v: 'shop' }),
+    since: (b) => move(b, 'shop/secret', 'payroll/secret'),
+  });
+  assert.match(String(await list('reason')), /^shop\/secret\/own .* pass to=payroll\/secret\/$/);
+  const admin = (...paths: string[]) =>
+    world.token(b, { ...ON_CALL, ...Object.fromEntries(paths.map((path) => [path, ALL])) });
+  const both = await admin('shop/*', 'payroll/*');
+  const to = 'payroll/secret';
+  for (const [body, token] of [
+    [{ to }, undefined],
+    [{ to }, await admin('shop/*')],
+    [{ to }, await admin('payroll/*')],
+    [{}, both],
+    [{ to: 'shop/secret' }, both],
+  ] as const)
+    assert.deepEqual(await putBack({ all: true, ...body }, token), ['shop/secret/own conflict']);
+  assert.equal(await reads(b, 'payroll/secret/own'), undefined);
+  assert.deepEqual(await putBack({ all: true, to }, both), ['shop/secret/own put-back']);
+  assert.equal(await reads(b, 'payroll/secret/own'), 'shop');
+});
+
+test('a move by an earlier release, which left only its status, also holds a write back', async () => {
+  const { list } = await failover({
+    lost: (a) => a.write('shop/secret/own', { v: 'shop' }),
+    async since(b, world) {
+      await world.env.clock.advance(1000);
+      await move(b, 'shop/secret', 'payroll/secret');
+      await b.vault.core.store.transact(async (tx) => {
+        for (const key of await tx.scan('local/core/mended/moved/', 10)) tx.delete(key);
+      });
+    },
+  });
+  assert.match(
+    String(await list('state', 'reason')),
+    /own conflict it may have been written at another path/,
+  );
+});
+
+test('a write returns once its mount is back, but not into a new namespace of the same name', async () => {
+  const lost: Act = (a) => a.write('shop/secret/own', { v: 'shop' });
+  const away =
+    (between: Act): Act =>
+    async (b, world) => {
+      await move(b, 'shop/secret', 'payroll/secret');
+      await between(b, world);
+      await move(b, 'payroll/secret', 'shop/secret');
+    };
+  const back = await failover({ lost, since: away(async () => undefined) });
+  assert.deepEqual(await back.putBack({ all: true }), ['shop/secret/own put-back']);
+  const reused = await failover({
+    lost,
+    since: away(async (b, world) => {
+      await world.remove(b, 'sys/namespaces/shop');
+      await b.write('sys/namespaces/shop');
+    }),
+  });
+  assert.deepEqual(await reused.putBack({ all: true }), ['shop/secret/own conflict']);
+});
+
+test('neither command gives a user of one tenant the policies of another', async () => {
+  const { b, putBack, revoke } = await failover({
+    async before(a) {
+      await a.write('sys/auth/people', { type: 'userpass' });
+      for (const name of ['ann', 'bob']) await a.write(`auth/people/users/${name}`, { password: 'old' });
+    },
+    async lost(a) {
+      await move(a, 'auth/people', 'shop/auth/people');
+      await a.write('shop/auth/people/users/ann', { password: 'new', token_policies: ['admin'] });
+      await a.write('shop/auth/people/users/eve', { password: 'new', token_policies: ['admin'] });
+      await a.send('delete', 'shop/auth/people/users/bob');
+    },
+  });
+  const login = async (name: string, password: string) =>
+    (await b.write(`auth/people/login/${name}`, { password }).catch(() => undefined))?.status === 200;
+  await revoke();
+  const ids = (await b.read(`${DR}/revived`)).rows('data.credentials', 'kind', 'id');
+  await revoke({ ids: ids.filter((row) => !row.startsWith('mount')).map((row) => row.split(' ')[1]) });
+  await putBack({ all: true });
+  assert.deepEqual(
+    [await login('ann', 'new'), await login('eve', 'new'), await login('bob', 'old')],
+    [false, false, false],
+  );
+});
+
+test('only an administrator repeats a move that would take along what was written since', async () => {
+  const { b, root, withCas, revoke } = await failover({
+    lost: (a) => move(a, 'shop/secret', 'payroll/secret'),
+    since: (b) => b.write('shop/secret/new', { v: 'shop' }),
+  });
+  const ids = (await b.read(`${DR}/revived`)).rows('data.credentials', 'id');
+  assert.deepEqual(
+    [await withCas('sys/remount'), await revoke({ ids })],
+    [['sys/remount conflict'], ['mount skipped']],
+  );
+  assert.deepEqual(await withCas('sys/remount', root), ['sys/remount put-back']);
+});
+
+test('a secret waits for the lost change of a policy that concerns it, and for no other', async () => {
+  let token = '';
+  const { b, list, putBack, withCas } = await failover({
+    async before(a) {
+      await policy(a, 'dev', 'shop/secret/dev/*', 'shop/secret/prod/*');
+      token = await holder(a, 'dev');
+    },
+    async lost(a) {
+      await a.write('shop/secret/prod/early', { v: 1 });
+      await policy(a, 'dev', 'shop/secret/dev/*');
+      for (const name of ['prod/late', 'dev/late']) await a.write(`shop/secret/${name}`, { v: 1 });
+    },
+    since: (b) => policy(b, 'dev', 'shop/secret/dev/*', 'shop/secret/prod/*', 'other/*'),
+  });
+  const states = [
+    'prod/early ready',
+    'sys/policies/acl/dev conflict',
+    'prod/late conflict',
+    'dev/late ready',
+  ];
+  assert.deepEqual(
+    (await list('state')).map((row) => row.replace('shop/secret/', '')),
+    states,
+  );
+  await putBack({ all: true });
+  await withCas('shop/secret/prod/late');
+  assert.equal(await reads(b, 'shop/secret/prod/late'), undefined);
+  await withCas('sys/policies/acl/dev');
+  await putBack({ all: true });
+  assert.deepEqual(
+    [await reads(b, 'shop/secret/prod/late'), await reads(b, 'shop/secret/prod/late', token)],
+    [1, undefined],
+  );
+});
+
+test('one request puts back a restriction and then what it governs, but a prefix does not skip it', async () => {
+  const { root, list, putBack } = await failover({
+    before: (a) => policy(a, 'shop/dev', 'secret/*'),
+    async lost(a) {
+      await a.send('delete', 'shop/sys/policies/acl/dev');
+      for (const name of ['one', 'two']) await a.write(`shop/secret/${name}`, { v: 1 });
+    },
+  });
+  assert.deepEqual(
+    (await list('state')).filter((row) => !row.endsWith(' ready')),
+    [],
+  );
+  assert.deepEqual(await putBack({ paths: ['shop/secret/one'] }), ['shop/secret/one conflict']);
+  assert.deepEqual(await putBack({ all: true, prefix: 'shop/secret/o' }, root), ['shop/secret/one conflict']);
+  assert.deepEqual(await putBack({ paths: ['shop/secret/one'] }, root), ['shop/secret/one put-back']);
+  assert.equal((await putBack({ all: true })).at(-1), 'shop/secret/two put-back');
+});
+
+test('a secret waits for the lost revocation of a token that could read it', async () => {
+  let token = '';
+  const { putBack, revoke } = await failover({
+    async before(a) {
+      await policy(a, 'ci', 'shop/secret/ci/*');
+      token = await holder(a, 'ci');
+    },
+    async lost(a) {
+      await a.write('auth/token/revoke', { token });
+      for (const name of ['ci/key', 'other']) await a.write(`shop/secret/${name}`, { v: 1 });
+    },
+  });
+  assert.deepEqual(await putBack({ all: true }), [
+    'shop/secret/ci/key conflict',
+    'shop/secret/other put-back',
+  ]);
+  await revoke();
+  assert.deepEqual(await putBack({ all: true }), ['shop/secret/ci/key put-back', 'shop/secret/other same']);
+});
+
+test('a secret waits for the lost end of a login that leads to it, directly or through a group', async () => {
+  const { list } = await failover({
+    async before(a) {
+      for (const name of ['direct', 'group']) await policy(a, name, `shop/secret/${name}`);
+      await a.write('sys/auth/people', { type: 'userpass' });
+      await a.write('auth/people/users/ann', { password: 'p', token_policies: ['direct'] });
+      const entity = (await a.write('auth/people/login/ann', { password: 'p' })).at('auth.entity_id');
+      await a.write('identity/group', { policies: ['group'], member_entity_ids: [entity] });
+    },
+    async lost(a) {
+      await a.send('delete', 'sys/auth/people');
+      for (const name of ['direct', 'group', 'other']) await a.write(`shop/secret/${name}`, { v: 1 });
+    },
+    since: async (b) => {
+      for (const accessor of (await b.send('list', 'auth/token/accessors')).at('data.keys') as string[]) {
+        const { path } = (await b.write('auth/token/lookup-accessor', { accessor })).at('data') as Json;
+        if (path === 'auth/people/login/ann') await b.write('auth/token/revoke-accessor', { accessor });
+      }
+    },
+  });
+  assert.deepEqual(
+    (await list('state')).filter((row) => row.startsWith('shop/')),
+    ['shop/secret/direct conflict', 'shop/secret/group conflict', 'shop/secret/other ready'],
+  );
+});
+
+test('a grant on a path waits until the mount that had left that path is gone', async () => {
+  const leavings: Act[] = [
+    (a) => move(a, 'shop/secret', 'payroll/secret'),
+    (a) => a.send('delete', 'shop/sys/mounts/secret'),
+    (a) => a.write('sys/namespaces/api-lock/lock/shop'),
+  ];
+  for (const leave of leavings) {
+    const { putBack } = await failover({
+      async lost(a, world) {
+        await leave(a, world);
+        await policy(a, 'successor', 'shop/secret/*');
+        await policy(a, 'unrelated', 'other/*');
+      },
+    });
+    assert.deepEqual(await putBack({ all: true, prefix: 'sys/policies/' }), [
+      'sys/policies/acl/successor conflict',
+      'sys/policies/acl/unrelated put-back',
+    ]);
+  }
+});
+
+test('a user waits for the policy that its name meant, and a CA for the roles of its time', async () => {
+  const role = (site: Site, more: Json) => site.write('pki/roles/web', { key_type: 'ec', ...more });
+  const { list } = await failover({
+    async before(a) {
+      await a.write('sys/auth/people', { type: 'userpass' });
+      await a.write('payroll/sys/mounts/pki', { type: 'pki' });
+      await move(a, 'payroll/pki', 'pki');
+      await role(a, { allow_any_name: true });
+    },
+    async lost(a) {
+      await role(a, { allowed_domains: 'example.com' });
+      await a.write('pki/root/generate/internal', { common_name: 'CA', key_type: 'ec' });
+      await a.write('auth/people/users/ann', { password: 'p', token_policies: ['team'] });
+      await policy(a, 'team', 'team/*');
+    },
+    async since(b) {
+      await role(b, { allow_any_name: true, ttl: '1h' });
+      await policy(b, 'team', 'payroll/*');
+    },
+  });
+  const reasons = (await list('reason')).join('\n');
+  assert.match(reasons, /^pki\/issuer\/.* \(role at pki\/roles\/web\)/m);
+  assert.match(reasons, /^auth\/people\/users\/ann .* \(policy at sys\/policies\/acl\/team\)/m);
+});

@@ -1,0 +1,111 @@
+/** Presents each lost write to the rule of kernel/provenance.ts, for `put-back` and for `revived`. */
+
+import { Refusal } from '../../../../base/refusal.ts';
+import type { Caller } from '../../../../model/logical/context.ts';
+import { mountRequestPath } from '../../../../model/mounts/mount.ts';
+import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import type { Tx } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { admitReturn, isDisplaced, objectionTo, type Return } from '../../../kernel/provenance.ts';
+import { deniedTo, type Outcome } from '../stranded/mend.ts';
+import { movedTo } from './of-mounts.ts';
+import type { LostWrite, Plan } from './plan.ts';
+import { type Prerequisite, Prerequisites } from './prerequisites.ts';
+import { WritesSince } from './writes-since.ts';
+
+/** How a request has chosen a write. */
+export type Choice = {
+  readonly caller: Caller | undefined;
+  /** By its path or its ID, rather than as one of all. */
+  readonly isNamed: boolean;
+  /** The path of the mount that the request names as the destination. */
+  readonly to?: string | undefined;
+};
+
+/** Whether the same command also repeats a restriction, so that a list need not hold it against a write. */
+type IsPlanned = (restriction: Prerequisite) => boolean;
+
+export class Admission {
+  readonly #prerequisites: Prerequisites;
+  readonly #core: Core;
+  readonly #writesSince: WritesSince;
+
+  /** `restrictions` are those of the set that this cluster lacks. */
+  constructor(core: Core, kept: KeptSet, restrictions: readonly Prerequisite[]) {
+    this.#core = core;
+    // What a repair has replaced is no history.
+    this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions);
+    this.#writesSince = new WritesSince(core, kept);
+  }
+
+  /** Why the write waits, and what to do; undefined when it does not. */
+  async reason(tx: Tx, write: LostWrite, plan: Plan, isPlanned: IsPlanned): Promise<string | undefined> {
+    const data = await this.#returnOf(tx, write, plan, isPlanned);
+    const objection = objectionTo(data);
+    return objection && `${objection}: ${remedyFor(write, data)}`;
+  }
+
+  /** Undefined when the write may be applied in `tx`. */
+  async refusal(
+    tx: Tx,
+    write: LostWrite,
+    plan: Plan,
+    { caller, isNamed, to }: Choice,
+  ): Promise<Outcome | undefined> {
+    const data = await this.#returnOf(tx, write, plan, () => false);
+    const destination = mountRequestPath(data.destination);
+    // A path may also be that of a write which was made there, so it never names another location.
+    const isInPlace = !isDisplaced(data) || movedTo(write.item) !== undefined;
+    try {
+      await admitReturn(this.#core, data, {
+        caller,
+        capabilities: ['read', 'update'],
+        namesDestination: to === destination || (isNamed && isInPlace),
+        remedy: remedyFor(write, data),
+      });
+    } catch (error) {
+      if (!(error instanceof Refusal) || error.status >= 500) throw error;
+      return { result: 'conflict', reason: withoutListing(error), waits: true };
+    }
+    return data.below === undefined ? undefined : deniedTo(caller, destination + data.below);
+  }
+
+  async #returnOf(tx: Tx, write: LostWrite, plan: Plan, isPlanned: IsPlanned): Promise<Return> {
+    const { mount } = plan;
+    const moved = movedTo(write.item);
+    const target = { mount: moved ?? mount, below: write.below };
+    // A move also takes along what clients have written to the mount on this cluster.
+    const origins = moved && (await this.#writesSince.mayInclude(mount)) ? [mount] : write.origins;
+    const data = { origins: origins ?? [target.mount], destination: target.mount, below: write.below };
+    if (isDisplaced(data) || givesNothing(write, plan)) return data;
+    for await (const restriction of this.#prerequisites.missing(tx, write, target)) {
+      if (isPlanned(restriction)) continue;
+      const { kind, path } = restriction;
+      return {
+        ...data,
+        lacks: `it follows a lost restriction that is not in force here (${kind} at ${path})`,
+      };
+    }
+    return data;
+  }
+}
+
+/** Whether a write only removes. A policy may have a denial, and a secret may be written and then deleted. */
+export function givesNothing({ how, changes, owner }: LostWrite, { action }: Plan): boolean {
+  if (owner.isLost && how.kind === 'mount') return changes.length === 0;
+  if (action === 'write' || action === 'undelete' || how.kind === 'policy') return false;
+  return !changes.some(({ was, value }) => value !== undefined && !was);
+}
+
+function remedyFor(write: LostWrite, data: Return): string {
+  const to = mountRequestPath(data.destination);
+  if (!isDisplaced(data))
+    return `repeat that first with "holdfast operator dr revived -revoke", or have an administrator name this path`;
+  if (movedTo(write.item))
+    return 'clients may have written to the mount since, so an administrator must confirm this move';
+  return `put back the lost move first, move the mount back, or have an administrator pass to=${to}`;
+}
+
+function withoutListing({ message }: Refusal): string {
+  return message.replace(/^1 error occurred:\s*\* /, '').trim();
+}

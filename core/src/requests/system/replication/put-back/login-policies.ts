@@ -1,0 +1,103 @@
+/** The ACL policies that a login can lead to. Each answer errs towards more. */
+
+import { isObject } from '@holdfast/api/values';
+import { type Bytes, textIn } from '../../../../base/bytes.ts';
+import type { Pace } from '../../../../base/pace.ts';
+import { getEntity } from '../../../../model/identity/entity.ts';
+import { directGroupIds, groupHead, groupsAbove } from '../../../../model/identity/group.ts';
+import { factorKey, groupFactorKey, localKey } from '../../../../model/identity/keys.ts';
+import type { MountEntry } from '../../../../model/mounts/mount.ts';
+import { ALL_PATHS, mayAllowMore, type PathRange } from '../../../../model/policy/grants.ts';
+import { getPolicy } from '../../../../model/policy/policies.ts';
+import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { keyTableOf } from '../../storage-keys.ts';
+
+/** Names in one namespace. */
+export type PolicyNames = readonly string[] | 'any';
+
+/** With more roles, users or aliases, an auth method is taken to lead to any policy. */
+const ENTRIES_MAX = 1000;
+
+/** The names in the stored document of a role, a user, a mapping or an entity. */
+export function policiesIn(stored: Bytes | undefined): readonly string[] {
+  return stored && /olicies|"value"/.test(textIn(stored) ?? '') ? namesIn(parseJsonEntry(stored)) : [];
+}
+
+/** Those of these groups, and of the groups above them. `tx` is in their namespace. */
+export async function policiesOfGroups(tx: ReadTx, ids: readonly string[]): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const id of [...ids, ...(await groupsAbove(tx, ids))])
+    names.push(...((await groupHead(tx, id))?.policies ?? []));
+  return names;
+}
+
+/** Those that any login to an auth method can have, by its roles and users, or by the entities and groups of its aliases. */
+export async function policiesOfMethod(
+  core: Core,
+  whole: Tx,
+  mount: MountEntry,
+  pace: Pace,
+): Promise<PolicyNames> {
+  // Only a plugin can read its entries, and a token role also gives policies by a pattern, or those of its caller.
+  if (mount.plugin !== undefined || mount.type === 'token') return 'any';
+  const tx = inNamespace(whole, mount.namespace);
+  const view = await core.mounts.of(mount).view(tx);
+  const names = ['default'];
+  const aliased = (prefix: string) => [prefix, localKey(prefix)];
+  const sources = [
+    ...(keyTableOf(core.backends, mount)?.families ?? [])
+      .filter((family) => !family.revokes && ['grant', 'credential', 'setting'].includes(family.class))
+      .map(({ keys }) => ({
+        from: view,
+        keys,
+        read: async (key: string) => policiesIn(await view.get(key)),
+      })),
+    ...aliased(factorKey(mount.accessor, '')).map((keys) => ({
+      from: tx,
+      keys,
+      async read(key: string) {
+        const id = (await getJson<string>(tx, key)) ?? '';
+        const own = (await getEntity(tx, id))?.policies ?? [];
+        return [...own, ...(await policiesOfGroups(tx, await directGroupIds(tx, id)))];
+      },
+    })),
+    ...aliased(groupFactorKey(mount.accessor, '')).map((keys) => ({
+      from: tx,
+      keys,
+      read: async (key: string) => policiesOfGroups(tx, [(await getJson<string>(tx, key)) ?? '']),
+    })),
+  ];
+  for (const { from, keys, read } of sources) {
+    const found = keys.endsWith('/') ? await from.scan(keys, ENTRIES_MAX) : [keys];
+    if (found.length === ENTRIES_MAX) return 'any';
+    for (const key of found) {
+      names.push(...(await read(key)));
+      await pace();
+    }
+  }
+  return names;
+}
+
+/** Where these policies may allow something. `tx` is in their namespace. */
+export async function rangesOf(tx: ReadTx, names: PolicyNames, pace: Pace): Promise<readonly PathRange[]> {
+  if (names === 'any' || names.includes('root')) return [ALL_PATHS];
+  const ranges: PathRange[] = [];
+  for (const name of new Set(names))
+    ranges.push(...(await mayAllowMore((await getPolicy(tx, name))?.text ?? '', '', pace)));
+  return ranges;
+}
+
+/** A mapping of the GitHub method has them in `value`, separated by commas. */
+function namesIn(document: unknown): readonly string[] {
+  if (!isObject(document)) return [];
+  return Object.entries(document).flatMap(([field, value]) => {
+    if (!/policies|^value$/i.test(field)) return namesIn(value);
+    return String(value ?? '')
+      .split(',')
+      .map((name) => name.trim().toLowerCase())
+      .filter((name) => name !== '');
+  });
+}
