@@ -152,6 +152,7 @@ const scripts = {
   release: [['packaging/release-main.ts', ...args]],
   screenshots: [['tools/build.ts'], ['web/e2e/screenshots.ts', ...args]],
   sim: [['sim/src/main.ts', ...args]],
+  histories: [['sim/src/histories/main.ts', ...args]],
   chaos: [['tests/chaos/main.ts', ...args]],
   lifecycle: [['tests/lifecycle/main.ts', ...args]],
   'release-check': [['tools/build.ts'], ['tests/release/main.ts', ...args]],

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
+import { endsOf, wholeNumber, wrongArgument } from './arguments.ts';
 import { OUTAGES } from './checkers/r56-whoever-may-serve-does.ts';
 import { MUTANTS } from './mutants/all.ts';
 import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
@@ -35,24 +36,6 @@ Runs the real core in pretended worlds and checks every promise in them. Ends wi
   --document         brings the table of mutants in docs/internals/guarantees.md up to date
   --hash A..B        the hash of the trace of each of these worlds, to compare two releases of Node
   --help             this text`;
-
-function wrongArgument(text: string): never {
-  console.error(`sim: ${text}`);
-  process.exit(2);
-}
-
-function wholeNumber(option: string, text: string): number {
-  if (!/^\d{1,15}$/.test(text)) wrongArgument(`--${option} is a whole number, not ${text}`);
-  return Number(text);
-}
-
-/** First and last seed of `A..B`; a single number is both. */
-function endsOf(option: string, range: string): readonly [number, number] {
-  const [first = 0, last = first, ...more] = range.split('..').map((end) => wholeNumber(option, end));
-  if (last < first || more.length > 0)
-    wrongArgument(`--${option} goes from a number up to another, not ${range}`);
-  return [first, last];
-}
 
 function parsedArguments() {
   try {

@@ -12,7 +12,7 @@ import type { Plugins } from '../base/plugins.ts';
 import { Fault } from '../base/refusal.ts';
 import type { OpenDevice } from '../model/audit/device.ts';
 import type { RaftCluster } from '../model/ha/raft.ts';
-import type { Json } from '../model/logical/request.ts';
+import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { handlersOf } from '../node/handlers.ts';
 import { createVault, type Vault } from '../node/vault.ts';
@@ -232,6 +232,10 @@ export class Site {
       headers,
       listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false, chroot },
     });
+    return this.handle(request);
+  }
+
+  async handle(request: Request): Promise<Answer> {
     const { handle } = this.vault;
     const answer = await (this.workers?.handle(request, handle) ?? handle(request));
     const json = JSON.parse(text(answer.body) || '{}');

@@ -135,6 +135,8 @@ export class MemoryNetwork {
   readonly #balancers = new Map<string, string | undefined>();
   /** Bytes carried between two addresses in both directions, by `a|b` in the order of the alphabet. */
   readonly #bytes = new Map<string, number>();
+  /** The certificate check of a handshake. A world with other certificates than X.509 replaces it. */
+  signedBy: (leaf: Bytes, authority: Bytes) => boolean = signedBy;
 
   constructor(timers: Timers) {
     this.#timers = timers;
@@ -244,9 +246,9 @@ export class MemoryNetwork {
     const all = face?.material();
     const theirs = all && materialFor(all, (authority) => equalConstantTime(authority, material.authority));
     if (theirs === undefined) throw new Fault(`connect ${to}: handshake failure`);
-    if (!signedBy(material.identity.certificate, theirs.authority))
+    if (!this.signedBy(material.identity.certificate, theirs.authority))
       throw new UnknownAuthority('unknown certificate authority');
-    if (!signedBy(theirs.identity.certificate, material.authority))
+    if (!this.signedBy(theirs.identity.certificate, material.authority))
       throw new UnknownAuthority('unknown certificate authority');
     const up = new Pipe();
     const down = new Pipe();

@@ -1,0 +1,79 @@
+/** Who may use what in a state of the model: the ACL, for rules that end in a glob. Locks are left out. */
+
+import { ENGINES } from './backends.ts';
+import { HOME, type Namespace, policyKey, type State } from './state.ts';
+import { isAuth, type Rule, split } from './steps.ts';
+
+/** Where an item is used, or a credential logs in. A namespace is an item too: whoever reads its mounts administers it. */
+export type Place = { readonly id: number; readonly namespace: Namespace; readonly path: string };
+
+/** The policies of a token, or of the holder of a login. */
+export type Binding = {
+  readonly principal: number;
+  readonly namespace: Namespace;
+  readonly policies: readonly string[];
+};
+
+/** The three parts of an access decision. They may come from several states. */
+export type View = {
+  readonly places: readonly Place[];
+  readonly bindings: readonly Binding[];
+  readonly policies: State['policies'];
+  /** What this other view allows is left out. */
+  readonly except?: View;
+};
+
+export const ADMINISTER = 'sys/mounts';
+
+const views = new WeakMap<State, View>();
+
+export function viewOf(state: State): View {
+  const view = views.get(state) ?? computedView(state);
+  views.set(state, view);
+  return view;
+}
+
+export function allows({ places, bindings, policies, except }: View, principal: number, id: number): boolean {
+  const isAllowed = bindings.some(
+    (binding) =>
+      binding.principal === principal &&
+      places.some((place) => place.id === id && reaches(policies, binding, place)),
+  );
+  return isAllowed && !(except && allows(except, principal, id));
+}
+
+export function samePlace(a: Place, b: Place): boolean {
+  return a.id === b.id && a.path === b.path && a.namespace.id === b.namespace.id;
+}
+
+/** The longest matching rule decides, and among equals a deny. */
+function reaches(policies: View['policies'], { namespace, policies: names }: Binding, place: Place): boolean {
+  if (!place.namespace.chain.includes(namespace.id)) return false;
+  const matching = names
+    .flatMap((name): readonly Rule[] => policies.get(policyKey(namespace.id, name)) ?? [])
+    .filter(({ prefix }) => place.path.startsWith(namespace.path + prefix));
+  const longest = Math.max(...matching.map(({ prefix }) => prefix.length));
+  return matching.length > 0 && !matching.some(({ prefix, isDeny }) => isDeny && prefix.length === longest);
+}
+
+function computedView({ namespaces, mounts, policies, tokens }: State): View {
+  const places = [...namespaces.values()].map((namespace) => ({
+    id: namespace.id,
+    namespace,
+    path: namespace.path + ADMINISTER,
+  }));
+  const bindings = [...tokens].map(([principal, token]) => ({
+    principal,
+    namespace: namespaces.get(token.namespace) ?? HOME,
+    policies: token.policies,
+  }));
+  for (const [mount, { type, entries }] of mounts) {
+    const namespace = namespaces.get(split(mount)[0]) ?? HOME;
+    for (const [name, { ids, holder }] of entries) {
+      const path = mount + (isAuth(type) ? name : ENGINES[type].usePath(name));
+      places.push(...ids.map((id) => ({ id, namespace, path })));
+      if (holder) bindings.push({ principal: holder.principal, namespace, policies: holder.policies });
+    }
+  }
+  return { places, bindings, policies };
+}

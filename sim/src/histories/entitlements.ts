@@ -1,0 +1,121 @@
+/**
+ * What a principal may have after a repair. That is what it had in some state of the history, and what an administrator gave it
+ * while the data was away: a grant on a path covers the data that returns to that path. No move carries data that was away.
+ */
+
+import { allows, type Binding, type Place, samePlace, type View, viewOf } from './access.ts';
+import { policyKey, type State } from './state.ts';
+import { split, type Target } from './steps.ts';
+import type { Moment, Timeline } from './timeline.ts';
+
+export function isEntitled(views: readonly View[], principal: number, id: number): boolean {
+  return views.some((view) => allows(view, principal, id));
+}
+
+export function entitlementsOf(timeline: Timeline): readonly View[] {
+  const { common, since, moments, state } = timeline;
+  const merged = timeline.cut === undefined ? [] : mergedViews(timeline);
+  const views = [...moments.map((moment) => viewOf(moment.state)), ...merged];
+  // What a later change grants also covers the paths that the data had left before the cut.
+  const former = placesIn([...common, ...timeline.lost]);
+  for (const [at, view] of merged.entries()) {
+    const previous = merged[at - 1];
+    if (previous) views.push({ ...view, places: former, except: { ...previous, places: former } });
+  }
+  const mergedEnd = merged.at(-1);
+  let present: readonly View[] = [
+    { ...viewOf(state), places: placesIn([...common, ...since]) },
+    ...(mergedEnd ? [{ ...mergedEnd, places: placesIn(moments) }] : []),
+  ];
+  for (const repair of timeline.repairs) {
+    const then = repair.kind === 'recover' ? timeline.snapshots.get(repair.snapshot) : undefined;
+    if (repair.kind !== 'recover' || then === undefined) continue;
+    present = present.flatMap((view) => [view, ...recovered(view, state, then.state, repair.target)]);
+    views.push(...present, {
+      ...viewOf(then.state),
+      places: placesIn(moments.slice(0, moments.indexOf(then) + 1)),
+    });
+  }
+  return views;
+}
+
+export function placesIn(moments: readonly Moment[]): readonly Place[] {
+  const places: Place[] = [];
+  for (const place of moments.flatMap(({ state }) => viewOf(state).places))
+    if (!places.some((other) => samePlace(place, other))) places.push(place);
+  return places;
+}
+
+/** The end of the lost history, with each later change on top: what would hold if nothing had been lost. */
+function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly View[] {
+  const end = viewOf(lostEnd);
+  // A grant on a mount also covers an entry whose deletion stays lost.
+  const deleted = [...common, ...lost].flatMap(({ state }) =>
+    [...state.mounts]
+      .filter(([path, { id }]) => lostEnd.mounts.get(path)?.id === id)
+      .flatMap(([path]) => viewOf(state).places.filter((place) => place.path.startsWith(path))),
+  );
+  let view: View = { ...end, places: [...end.places, ...deleted] };
+  let before = viewOf(fork.state);
+  const views = [view];
+  for (const { state, change } of since) {
+    const after = viewOf(state);
+    const policies = new Map(view.policies);
+    for (const key of before.policies.keys())
+      if (!after.policies.has(key) && change?.kind === 'delete-policy') policies.delete(key);
+    for (const [key, rules] of after.policies)
+      if (before.policies.get(key) !== rules) policies.set(key, rules);
+    const isNew = (binding: Binding) =>
+      !before.bindings.some(
+        (old) =>
+          old.principal === binding.principal &&
+          old.namespace.id === binding.namespace.id &&
+          old.policies === binding.policies,
+      );
+    view = {
+      policies,
+      bindings: [...view.bindings, ...after.bindings.filter(isNew)],
+      places: [
+        ...view.places,
+        ...after.places.filter((place) => !before.places.some((old) => samePlace(old, place))),
+      ],
+    };
+    views.push(view);
+    before = after;
+  }
+  return views;
+}
+
+/** To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. */
+function recovered(view: View, now: State, then: State, target: Target): readonly View[] {
+  const path = 'mount' in target ? split(target.mount)[0] : target.namespace;
+  const covered = [...then.namespaces.values()].filter(
+    (one) =>
+      (target.kind === 'namespace' ? one.path.startsWith(path) : one.path === path) &&
+      now.namespaces.get(one.path)?.id === one.id,
+  );
+  const isRecovered = (key: string) =>
+    covered.some(({ id }) =>
+      target.kind === 'policy'
+        ? key === policyKey(id, target.name)
+        : target.kind === 'namespace' && key.startsWith(policyKey(id, '')),
+    );
+  const principals = [...then.mounts]
+    .filter(([mount]) => ('mount' in target ? mount === target.mount : target.kind === 'namespace'))
+    .flatMap(([, { entries }]) => [...entries])
+    .filter(([name]) => target.kind !== 'item' || name === target.name)
+    .map(([, { holder }]) => holder?.principal);
+  const bindings = viewOf(then).bindings.filter(
+    ({ principal, namespace }) =>
+      principals.includes(principal) && covered.some(({ id }) => id === namespace.id),
+  );
+  const policies = [...then.policies].filter(([key]) => isRecovered(key));
+  if (bindings.length + policies.length === 0) return [];
+  return [
+    {
+      places: view.places,
+      bindings: [...view.bindings, ...bindings],
+      policies: new Map([...view.policies, ...policies]),
+    },
+  ];
+}

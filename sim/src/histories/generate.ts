@@ -1,0 +1,367 @@
+/**
+ * Draws the history of a seed. Names come from small pools, so that they are reused. The seeds of one group have the same shared
+ * steps, which lets them run in one cluster.
+ */
+
+import { Random } from '../world/random.ts';
+import { ENGINES } from './backends.ts';
+import { ADDITIONS, targetOf } from './owed.ts';
+import {
+  type Change,
+  type EngineType,
+  type History,
+  isAuth,
+  isEvent,
+  type MountType,
+  type Rule,
+  type Step,
+  split,
+  type Target,
+} from './steps.ts';
+import { Timeline } from './timeline.ts';
+
+export const GROUP_SIZE = 5;
+
+/** What each history draws for itself between the shared steps. */
+type Gap = 'changes' | 'deletion' | 'prefix' | 'recoveries';
+
+/**
+ * In an idle group nothing changes after the cut, so that no history causes conflicts for another. A calm group also only adds
+ * data before it, and its repairs owe that data.
+ */
+type Mood = 'busy' | 'idle' | 'calm';
+
+const MOODS: readonly Mood[] = ['busy', 'busy', 'busy', 'busy', 'idle', 'idle', 'calm'];
+const NAMESPACES = ['shop/', 'bank/', 'shop/eu/'];
+const MOUNTS = ['one/', 'two/'];
+const SPARE_MOUNT = 'spare/';
+const NAMES = ['a', 'b'];
+const POLICIES = ['admin', 'app'];
+const ENGINE_TYPES: readonly EngineType[] = [
+  'kv',
+  'kv',
+  'kv-v2',
+  'kv-v2',
+  'transit',
+  'transit',
+  'transit',
+  'totp',
+  'pki',
+];
+const DRAWS_MAX = 20;
+
+type Move =
+  | Change['kind']
+  | 'swap'
+  | 'there-and-back'
+  | 'replace-mount'
+  | 'replace-namespace'
+  | 'replace-entry';
+
+const WEIGHTS: Readonly<Record<Move, number>> = {
+  write: 8,
+  'write-login': 5,
+  'set-policies': 2,
+  delete: 2,
+  'write-policy': 5,
+  'delete-policy': 1,
+  'create-token': 1,
+  'revoke-token': 1,
+  enable: 2,
+  disable: 1,
+  move: 5,
+  'create-namespace': 1,
+  'delete-namespace': 1,
+  lock: 1,
+  unlock: 2,
+  swap: 1,
+  'there-and-back': 1,
+  'replace-mount': 1,
+  'replace-namespace': 1,
+  'replace-entry': 1,
+};
+
+const MOVES = Object.entries(WEIGHTS).flatMap(([move, weight]) => Array<string>(weight).fill(move)) as Move[];
+const DELETIONS: readonly Move[] = ['delete', 'disable', 'disable', 'delete-namespace'];
+
+export function groupOf(seed: number): number {
+  return Math.floor(seed / GROUP_SIZE);
+}
+
+export function historyOf(seed: number): History {
+  const ofGroup = new Random(groupOf(seed), 'outline');
+  const author = new Author(new Random(seed, 'history'), ofGroup.pick(MOODS));
+  author.populate();
+  for (const part of outlineOf(ofGroup)) author.write(part);
+  return { seed, home: seed % GROUP_SIZE === 0 ? '' : `home-${seed}/`, steps: author.steps };
+}
+
+function outlineOf(random: Random): readonly (Step | Gap)[] {
+  const maybe = <T>(chance: number, ...parts: T[]) => (random.chance(chance) ? parts : []);
+  const rotation = () => maybe<Step>(0.2, { kind: 'rotate-barrier' });
+  const snapshot = (id: number): Step => ({ kind: 'snapshot', id });
+  const by = random.pick(['fail-over', 'fail-over', 'restore', undefined, undefined] as const);
+  const recoveries = random.shuffled([1, 2]).flatMap((id) => [{ kind: 'load', id }, 'recoveries'] as const);
+  if (by === undefined)
+    return [snapshot(1), 'changes', ...rotation(), snapshot(2), 'changes', 'deletion', ...recoveries];
+  const revoke: Step = { kind: 'revoke-revived', isById: false };
+  const all: Step = { kind: 'put-back-all' };
+  const repairs = random.pick<readonly (Step | Gap)[]>([
+    [revoke, all],
+    [revoke, all],
+    [revoke, all, { kind: 'put-back-conflicts' }, all],
+    [{ kind: 'revoke-revived', isById: true }, all],
+    [all, { kind: 'put-back-conflicts' }, all],
+    [all, ...maybe(0.5, revoke)],
+    [...maybe(0.5, revoke), { kind: 'put-back-paths', salt: random.below(1000) }],
+    [...maybe(0.5, revoke), 'prefix'],
+  ]);
+  const recovers = random.chance(0.25);
+  const isRecoveryFirst = random.chance(0.5);
+  const ifRecovers = (...parts: (Step | Gap)[]) => (recovers ? parts : []);
+  return [
+    ...ifRecovers(snapshot(1), 'changes'),
+    { kind: 'diverge', by },
+    ...rotation(),
+    'changes',
+    ...ifRecovers(snapshot(2)),
+    'changes',
+    { kind: by },
+    ...rotation(),
+    'changes',
+    ...ifRecovers('deletion'),
+    ...(by === 'fail-over' ? [{ kind: 'rejoin' } as const] : []),
+    ...(isRecoveryFirst
+      ? [...ifRecovers(...recoveries), ...repairs]
+      : [...repairs, ...ifRecovers(...recoveries)]),
+  ];
+}
+
+class Author {
+  readonly steps: Step[] = [];
+  readonly #timeline = new Timeline();
+  readonly #random: Random;
+  readonly #types: readonly MountType[];
+  readonly #namespaces: readonly string[];
+  readonly #isCalm: boolean;
+  readonly #isIdle: boolean;
+  #ids = 0;
+
+  constructor(random: Random, mood: Mood) {
+    this.#random = random;
+    const auth = random.pick([[], [], ['userpass'], ['userpass'], ['approle']] as const);
+    this.#types = [random.pick(ENGINE_TYPES), ...auth];
+    this.#namespaces = random.pick([
+      [],
+      ['shop/'],
+      ['shop/'],
+      ['shop/', 'bank/'],
+      ['shop/', 'bank/'],
+      ['shop/', 'shop/eu/'],
+    ]);
+    this.#isCalm = mood === 'calm';
+    this.#isIdle = mood !== 'busy';
+  }
+
+  /** Tenants with their administrators, an application of the home namespace, and a mount of each type with an entry. */
+  populate(): void {
+    for (const namespace of this.#namespaces) this.#addTenant(namespace);
+    for (const type of this.#types)
+      this.#addMount(
+        this.#mountPath(type, this.#random.pick(['', ...this.#namespaces, ...this.#namespaces])),
+        type,
+      );
+    if (this.#namespaces.length === 2 && this.#random.chance(0.5)) return;
+    this.#add({ kind: 'write-policy', namespace: '', name: 'app', rules: this.#rules('') });
+    this.#add({
+      kind: 'create-token',
+      id: ++this.#ids,
+      namespace: '',
+      policies: this.#random.pick([['app'], POLICIES]),
+    });
+  }
+
+  write(part: Step | Gap): void {
+    const random = this.#random;
+    const timeline = this.#timeline;
+    if (typeof part !== 'string') {
+      this.steps.push(part);
+      if (isEvent(part)) timeline.pass(part);
+    } else if (part === 'changes') {
+      const calm =
+        timeline.snapshots.size > 0 && timeline.lost.length === 0 ? (['write'] as const) : ADDITIONS;
+      const count = timeline.cut === undefined ? 1 + random.below(3) : this.#isIdle ? 0 : random.below(4);
+      for (let made = 0; made < count; made++) this.#draw(this.#isCalm ? calm : MOVES);
+    } else if (part === 'deletion') {
+      this.#draw(DELETIONS);
+      if (!this.#isCalm && random.chance(0.4)) this.#draw(MOVES);
+    } else if (part === 'prefix') {
+      const mounts = [...timeline.lostEnd.mounts.keys()];
+      this.steps.push({
+        kind: 'put-back-prefix',
+        prefix: random.pick([...mounts, ...this.#namespaces, 'sys/']),
+      });
+    } else {
+      const count = this.#isCalm
+        ? Number(!this.steps.some(({ kind }) => kind === 'recover'))
+        : random.pick([0, 1, 1, 2]);
+      for (let made = 0; made < count; made++) this.#addRecovery();
+    }
+  }
+
+  /** Mostly of what was deleted, under the path that it had last or in the snapshot. */
+  #addRecovery(): void {
+    const random = this.#random;
+    const timeline = this.#timeline;
+    const snapshot = this.steps.findLast((step) => step.kind === 'load')?.id ?? 0;
+    const { state } = timeline.snapshots.get(snapshot) ?? timeline;
+    const deleted = timeline.moments.flatMap(({ change }) => targetOf(change, timeline) ?? []);
+    const existing = [...state.mounts].flatMap(([mount, { type, entries }]): Target[] => [
+      { kind: 'mount', mount },
+      { kind: 'mount', mount },
+      ...[...entries.keys()].map((name) => ({ kind: 'item', type, mount, name }) as const),
+    ]);
+    for (const namespace of this.#namespaces) existing.push({ kind: 'namespace', namespace });
+    existing.push({
+      kind: 'policy',
+      namespace: random.pick([...state.namespaces.keys()]),
+      name: random.pick(POLICIES),
+    });
+    const target = random.pick(
+      deleted.length > 0 && (this.#isCalm || random.chance(0.5)) ? deleted : existing,
+    );
+    this.steps.push({ kind: 'recover', snapshot, target });
+  }
+
+  #draw(moves: readonly Move[]): void {
+    const count = this.steps.length;
+    for (let draws = 0; draws < DRAWS_MAX && this.steps.length === count; draws++)
+      this.#try(this.#random.pick(moves));
+  }
+
+  #try(kind: Move): unknown {
+    const random = this.#random;
+    const { state } = this.#timeline;
+    const namespace = random.pick([...state.namespaces.keys()]);
+    const anyType = random.pick(this.#types);
+    switch (kind) {
+      case 'create-namespace':
+        return this.#addTenant(random.pick(NAMESPACES));
+      case 'delete-namespace':
+      case 'lock':
+      case 'unlock':
+        return this.#add({ kind, namespace });
+      case 'replace-namespace':
+        return this.#add({ kind: 'delete-namespace', namespace }) && this.#addTenant(namespace);
+      case 'enable':
+        return this.#addMount(this.#mountPath(anyType, namespace), anyType);
+      case 'write-policy':
+        return this.#add({ kind, namespace, name: this.#policyIn(namespace), rules: this.#rules(namespace) });
+      case 'delete-policy':
+        return this.#add({ kind, namespace, name: random.pick(POLICIES) });
+      case 'create-token':
+        return this.#add({ kind, id: ++this.#ids, namespace, policies: this.#policies() });
+      case 'revoke-token':
+        return this.#add({ kind, id: random.pick([0, ...state.tokens.keys()]) });
+    }
+    if (state.mounts.size === 0) return undefined;
+    const [mount, { type, entries }] = random.pick([...state.mounts]);
+    const name = random.pick([...NAMES, ...entries.keys()]);
+    const to = this.#mountPath(type, namespace);
+    const move = (from: string, path: string) => this.#add({ kind: 'move', mount: from, to: path });
+    switch (kind) {
+      case 'write':
+      case 'write-login':
+        return isAuth(type) === (kind === 'write-login') && this.#addEntry(mount, type, name);
+      case 'set-policies':
+        return this.#add({ kind, mount, name, policies: this.#policies() });
+      case 'delete':
+        return this.#add({ kind, mount, name });
+      case 'replace-entry':
+        return this.#add({ kind: 'delete', mount, name }) && this.#addEntry(mount, type, name);
+      case 'disable':
+        return this.#add({ kind, mount });
+      case 'replace-mount':
+        return (
+          (random.chance(0.5) ? move(mount, to) : this.#add({ kind: 'disable', mount })) &&
+          this.#addMount(mount, type)
+        );
+      case 'move':
+        return move(mount, to) && random.chance(0.5) && this.#addEntry(to, type, name);
+      case 'there-and-back':
+        return move(mount, to) && this.#addEntry(to, type, name) && move(to, mount);
+      case 'swap': {
+        const spare = split(mount)[0] + (isAuth(type) ? 'auth/' : '') + SPARE_MOUNT;
+        return (
+          to !== mount &&
+          (state.mounts.has(to) || this.#addMount(to, type)) &&
+          move(mount, spare) &&
+          move(to, mount) &&
+          move(spare, to)
+        );
+      }
+    }
+  }
+
+  #add(change: Change): boolean {
+    const isPossible = this.#timeline.change(change);
+    if (isPossible) this.steps.push(change);
+    return isPossible;
+  }
+
+  #addTenant(namespace: string): boolean {
+    return (
+      this.#add({ kind: 'create-namespace', id: ++this.#ids, namespace }) &&
+      this.#add({ kind: 'write-policy', namespace, name: 'admin', rules: [{ prefix: '', isDeny: false }] }) &&
+      this.#add({
+        kind: 'create-token',
+        id: ++this.#ids,
+        namespace,
+        policies: this.#random.pick([['admin'], POLICIES]),
+      })
+    );
+  }
+
+  #addMount(mount: string, type: MountType): boolean {
+    return (
+      this.#add({ kind: 'enable', id: ++this.#ids, mount, type }) &&
+      this.#addEntry(mount, type, this.#random.pick(NAMES))
+    );
+  }
+
+  #addEntry(mount: string, type: MountType, name: string): boolean {
+    const entry = { id: ++this.#ids, mount, name };
+    return this.#add(
+      isAuth(type)
+        ? { kind: 'write-login', ...entry, policies: this.#policies() }
+        : { kind: 'write', ...entry },
+    );
+  }
+
+  #mountPath(type: MountType, namespace: string): string {
+    return namespace + (isAuth(type) ? 'auth/' : '') + this.#random.pick(MOUNTS);
+  }
+
+  #policies(): readonly string[] {
+    return [...this.#random.pick([['admin'], ['app'], POLICIES])];
+  }
+
+  #policyIn(namespace: string): string {
+    return this.#random.pick([...POLICIES, namespace === '' ? 'app' : 'admin']);
+  }
+
+  /** On everything, on a child namespace, on mounts that may not exist, or on one entry. */
+  #rules(namespace: string): readonly Rule[] {
+    const random = this.#random;
+    const { mounts, namespaces } = this.#timeline.state;
+    const prefixes = [...namespaces.keys(), ...MOUNTS.map((mount) => namespace + mount)];
+    for (const [mount, { type }] of mounts)
+      if (!isAuth(type)) prefixes.push(mount, mount, mount + ENGINES[type].usePath(random.pick(NAMES)));
+    const below = prefixes.filter((prefix) => prefix.startsWith(namespace));
+    const rule = (denyChance: number) => ({
+      prefix: random.pick(below).slice(namespace.length),
+      isDeny: random.chance(denyChance),
+    });
+    return random.chance(0.6) ? [rule(0.15)] : [rule(0), rule(0.5)];
+  }
+}

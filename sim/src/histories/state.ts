@@ -1,0 +1,153 @@
+/** The model of a cluster under ordinary changes. It knows nothing of repairs. States are immutable, and share what a change leaves alone. */
+
+import { type Change, isAuth, type MountType, type Rule, split } from './steps.ts';
+
+export type Namespace = {
+  readonly id: number;
+  readonly path: string;
+  /** The IDs from the home namespace down to this one. A reused name has another. */
+  readonly chain: readonly number[];
+  readonly isLocked: boolean;
+};
+
+/** A secret, key or CA with its versions, or a user or role with its valid credentials. */
+export type Entry = {
+  readonly ids: readonly number[];
+  /** Of a login: who holds its credentials, and what they get. */
+  readonly holder?: {
+    readonly principal: number;
+    readonly namespace: number;
+    readonly policies: readonly string[];
+  };
+};
+
+export type Mount = {
+  readonly id: number;
+  readonly type: MountType;
+  readonly entries: ReadonlyMap<string, Entry>;
+};
+
+export type Token = { readonly namespace: string; readonly policies: readonly string[] };
+
+export type State = {
+  /** By path. */
+  readonly namespaces: ReadonlyMap<string, Namespace>;
+  readonly mounts: ReadonlyMap<string, Mount>;
+  /** By `policyKey`. */
+  readonly policies: ReadonlyMap<string, readonly Rule[]>;
+  readonly tokens: ReadonlyMap<number, Token>;
+};
+
+export const HOME: Namespace = { id: 0, path: '', chain: [0], isLocked: false };
+
+export const EMPTY: State = {
+  namespaces: new Map([['', HOME]]),
+  mounts: new Map(),
+  policies: new Map(),
+  tokens: new Map(),
+};
+
+/** Types whose next write adds a version or credential, and keeps the earlier ones. */
+const ACCUMULATING: readonly MountType[] = ['kv-v2', 'transit', 'approle'];
+
+export function policyKey(namespace: number, name: string): string {
+  return `${namespace}/${name}`;
+}
+
+/** Whether a lock of its own or of an ancestor covers `path`. */
+export function isLocked({ namespaces }: State, path: string): boolean {
+  return [...namespaces.values()].some((one) => one.isLocked && path.startsWith(one.path));
+}
+
+/** The state after `change`, or undefined if the server would refuse it or do nothing. */
+export function applied(state: State, change: Change): State | undefined {
+  const { namespaces, mounts, policies, tokens } = state;
+  const open = (path: string) => (isLocked(state, path) ? undefined : namespaces.get(path));
+  if (change.kind === 'revoke-token') {
+    const token = tokens.get(change.id);
+    return token && open(token.namespace) && { ...state, tokens: without(tokens, (id) => id === change.id) };
+  }
+  if ('mount' in change) {
+    const namespace = open(split(change.mount)[0]);
+    const mount = mounts.get(change.mount);
+    if (namespace === undefined || (mount === undefined) !== (change.kind === 'enable')) return undefined;
+    const others = without(mounts, (path) => path === change.mount);
+    if (change.kind === 'enable')
+      return {
+        ...state,
+        mounts: others.set(change.mount, { id: change.id, type: change.type, entries: new Map() }),
+      };
+    if (mount === undefined || change.kind === 'disable') return { ...state, mounts: others };
+    if (change.kind === 'move')
+      return open(split(change.to)[0]) && !mounts.has(change.to)
+        ? { ...state, mounts: others.set(change.to, mount) }
+        : undefined;
+    const entries = entriesAfter(mount, namespace, change);
+    return entries && { ...state, mounts: others.set(change.mount, { ...mount, entries }) };
+  }
+  const path = change.namespace;
+  const namespace = namespaces.get(path);
+  const parent = path === '' ? undefined : open(split(path)[0]);
+  if (change.kind === 'create-namespace') {
+    if (parent === undefined || namespace !== undefined) return undefined;
+    const created = { id: change.id, path, chain: [...parent.chain, change.id], isLocked: false };
+    return { ...state, namespaces: new Map(namespaces).set(path, created) };
+  }
+  if (namespace === undefined) return undefined;
+  switch (change.kind) {
+    case 'lock':
+    case 'unlock':
+      if (parent === undefined || namespace.isLocked === (change.kind === 'lock')) return undefined;
+      return {
+        ...state,
+        namespaces: new Map(namespaces).set(path, { ...namespace, isLocked: !namespace.isLocked }),
+      };
+    case 'delete-namespace':
+      if (parent === undefined || [...namespaces.keys()].some((one) => one !== path && one.startsWith(path)))
+        return undefined;
+      return {
+        namespaces: without(namespaces, (one) => one === path),
+        mounts: without(mounts, (one) => one.startsWith(path)),
+        policies: without(policies, (key) => key.startsWith(policyKey(namespace.id, ''))),
+        tokens: without(tokens, (id) => tokens.get(id)?.namespace === path),
+      };
+    case 'create-token':
+      return open(path) && { ...state, tokens: new Map(tokens).set(change.id, change) };
+    case 'write-policy':
+      return (
+        open(path) && {
+          ...state,
+          policies: new Map(policies).set(policyKey(namespace.id, change.name), change.rules),
+        }
+      );
+    case 'delete-policy': {
+      const key = policyKey(namespace.id, change.name);
+      return open(path) && policies.has(key)
+        ? { ...state, policies: without(policies, (one) => one === key) }
+        : undefined;
+    }
+  }
+}
+
+function entriesAfter(
+  { type, entries }: Mount,
+  namespace: Namespace,
+  change: Extract<Change, { mount: string; name: string }>,
+): ReadonlyMap<string, Entry> | undefined {
+  const entry = entries.get(change.name);
+  const stored = (next: Entry) => new Map(entries).set(change.name, next);
+  if (change.kind === 'delete') return entry && without(entries, (name) => name === change.name);
+  if (change.kind === 'set-policies')
+    return entry?.holder && stored({ ...entry, holder: { ...entry.holder, policies: change.policies } });
+  if (isAuth(type) !== (change.kind === 'write-login') || (type === 'pki' && entry)) return undefined;
+  const ids = [...(ACCUMULATING.includes(type) ? (entry?.ids ?? []) : []), change.id];
+  if (change.kind === 'write') return stored({ ids });
+  // A password that another tenant sets is somebody else's. The earlier secret IDs of a role stay valid, so it has one holder.
+  const isSame = entry?.holder?.namespace === namespace.id || type === 'approle';
+  const principal = (isSame ? entry?.holder?.principal : undefined) ?? change.id;
+  return stored({ ids, holder: { principal, namespace: namespace.id, policies: change.policies } });
+}
+
+function without<K, V>(map: ReadonlyMap<K, V>, isGone: (key: K) => boolean): Map<K, V> {
+  return new Map([...map].filter(([key]) => !isGone(key)));
+}

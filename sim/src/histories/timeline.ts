@@ -1,0 +1,58 @@
+/** The states through which a history has gone, on both sides of its cut. */
+
+import { applied, EMPTY, type State } from './state.ts';
+import type { Change, Event, Repair } from './steps.ts';
+
+/** A change, and the state after it. */
+export type Moment = { readonly change?: Change; readonly state: State };
+
+export class Timeline {
+  /** Up to the point of divergence; all of a history that has none. */
+  readonly common: Moment[] = [{ state: EMPTY }];
+  /** What the failover or restore lost. */
+  readonly lost: Moment[] = [];
+  /** What followed the failover or restore. */
+  readonly since: Moment[] = [];
+  readonly snapshots = new Map<number, Moment>();
+  readonly repairs: Repair[] = [];
+  cut: 'fail-over' | 'restore' | undefined;
+  #current = this.common;
+
+  get moment(): Moment {
+    return this.#current.at(-1) ?? this.fork;
+  }
+
+  get state(): State {
+    return this.moment.state;
+  }
+
+  get fork(): Moment {
+    return this.common.at(-1) ?? { state: EMPTY };
+  }
+
+  /** The last state before the failover or restore. */
+  get lostEnd(): State {
+    return (this.lost.at(-1) ?? this.fork).state;
+  }
+
+  /** In the order of time. */
+  get moments(): readonly Moment[] {
+    return [...this.common, ...this.lost, ...this.since];
+  }
+
+  /** False if the change is impossible in the current state. */
+  change(change: Change): boolean {
+    const state = applied(this.state, change);
+    if (state !== undefined) this.#current.push({ change, state });
+    return state !== undefined;
+  }
+
+  pass(event: Event): void {
+    if (event.kind === 'snapshot') this.snapshots.set(event.id, this.moment);
+    if (event.kind === 'diverge') this.#current = this.lost;
+    if (event.kind === 'fail-over' || event.kind === 'restore') {
+      this.cut = event.kind;
+      this.#current = this.since;
+    }
+  }
+}
