@@ -12,7 +12,7 @@ import { cheapHash } from '../world/cheap-hash.ts';
 import { signedBy, simCrypto } from '../world/crypto.ts';
 import { Random } from '../world/random.ts';
 import { type Call, ENTRY_PATHS } from './backends.ts';
-import type { Event, Repair, Target } from './steps.ts';
+import { type Event, HOME_PREFIX, type Repair, type Target } from './steps.ts';
 
 /** One row of a repair's response, with a path from the root namespace. */
 export type Outcome = { readonly path: string; readonly result: string; readonly reason: string };
