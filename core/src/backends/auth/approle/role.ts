@@ -36,7 +36,7 @@ export type Role = RoleOptions & {
   /** Names the rows of its secret ids: a later role of the same name has others. */
   readonly uuid: string;
   readonly roleId: string;
-  /** Key of the HMAC of its secret ids, base64. */
+  /** Key of the HMAC of its secret IDs, in base64: the text of a UUID, or 32 random bytes in a role of 0.4.0 and earlier. */
   readonly key: string;
   /** Its secret ids stand below `local/`. */
   readonly localSecretIds: boolean;
@@ -45,7 +45,7 @@ export type Role = RoleOptions & {
 export const ROLES = 'role/';
 export const ROLE_IDS = 'role-id/';
 export const SALT = 'salt';
-const KEY_BYTES = 32;
+const SALT_BYTES = 32;
 
 /** The role `given` (in any case), or undefined. */
 export function getRole(view: ReadTx, given: string): Promise<Role | undefined> {
@@ -66,9 +66,9 @@ export async function roleOfId(view: ReadTx, env: Env, roleId: string): Promise<
   return name === undefined ? undefined : getFrozenJson<Role>(view, ROLES + name);
 }
 
-/** What makes a role this one and no other. */
+/** What makes a role this one and no other. Its key is text with 128 random bits, because Vault can store no other kind. */
 export function newIdentity(env: Env): Pick<Role, 'uuid' | 'key'> {
-  return { uuid: uuid(env.entropy), key: toBase64(env.entropy.bytes(KEY_BYTES)) };
+  return { uuid: uuid(env.entropy), key: toBase64(utf8(uuid(env.entropy))) };
 }
 
 /**
@@ -119,7 +119,7 @@ export function putSalt(view: Tx, salt: string): void {
 async function ensureSalt(view: Tx, env: Env): Promise<string> {
   const stored = await getJson<string>(view, SALT);
   if (stored !== undefined) return stored;
-  const salt = toBase64(env.entropy.bytes(KEY_BYTES));
+  const salt = toBase64(env.entropy.bytes(SALT_BYTES));
   putSalt(view, salt);
   return salt;
 }
