@@ -1,5 +1,5 @@
 /** Prints what a command found, in the format that was asked for. */
-import { type Secret, secretStruct } from '../client/secret.ts';
+import { parseSecret, type Secret, secretStruct } from '../client/secret.ts';
 import type { ExitCode } from '../command.ts';
 import { shortDuration } from '../flags/duration.ts';
 import type { Terminal } from '../terminal.ts';
@@ -63,6 +63,11 @@ export function printList(terminal: Terminal, secret: Secret): ExitCode {
     ),
   );
   return 0;
+}
+
+/** For a command that prints nothing else of the response. */
+export function printBodyWarnings(terminal: Terminal, { body }: { readonly body: string }): void {
+  printWarnings(terminal, parseSecret(body) ?? { warnings: [] });
 }
 
 export function printWarnings(terminal: Terminal, secret: Pick<Secret, 'warnings'>): void {

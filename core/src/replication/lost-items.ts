@@ -8,12 +8,13 @@
 import { paceOf } from '../base/pace.ts';
 import { Refusal } from '../base/refusal.ts';
 import type { Context } from '../model/logical/context.ts';
+import { nothingEnded } from '../model/logical/ended.ts';
 import { MARKS_FEATURE } from '../model/logical/ended-marks.ts';
 import { type Response, warned } from '../model/logical/request.ts';
 import type { MountEntry } from '../model/mounts/mount.ts';
-import { eachMount } from '../model/mounts/walk.ts';
+import { eachMount, eachMountInCluster } from '../model/mounts/walk.ts';
 import { inNamespace } from '../storage/barrier/namespace-view.ts';
-import type { ReadTx } from '../storage/barrier/store.ts';
+import type { ReadTx, Store } from '../storage/barrier/store.ts';
 import { featureKey } from '../storage/ledger/features.ts';
 import { type Area, restoreMayHaveLost } from './dr/restore-losses.ts';
 import { hasFailedOver, lastRestoreTime } from './dr/restores.ts';
@@ -22,7 +23,7 @@ import { loadEpochs } from './performance/rows.ts';
 type Cluster = Pick<Context, 'epochs'> & { readonly tx: ReadTx };
 type Deletion = Cluster & Pick<Context, 'mount' | 'useFeature'>;
 
-/** A search of that many takes a few milliseconds. */
+/** An item in a further mount gets the warning instead of a refusal. */
 const SEARCHED_MOUNTS_MAX = 100;
 
 /** Whether clients may hold items of `area` that this cluster has no trace of. A migrated one lacks what followed the source's snapshot. */
@@ -49,23 +50,30 @@ export async function endUnknown(call: Deletion, kind: string, refusal: Refusal)
   throw refusal;
 }
 
-/** It repeats nothing of the request, which may hold a secret. */
 export function lostWarning(kind: string): string {
-  return `No such ${kind} was found, so nothing was revoked or deleted. The request is accepted because a failover, restore or migration may have lost it. If you typed the request, check it for a typo.`;
+  return `${nothingEnded(kind)} The request is accepted because a failover, restore or migration may have lost the ${kind}.`;
 }
 
-/** The other mounts of the same type that a request may have meant. They are in its namespace, so no tenant learns of another's items. */
+/**
+ * The other mounts of the same type that a request may have meant, nearest first. Only a root token gets those of other
+ * namespaces, because a refusal tells that an item exists there.
+ */
 export async function* siblingMounts({
   tx,
   env,
   mount,
-}: Pick<Context, 'env' | 'mount'> & { readonly tx: ReadTx }): AsyncGenerator<MountEntry> {
+  caller,
+}: Pick<Context, 'env' | 'mount' | 'caller' | 'tx'>): AsyncGenerator<MountEntry> {
+  const store: Pick<Store, 'read'> = { read: (work) => work(tx) };
   const ofType = { order: 'type', value: mount.type } as const;
-  let count = 0;
-  for await (const other of eachMount({ read: (work) => work(tx) }, paceOf(env), mount.table, ofType)) {
-    if (other.uuid === mount.uuid) continue;
-    yield other;
-    if (++count === SEARCHED_MOUNTS_MAX) return;
+  const isRoot = caller?.acl.root === true && caller.token.namespace === undefined;
+  const seen = new Set([mount.uuid]);
+  for (const walk of isRoot ? [eachMount, eachMountInCluster] : [eachMount]) {
+    for await (const other of walk(store, paceOf(env), mount.table, ofType)) {
+      if (seen.size > SEARCHED_MOUNTS_MAX) return;
+      if (!seen.has(other.uuid)) yield other;
+      seen.add(other.uuid);
+    }
   }
 }
 

@@ -1,12 +1,16 @@
 /** Clients end items that a failover has lost, and put-back revives none of those credentials. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { restoreNote } from '../replication/dr/restores.ts';
 import { ABILITIES } from '../replication/link/program.ts';
+import { putOwn } from '../replication/skeleton/rows.ts';
+import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { EC, serialsOn, WEB } from '../testing/backends/pki.ts';
 import { subscribe } from '../testing/events.ts';
-import { DR, type Site, Sites } from '../testing/sites.ts';
+import { Regions } from '../testing/regions.ts';
+import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
 
 async function pair() {
   const { sites, a, b, clock } = await Sites.pair();
@@ -153,6 +157,107 @@ for (const isPlanned of [true, false]) {
       assert.equal(Math.floor((await b.send(operation, path, body)).status / 100), isPlanned ? 4 : 2, path);
   });
 }
+
+/** Restores a snapshot from before `lose`. */
+async function restore<T>(sites: Sites, { vault: { core } }: Site, lose: () => Promise<T>): Promise<T> {
+  const file = fileOf(await sites.settle(snapshotOf(core)));
+  const lost = await lose();
+  await sites.settle(core.replication.restore({ file, force: false, seal: (swap) => core.seal.seal(swap) }));
+  return lost;
+}
+
+async function destroyed(
+  site: Site,
+  role: string,
+  accessor: unknown = UUID,
+  token?: string,
+): Promise<string> {
+  const path = `${role}/secret-id-accessor/destroy`;
+  const { status, headerWarnings } = await site.send('update', path, { secret_id_accessor: accessor }, token);
+  return `${status}${/may have lost/.test(headerWarnings) ? ' with a warning' : ''}`;
+}
+
+test('what a restore has lost can be revoked after a further restore and a switchover', async () => {
+  const { sites, a, b, issue, listed } = await pair();
+  const role = 'auth/approle/role/app';
+  await a.write(role);
+  const [secretId, certificate] = await restore(sites, a, async () => [
+    await a.write(`${role}/secret-id`),
+    await issue('first'),
+  ]);
+  await restore(sites, a, async () => {});
+  const accessor = secretId?.at('data.secret_id_accessor');
+  await sites.inSync(a, b);
+  assert.equal(await destroyed(a, role, accessor), '204 with a warning');
+  await sites.settle(a.write(`${DR}/primary/demote`));
+  await sites.settle(b.operate('promote'));
+  assert.equal(await destroyed(b, role, accessor), '204 with a warning');
+  const serial_number = certificate?.at('data.serial_number');
+  await b.write('pki/revoke', { serial_number });
+  assert.deepEqual(await listed('first'), [serial_number]);
+  assert.equal((await b.send('delete', 'transit/keys/app')).status, 400);
+});
+
+test('a restore by 0.4.0, which records no losses, may have lost anything', async () => {
+  for (const hasEarlierRecord of [false, true]) {
+    const { sites, a, b, clock } = await pair();
+    if (hasEarlierRecord) await restore(sites, a, async () => {});
+    await sites.inSync(a, b);
+    assert.equal(await destroyed(a, 'auth/approle/role/app'), '400');
+    await clock.advance(1000);
+    const { barrier } = a.vault.core;
+    await putOwn(barrier.ledger, [restoreNote(barrier.ledger, clock.now())]);
+    await restore(sites, a, async () => {});
+    await sites.inSync(a, b);
+    assert.equal(await destroyed(a, 'auth/approle/role/app'), '204 with a warning');
+  }
+});
+
+for (const isPlanned of [true, false])
+  test(`a performance ${isPlanned ? 'switchover has lost nothing' : 'failover may have lost an item'}`, async () => {
+    const { regions, a, b } = await Regions.joined((one) =>
+      one.write('sys/auth/approle', { type: 'approle' }),
+    );
+    if (isPlanned) await regions.settle(a.write(`${PERFORMANCE}/primary/demote`));
+    else regions.network.cut(a.address, b.address);
+    await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
+    assert.equal(await destroyed(b, 'auth/approle/role/app'), isPlanned ? '400' : '204 with a warning');
+    assert.equal(isGated(b), !isPlanned);
+  });
+
+test("the answer tells a tenant nothing about another tenant's secret ID", async () => {
+  const { sites, a, b } = await pair();
+  for (const name of ['shop', 'payroll']) {
+    await a.write(`sys/namespaces/${name}`);
+    await a.write(`${name}/sys/auth/approle`, { type: 'approle' });
+    await a.write(`${name}/auth/approle/role/app`, { local_secret_ids: true });
+  }
+  const accessor = (await a.write('payroll/auth/approle/role/app/secret-id')).at('data.secret_id_accessor');
+  await a.write('sys/policies/acl/shop', { policy: 'path "shop/*" { capabilities = ["update"] }' });
+  const token = (await a.write('auth/token/create', { policies: 'shop' })).text('auth.client_token');
+  await sites.part(a, b);
+  await sites.settle(b.operate('promote'));
+  const role = 'shop/auth/approle/role/app';
+  assert.deepEqual(
+    [
+      await destroyed(b, role, accessor, token),
+      await destroyed(b, role, UUID, token),
+      await destroyed(b, role, accessor),
+    ],
+    ['204 with a warning', '204 with a warning', '404'],
+  );
+});
+
+test('a live secret ID is found behind a page of other roles, and an accessor is not taken for a lost token', async () => {
+  const { sites, a, b } = await pair();
+  for (let n = 100; n <= 220; n++) await a.write(`auth/approle/role/r${n}`);
+  const accessor = (await a.write('auth/approle/role/r220/secret-id')).at('data.secret_id_accessor');
+  const token = (await a.write('auth/token/create')).at('auth.accessor');
+  await sites.part(a, b);
+  await sites.settle(b.operate('promote'));
+  assert.equal(await destroyed(b, 'auth/approle/role/r100', accessor), '404');
+  assert.equal((await b.send('update', 'auth/token/revoke-orphan', { token })).status, 400);
+});
 
 /** A failover has lost one lease of the root namespace and one of `t/`. */
 async function leasePair() {

@@ -71,5 +71,5 @@ export async function stepRunner(sites: Sites) {
     return answer.status < 300 ? JSON.stringify(answer.at('data') ?? answer.at('keys'), shown) : 'refused';
   };
   const nameOf = (step: Step) => filled(step.name ?? step.line.split(' ')[1] ?? '');
-  return { a, kept, auditLines, send, run, probe, nameOf };
+  return { a, kept, auditLines, filled, send, run, probe, nameOf };
 }

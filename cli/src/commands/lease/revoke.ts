@@ -4,6 +4,7 @@ import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { confirm, yesFlag } from '../../input/confirmation.ts';
+import { printBodyWarnings } from '../../output/print.ts';
 import { wrap } from '../../output/wrap.ts';
 import { FORCED_REVOCATION } from '../replacements.ts';
 
@@ -51,7 +52,11 @@ Usage: {program} lease revoke [options] ID
       : prefix
         ? `Error revoking leases with prefix ${id}`
         : `Error revoking lease ${id}`;
-    await orFail(failed, client.request('PUT', `sys/leases/${verb}/${id}`, force ? {} : { body: { sync } }));
+    const answer = await orFail(
+      failed,
+      client.request('PUT', `sys/leases/${verb}/${id}`, force ? {} : { body: { sync } }),
+    );
+    printBodyWarnings(call.terminal, answer);
     call.terminal.output(
       force
         ? `Success! Force revoked any leases with prefix: ${id}`

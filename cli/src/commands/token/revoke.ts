@@ -2,6 +2,7 @@
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
+import { printBodyWarnings } from '../../output/print.ts';
 
 export const tokenRevoke = command({
   name: 'token revoke',
@@ -53,7 +54,7 @@ Usage: {program} token revoke [options] [TOKEN | ACCESSOR]
           : mode === 'path'
             ? client.request('PUT', `sys/leases/revoke-prefix/${token}`)
             : client.request('PUT', 'auth/token/revoke', { body: { token } });
-    await orFail('Error revoking token', revoked);
+    printBodyWarnings(call.terminal, await orFail('Error revoking token', revoked));
     call.terminal.output('Success! Revoked token (if it existed)');
     return 0;
   },

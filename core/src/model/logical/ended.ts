@@ -40,6 +40,11 @@ export function endedItem(mount: MountEntry, path: string): Ended {
   return { scope, name: `path/${name}` };
 }
 
+/** The warning of a request that Vault accepts although it ends nothing. It repeats nothing of the request, which may hold a secret. */
+export function nothingEnded(kind: string): string {
+  return `No such ${kind} was found, so nothing was revoked or deleted. If you typed the request, check it for a typo, and check the mount and the namespace.`;
+}
+
 /** A lease ID or prefix, as a client gave it in the namespace with that path. Only a prefix needs `sudo`, so their names differ. */
 export function endedLease(namespace: string, by: 'id' | 'prefix', given: string): Ended {
   return { scope: `leases/${namespace}`, name: `${by}/${given.replace(/\/$/, '')}` };

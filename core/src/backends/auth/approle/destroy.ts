@@ -4,10 +4,12 @@ import { isUuid, lowerUuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
+import { nothingEnded } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
 import { lostWarning, mayEndUnknown, mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { getRole, keyedHash, noSuchRole, ROLES, type Role } from './role.ts';
@@ -28,9 +30,6 @@ type Find = (ids: ReadTx, role: Role) => Promise<FoundSecretId | undefined>;
 const SEARCHED_ROLES_MAX = 10_000;
 const ROLES_PER_PAGE = 100;
 
-const NOT_OF_ROLE =
-  'This role has no such secret ID, so nothing was destroyed. If you typed the request, check the secret ID, the role and the mount.';
-
 export async function destroySecretId(call: Call, text: string): Promise<Response> {
   const { env, mount, fields } = call;
   const find: Find = (ids, role) => findSecretId(ids, env, role, text);
@@ -45,7 +44,7 @@ export async function destroySecretId(call: Call, text: string): Promise<Respons
   for (const one of new Set([text, lowerUuid(text)]))
     await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
   // Vault and every release answer 204.
-  return warned([NOT_OF_ROLE]);
+  return warned([nothingEnded('secret ID of this role')]);
 }
 
 export async function destroyByAccessor(call: Call, accessor: string): Promise<Response> {
@@ -74,10 +73,11 @@ async function isLost(call: Call, given: string, find: Find): Promise<boolean> {
   return !(await isInAnyRole(call, mounts, find)) && mayEndUnknown(call);
 }
 
-async function isInAnyRole({ tx, env }: Call, mounts: readonly MountEntry[], find: Find): Promise<boolean> {
-  const pace = paceOf(env);
+async function isInAnyRole(call: Call, mounts: readonly MountEntry[], find: Find): Promise<boolean> {
+  const pace = paceOf(call.env);
   let searched = 0;
   for (const mount of mounts) {
+    const tx = inNamespace(call.tx, mount.namespace);
     const view = viewOf(tx, mountPrefix(mount));
     const hasIt = async (key: string) => {
       const role = await getJson<Role>(view, key);

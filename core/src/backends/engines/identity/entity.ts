@@ -22,9 +22,9 @@ import {
 } from '../../../model/identity/entity.ts';
 import { ENTITIES } from '../../../model/identity/keys.ts';
 import { route } from '../../../model/logical/context.ts';
-import { endedItem } from '../../../model/logical/ended.ts';
+import { endedItem, nothingEnded } from '../../../model/logical/ended.ts';
 import { reaching } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { listed } from './listed.ts';
 import { checkedMetadata } from './metadata.ts';
@@ -76,20 +76,25 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
     ask: async ({ fields, mount, markEnded }) => {
       const { entity_ids: ids = [] } = fields;
       if (ids.length === 0) throw badRequest('missing entity ids to delete');
-      return { ids, mount, markEnded };
+      return { ids: [...new Set(ids)], mount, markEnded };
     },
     reach: async ({ ids, mount, markEnded }, { env, writeAll, signal }) => {
       const pace = paceOf(env);
       let count = DELETED_AT_ONCE_MAX;
+      let unknown = 0;
       for (let at = 0; at < ids.length && !signal.aborted; ) {
         const batch = ids.slice(at, at + count);
         try {
-          await writeAll(async (tx) => {
+          unknown += await writeAll(async (tx) => {
+            let missing = 0;
             for (const id of batch) {
-              await remove(env, tx, await getEntity(tx, id));
+              const entity = await getEntity(tx, id);
+              if (entity === undefined) missing += 1;
+              else await deleteEntity(tx, entity, paceOf(env));
               await markEnded(endedItem(mount, `entity/id/${id}`), tx);
               await pace();
             }
+            return missing;
           });
           at += batch.length;
         } catch (failure) {
@@ -98,8 +103,16 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
           count = Math.ceil(batch.length / 2);
         }
       }
+      return unknown;
     },
-    handle: async () => NO_CONTENT,
+    handle: async (_call, unknown: number) =>
+      warned(
+        unknown === 0
+          ? []
+          : [
+              `No entity was found for ${unknown} of the IDs. If you typed them, check them and the namespace.`,
+            ],
+      ),
   }),
 });
 
@@ -136,6 +149,7 @@ async function show(tx: ReadTx, env: Env, entity: Entity | undefined): Promise<R
 }
 
 async function remove(env: Env, tx: Tx, entity: Entity | undefined): Promise<Response> {
-  if (entity !== undefined) await deleteEntity(tx, entity, paceOf(env));
+  if (entity === undefined) return warned([nothingEnded('entity')]);
+  await deleteEntity(tx, entity, paceOf(env));
   return NO_CONTENT;
 }

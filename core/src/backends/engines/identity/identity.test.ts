@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getEntity, newEntity, saveEntity } from '../../../model/identity/entity.ts';
 import { newGroup, saveGroup } from '../../../model/identity/group.ts';
+import { nothingEnded } from '../../../model/logical/ended.ts';
 import { dropMount, mountByAccessor } from '../../../model/mounts/table.ts';
 import { identityWorld, refused } from '../../../testing/backends/identity.ts';
 import {
@@ -42,7 +43,10 @@ test('an entity is made, shown, changed, listed and deleted', async () => {
   assert.deepEqual((await call(entityNamesRoute, 'list')).data, { keys: ['Anna'] });
   assert.deepEqual(await call(entityIdRoute, 'delete', { path: { id } }), { status: 204 });
   assert.equal(await read(entityIdRoute, { id }), undefined);
-  assert.deepEqual(await call(entityNameRoute, 'delete', { path: { name: 'Anna' } }), { status: 204 });
+  assert.deepEqual(await call(entityNameRoute, 'delete', { path: { name: 'Anna' } }), {
+    status: 204,
+    warnings: [nothingEnded('entity')],
+  });
 });
 
 test('writing an entity by a name that exists changes it, by a new one makes it', async () => {

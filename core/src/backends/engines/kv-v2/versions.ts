@@ -2,8 +2,8 @@
 
 import { kvV2Delete, kvV2Destroy, kvV2Undelete } from '@holdfast/api/endpoints/kv-v2';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { endedItem } from '../../../model/logical/ended.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { endedItem, nothingEnded } from '../../../model/logical/ended.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type History, withDeleted, withDestroyed, withUndeleted } from './history.ts';
 import { rootWarning } from './invalid-path.ts';
 import type { VersionOperation } from './last-change.ts';
@@ -46,9 +46,10 @@ function changing(
     const numbers = parseVersions(fields.versions, missing);
     if (operation !== 'undelete') await call.markEnded(endedItem(call.mount, `data/${fields.path}`));
     const history = await loadHistoryToChange(call, fields.path);
-    if (history === undefined) return NO_CONTENT;
+    const warnings = (kind: string) => (operation === 'undelete' ? [] : [nothingEnded(kind)]);
+    if (history === undefined) return warned(warnings('secret'));
     const versions = [...new Set(numbers.filter((number) => history.versions[number] !== undefined))];
     storeHistory(call, fields.path, await change(call, history, numbers), { operation, versions });
-    return NO_CONTENT;
+    return versions.length === 0 ? warned(warnings('version')) : NO_CONTENT;
   };
 }

@@ -15,6 +15,7 @@ import type { Certificate } from '../../../base/x509/certificate.ts';
 import { keyFactsOf } from '../../../base/x509/key-facts.ts';
 import { algorithmNamed } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
+import { nothingEnded } from '../../../model/logical/ended.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -172,7 +173,7 @@ function algorithmName(asked: string, { publicKey }: Certificate): string {
 async function remove(call: Call<typeof pkiIssuer>): Promise<Response> {
   const catalog = await getCatalog(call.view);
   const issuer = findIssuer(catalog, call.fields.issuer_ref);
-  if (issuer === undefined) return { data: null };
+  if (issuer === undefined) return { data: null, warnings: [nothingEnded('issuer')] };
   await removeIssuers(call, [issuer]);
   const wasDefault = issuer.id === catalog.defaultIssuer;
   return {

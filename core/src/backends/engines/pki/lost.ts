@@ -10,6 +10,7 @@ import type { Response } from '../../../model/logical/request.ts';
 import { localPrefix, mountPrefix } from '../../../model/mounts/mount.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
+import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { authorityOf, getCatalog, issuerCertificate, type Place } from './catalog.ts';
 import { getRecovered } from './crl-number.ts';
@@ -62,8 +63,9 @@ export async function revokeLost(call: Call, serial: string): Promise<Response |
 /** Whether another mount has the certificate. One that this mount has signed, such as an intermediate CA, is still its own. */
 async function isOfOtherMount(call: Call, serial: string): Promise<boolean> {
   for await (const other of siblingMounts(call)) {
+    const tx = inNamespace(call.tx, other.namespace);
     for (const prefix of new Set([mountPrefix(other), localPrefix(other)])) {
-      const certificate = await getCertificate(viewOf(call.tx, prefix), serial);
+      const certificate = await getCertificate(viewOf(tx, prefix), serial);
       if (certificate !== undefined) return (await signerOf(call, certificate)) === undefined;
     }
   }

@@ -79,7 +79,7 @@ export const authorityRoutes: readonly Route[] = [
     },
     update: configure,
     async delete({ view }) {
-      putIssuers(view, NO_ISSUERS);
+      if ((await getIssuers(view)).all.length > 0) putIssuers(view, NO_ISSUERS);
       return NO_CONTENT;
     },
   }),

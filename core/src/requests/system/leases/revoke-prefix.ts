@@ -9,9 +9,9 @@ import { secretsBelow, secretsLeftBy } from '../../../model/leases/owned.ts';
 import { loggedCause, noteRevokeError, revokeLease } from '../../../model/leases/revoke.ts';
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../../model/leases/secret-revoker.ts';
-import { endedLease } from '../../../model/logical/ended.ts';
+import { endedLease, nothingEnded } from '../../../model/logical/ended.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
-import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { Response } from '../../../model/logical/request.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -60,21 +60,29 @@ async function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Prom
   return prefix;
 }
 
-/** 204 when all are revoked, 202 when the expiry job goes on with them. */
+/** 204 when all are revoked, 202 when the expiry job goes on with them. `hasRevoked` says that `reach` has ended some already. */
 async function handle(
   { tx, core, fields, markEnded }: Call,
   prefix: string,
   force: boolean,
+  hasRevoked: boolean,
 ): Promise<Response> {
-  const { more } = await revokePrefix(tx, tokenDeps(core), prefix, { force, owner: namespaceOwner(tx) });
+  const { revoked, more } = await revokePrefix(tx, tokenDeps(core), prefix, {
+    force,
+    owner: namespaceOwner(tx),
+  });
   await markEnded(endedLease(namespacePath(tx.namespace), 'prefix', fields.prefix));
   const left = await leftBelow(tx, fields.prefix);
   for (const { id } of left) await revokeLease(tx, tokenDeps(core), id, force);
   const goesOn = more || left.length > 0 || fields.sync === false;
   const child = await servedChildAt(tx, fields.prefix);
-  if (child === undefined) return goesOn ? { status: 202 } : NO_CONTENT;
+  const status = goesOn ? 202 : 204;
+  if (child === undefined) {
+    const isIdle = !hasRevoked && revoked === 0 && !more && left.length === 0;
+    return isIdle ? { status, warnings: [nothingEnded('lease')] } : { status };
+  }
   const warning = `The leases of the namespace "${child.path}" were not revoked, only others that are stored below its path`;
-  return { status: goesOn ? 202 : 204, warnings: [warning] };
+  return { status, warnings: [warning] };
 }
 
 export function revokeBelow({ force }: { readonly force: boolean }) {
@@ -82,11 +90,11 @@ export function revokeBelow({ force }: { readonly force: boolean }) {
   return reaching({
     async atOnce(context) {
       const { secrets, prefix } = await ask(context as Call, force);
-      return secrets.length > 0 ? undefined : handle(context as Call, prefix, force);
+      return secrets.length > 0 ? undefined : handle(context as Call, prefix, force, false);
     },
     ask: (context) => ask(context as Call, force),
     reach,
-    handle: (context, prefix: string) => handle(context as Call, prefix, force),
+    handle: (context, prefix: string) => handle(context as Call, prefix, force, true),
   });
 }
 

@@ -20,7 +20,7 @@ import {
   revokeLease,
 } from '../../../model/leases/revoke.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { endedLease } from '../../../model/logical/ended.ts';
+import { endedLease, nothingEnded } from '../../../model/logical/ended.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
@@ -76,7 +76,7 @@ export function revocationRefusal(failure: unknown): Refusal {
   return badRequest(`failed to revoke lease: ${revokeErrorOf(failure)}`);
 }
 
-/** 204 when it is done, 202 when the expiry job does it next. A lease that is not there is revoked already. */
+/** 204 when it is done, 202 when the expiry job does it next. As in Vault, an unknown lease is no error. */
 async function handle(call: Call, revoked: SecretLease | undefined): Promise<Response> {
   const { tx, core, fields } = call;
   const id = await idOf(call);
@@ -87,6 +87,7 @@ async function handle(call: Call, revoked: SecretLease | undefined): Promise<Res
   if ((await revokeLease(tx, tokenDeps(core), id)) === undefined) {
     await refusePrefix(tx, id);
     await call.markEnded(endedLease(namespacePath(tx.namespace), 'id', relativeTo(tx.namespace, id)));
+    return { status: fields.sync ? 204 : 202, warnings: [nothingEnded('lease')] };
   }
   return fields.sync ? NO_CONTENT : { status: 202 };
 }

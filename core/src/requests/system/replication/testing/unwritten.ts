@@ -2,7 +2,7 @@
  * The writing endpoints that every-write.ts has no step for, by reason. Each is `<backend> <path>`; the other paths of the same
  * declaration count with it.
  */
-const of = (backend: string, paths: string) =>
+export const of = (backend: string, paths: string): string[] =>
   paths
     .trim()
     .split(/\s+/)
