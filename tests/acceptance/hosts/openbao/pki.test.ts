@@ -74,7 +74,7 @@ const EMPTY_MOUNT: readonly Compared[] = [
   'POST pki/roles/web {"signature_bits":256}',
   ['POST pki/issue/web {"common_name":"localhost"}', BLAME],
   'POST pki/issue/no {}',
-  'DELETE pki/issuer/no',
+  ['DELETE pki/issuer/no', 'a warning says that nothing was deleted'],
   'DELETE pki/key/no',
 ];
 
