@@ -22,6 +22,8 @@ export const putBack: Step = {
     for (const { id } of sets) {
       const { data } = await server.must('POST', `${DR}/put-back/${id}`, { all: true });
       isComplete &&= data.complete;
+      // The clients keep the path that the mount has now, so the writes that were made at another one need their destination.
+      await server.must('POST', `${DR}/put-back/${id}`, { all: true, to: clients.movingPath });
     }
     clients.model.putBack(isComplete);
     await checkRestoredFilter(deployment);

@@ -1,19 +1,30 @@
-/** Vault's five-step guide. `deploy up` has taken steps 1 and 2, so they come last here, and restore the protection. */
+/**
+ * Vault's five-step guide, with a failover that loses the move of a mount between two tenants. `deploy up` has taken steps 1 and 2, so
+ * they come last here, and restore the protection.
+ */
 import assert from 'node:assert/strict';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import type { OnCall } from '../on-call.ts';
 import { poll } from '../waiting.ts';
 
+type Tenants = { readonly shop: string; readonly payroll: string };
+
+const TENANT_POLICY = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+const TENANT_PASSWORD = 'battery staple';
 const DR = 'sys/replication/dr';
 const GENERATE = 'operator generate-root -dr-token';
 
 export async function guide(call: OnCall): Promise<void> {
-  const operationToken = await generateOperationToken(call);
-  // The guide never rejoins the former primary, so it cannot recover a write that was in flight.
-  await call.writers.stop();
+  const tenants = await addTenants(call);
   await call.replicated();
+  await call.secondary.stop('SIGKILL');
+  await call.askAdministrator('secrets move shop/secret payroll/secret');
+  await call.run(call.primary, 'write payroll/secret/bank owner=payroll', { token: tenants.payroll });
   await call.primary.stop('SIGKILL');
-  call.writers.start();
+  await call.secondary.resume();
+  const operationToken = await generateOperationToken(call);
   await call.run(call.secondary, `write ${DR}/secondary/promote dr_operation_token=${operationToken}`);
   call.swapRoles();
   await call.writers.nextWrite();
@@ -21,6 +32,9 @@ export async function guide(call: OnCall): Promise<void> {
   await call.secondary.resume();
   await call.run(call.secondary, `write -f ${DR}/primary/demote`);
   await hasMode(call, call.secondary, 'secondary');
+  await call.run(call.secondary, 'operator dr follow');
+  await call.replicated();
+  await putBackAfterMove(call, tenants);
 
   // The on-call policy does not allow turning replication off or on.
   assert.match(
@@ -32,6 +46,44 @@ export async function guide(call: OnCall): Promise<void> {
 
   await call.askAdministrator(`write -f ${DR}/primary/enable`);
   await replaceSecondary(call);
+}
+
+/** Two namespaces, each with an administrator. The first has a KV mount. */
+async function addTenants(call: OnCall): Promise<Tenants> {
+  const active = await call.primary.active();
+  const tokenOf = async (name: string): Promise<string> => {
+    await insist(active, `sys/namespaces/${name}`, {});
+    await insist(active, `${name}/sys/policy/tenant`, { policy: TENANT_POLICY });
+    await insist(active, `${name}/sys/auth/userpass`, { type: 'userpass' });
+    const user = { password: TENANT_PASSWORD, token_policies: 'tenant' };
+    await insist(active, `${name}/auth/userpass/users/lead`, user);
+    const login = await active.must('POST', `${name}/auth/userpass/login/lead`, {
+      password: TENANT_PASSWORD,
+    });
+    return login.auth.client_token;
+  };
+  const tenants = { shop: await tokenOf('shop'), payroll: await tokenOf('payroll') };
+  await insist(active, 'shop/sys/mounts/secret', { type: 'kv' });
+  return tenants;
+}
+
+/** The failover has lost the move, and the secret that followed it. */
+async function putBackAfterMove(call: OnCall, tenants: Tenants): Promise<void> {
+  const read = (tenant: keyof Tenants) =>
+    call.attempt(call.primary, `read -field=owner ${tenant}/secret/bank`, { token: tenants[tenant] });
+  await poll(async () => assert.equal((await call.json(call.primary, 'operator dr revived')).complete, true));
+  await call.attempt(call.primary, 'operator dr revived -revoke');
+  const first = await call.attempt(call.primary, 'operator dr put-back -all');
+  assert.match(first.stdout, /^payroll\/secret\/bank +conflict +it was written at payroll\/secret\//m);
+  assert.match((await read('shop')).stderr, /No value found/);
+
+  const { id, writes } = await call.json(call.primary, 'operator dr put-back');
+  const { cas } = writes.find(({ path }: AnyJson) => path === 'sys/remount');
+  await call.run(call.primary, `operator dr put-back -cas=${cas} sys/remount`);
+  await call.run(call.primary, 'operator dr put-back -all');
+  assert.equal((await read('payroll')).stdout.trim(), 'payroll');
+  assert.notEqual((await read('shop')).status, 0);
+  await call.run(call.secondary, `operator dr stranded -drop ${id}`);
 }
 
 /** Empties the hosts of the secondary, and enrolls them under its ID, which must be free. */

@@ -59,7 +59,7 @@ async function bothAway() {
   return { ...set, spare };
 }
 
-async function putBack(regions: Regions, site: Site, body: { all: true } | { paths: string[] }) {
+async function putBack(regions: Regions, site: Site, body: { all: true; to?: string } | { paths: string[] }) {
   const sets = (await regions.settle(site.read(`${DR}/put-back`))).rows('data.sets', 'id');
   for (const id of sets) await regions.settle(site.write(`${DR}/put-back/${id}`, body));
 }
