@@ -79,7 +79,7 @@ function issuer() {
   };
 }
 
-test('logins and renewals put people into external groups, before a promotion and after it', async (t) => {
+test('logins put people into external groups and renewals leave them there, before a promotion and after it', async (t) => {
   const { a, b } = await startPair(t);
   const people = issuer();
   await a.must('POST', 'sys/auth/jwt', { type: 'jwt' });
@@ -115,7 +115,9 @@ test('logins and renewals put people into external groups, before a promotion an
   const token = first.client_token;
   assert.equal(await status(b, token), 403);
   const renewed = await b.must('POST', 'auth/token/renew-self', {}, { token });
-  assert.deepEqual(renewed.auth.identity_policies, ['dev', 'ops']);
+  assert.deepEqual(renewed.auth.identity_policies, ['ops']);
+  assert.equal(await status(b, token), 403);
+  await login(b, 'dev');
   assert.equal(await status(b, token), 200);
   assert.equal((await login(b)).identity_policies, undefined);
   assert.equal(await status(b, token), 403);

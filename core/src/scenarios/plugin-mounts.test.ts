@@ -377,6 +377,34 @@ test('a secret that no client gets is revoked', async (t) => {
   await refused(404);
 });
 
+test("a plugin's renewal changes external groups only by an answer that is new", async (t) => {
+  const { a, replies, login } = await world(t);
+  const accessor = (await a.read('sys/auth/p')).text('data.accessor');
+  for (const name of ['admins', 'staff']) {
+    const group = await a.write('identity/group', { type: 'external', policies: [name] });
+    await a.write('identity/group-alias', {
+      name,
+      mount_accessor: accessor,
+      canonical_id: group.at('data.id'),
+    });
+  }
+  replies['update'] = ({ data }) => ({ response: { auth: { ...AUTH, ...data } } });
+  const tokenOf = async (name: string) =>
+    (await login({ groupAliases: [{ name }] })).text('auth.client_token');
+  /** Without `names`, the plugin returns what it was sent. */
+  const renewed = async (token: string, names?: readonly string[]) => {
+    const answer = names && { groupAliases: names.map((name) => ({ name })) };
+    replies['renew'] = ({ auth }) => ({ response: { auth: { ...auth, ...answer } } });
+    return (await a.write('auth/token/renew-self', {}, token)).at('auth.identity_policies');
+  };
+  const [echoed, replayed] = [await tokenOf('admins'), await tokenOf('admins')];
+  const newer = await tokenOf('staff');
+  assert.deepEqual(await renewed(echoed), ['staff']);
+  for (const _ of [1, 2]) assert.deepEqual(await renewed(replayed, ['admins', 'staff']), ['staff']);
+  assert.deepEqual(await renewed(newer, ['admins']), ['admins']);
+  assert.equal(await renewed(echoed, []), undefined);
+});
+
 test('a login gets an entity and its external groups, which each renewal asks the plugin for', async (t) => {
   const { a, replies, sent, login } = await world(t);
   const accessor = (await a.read('sys/auth/p')).text('data.accessor');

@@ -1,5 +1,5 @@
 /** The tokens that an auth plugin grants and renews. It names an alias, and never an entity, identity policies or another mount. */
-import type { PluginAuth } from '../../base/plugins.ts';
+import type { PluginAlias, PluginAuth } from '../../base/plugins.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../model/logical/backend.ts';
 import type { World } from '../../model/logical/reach.ts';
@@ -16,8 +16,11 @@ const NOT_RENEWABLE = 'lease is not renewable';
 
 export const logins: Pick<Backend, 'renewalCheck' | 'renewedTimes' | 'roleOfToken'> = {
   roleOfToken,
-  renewalCheck: async (_view, token, call) =>
-    token.renewable ? () => call.instance.reach((world) => renew(token, call, world)) : undefined,
+  async renewalCheck(_view, token, call) {
+    if (!token.renewable) return undefined;
+    const present = await call.presentGroups();
+    return () => call.instance.reach((world) => renew(token, present, call, world));
+  },
   async renewedTimes(_view, _token, { checked }) {
     if (checked === undefined) throw badRequest(NOT_RENEWABLE);
     // `renew` returned it.
@@ -57,14 +60,33 @@ function timesOf({ lease, periodMs, explicitMaxTtlMs, groupAliases = [] }: Plugi
   };
 }
 
+/**
+ * A plugin does not say whether it has asked its provider. One that has not returns the groups that it was sent, or those that it
+ * returned before. So it is sent the `present` ones, and an answer adds only groups that it newly names. Undefined changes nothing.
+ */
+function renewedGroups(
+  answered: readonly string[],
+  present: readonly string[],
+  before: readonly PluginAlias[],
+): readonly string[] | undefined {
+  const folded = (name = '') => name.toLowerCase();
+  const held = new Set(present.map(folded));
+  const earlier = new Set(before.map(({ name }) => folded(name)));
+  const names = answered.filter((name) => held.has(folded(name)) || !earlier.has(folded(name)));
+  return held.symmetricDifference(new Set(names.map(folded))).size === 0 ? undefined : names;
+}
+
 function renew(
   token: TokenEntry,
+  present: readonly string[],
   { request, incrementMs }: RenewalCall,
   { instance, signal }: World,
 ): Promise<RenewedTimes> {
   return inSession(instance, signal, async ({ backend }, mount) => {
     const fields = mountFields(mount);
     const before = authOf(token, { mountType: fields.mountType, mountAccessor: fields.mountAccessor });
+    const stored = new Map(before.groupAliases?.map((alias) => [alias.name, alias]));
+    const sent = present.map((name) => stored.get(name) ?? { name });
     const reply = await handleLease(
       instance,
       backend,
@@ -73,17 +95,23 @@ function renew(
         id: request.id,
         operation: 'renew',
         path: token.path.slice(mountRequestPath(mount).length),
-        auth: { ...before, lease: { ...before.lease, incrementMs } },
+        auth: { ...before, groupAliases: sent, lease: { ...before.lease, incrementMs } },
         connection: connectionOf(request),
       },
       signal,
     );
     const auth = responseIn(reply)?.auth;
     if (auth === undefined) throw badRequest(NOT_RENEWABLE);
-    const times = timesOf(auth);
+    const { groupAliases: answered, ...times } = timesOf(auth);
+    const groupAliases = renewedGroups(answered, present, [...stored.values()]);
     // No renewal lifts the explicit maximum of the login.
     const limits = [times.explicitMaxTtlMs, token.explicitMaxTtlMs].filter((ms) => ms > 0);
     const explicitMaxTtlMs = limits.length === 0 ? 0 : Math.min(...limits);
-    return { ...times, explicitMaxTtlMs, internal: storedLogin(auth, roleOfToken(token)) };
+    return {
+      ...times,
+      ...(groupAliases && { groupAliases }),
+      explicitMaxTtlMs,
+      internal: storedLogin(auth, roleOfToken(token)),
+    };
   });
 }

@@ -6,8 +6,9 @@
 import type { Env } from '../../base/env.ts';
 import { permissionDenied } from '../../base/refusal.ts';
 import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
-import type { Tx } from '../../storage/barrier/store.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { policyNames } from '../policy/names.ts';
+import type { TokenEntry } from '../tokens/token.ts';
 import type { Alias } from './alias.ts';
 import { type IdentityChange, type IdentityChanged, IdentityWrite, type Login } from './change.ts';
 import {
@@ -104,6 +105,30 @@ export async function keepGroups(
   for (const id of left) leaveExternalGroup(tx, entityId, id);
   for (const id of joined) joinExternalGroup(tx, entityId, id);
   return { known, hasChanged: true };
+}
+
+/**
+ * The aliases on a mount of the external groups that the entity of `token` is in. They are those of its latest login, which a renewal
+ * keeps unless it asks the provider again. An alias that may have replaced one of the token's own is left out: it names other people.
+ */
+export async function presentGroups(
+  tx: ReadTx,
+  token: Pick<TokenEntry, 'entityId' | 'creationTime' | 'groupAliases'>,
+  mountAccessor: string,
+): Promise<readonly string[]> {
+  const entity = await entityOfToken(tx, token.entityId);
+  if (entity === undefined) return [];
+  const own = new Set(token.groupAliases);
+  const { known, joined } = await externalGroupChanges(tx, [], mountAccessor, [...own]);
+  const names: string[] = [];
+  for (const id of await tx.list(entityGroupKey(entity.id))) {
+    const group = await groupHead(tx, id);
+    if (group?.alias?.mountAccessor !== mountAccessor) continue;
+    const isChanged =
+      group.creationTime <= token.creationTime && token.creationTime <= group.alias.lastUpdateTime;
+    if (known.length === own.size || !isChanged || joined.includes(id)) names.push(group.alias.name);
+  }
+  return names;
 }
 
 /** On the performance primary. */

@@ -21,7 +21,7 @@ export type RenewedTimes = {
   readonly maxTtlMs?: number;
   readonly periodMs?: number;
   readonly explicitMaxTtlMs?: number;
-  /** As in a grant; absent: the entity stays in its groups. */
+  /** What the provider says now, and never a copy from the token's login. Absent: the entity stays in its groups. */
   readonly groupAliases?: readonly string[];
   /** Replaces what the token keeps for its auth method. */
   readonly internal?: Json;
@@ -63,6 +63,8 @@ export type MigrationStep = { readonly moved: number; readonly cursor: string | 
 
 /** A token renewal. `instance` is that of the mount that issued the token. */
 export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'> & {
+  /** The aliases of the external groups that the token's entity is in by this mount. Call it in the transaction. */
+  readonly presentGroups: () => Promise<readonly string[]>;
   /** For `renewalCheck`: what the client asks for, or 0. */
   readonly incrementMs?: number;
   /** For `renewedTimes`: what the `renewalCheck` of this renewal has returned. */

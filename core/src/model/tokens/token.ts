@@ -45,7 +45,7 @@ export type TokenEntry = Migrated & {
   readonly lastRenewalTime: number | undefined;
   /** ms; what the auth method allows at most in renewals. Absent: the mount's limit alone. */
   readonly maxTtlMs?: number;
-  /** External groups that the login brought, as the auth method calls them: renewals bring them again. */
+  /** External groups that the login brought, as the auth method calls them. A later login may have ended these memberships. */
   readonly groupAliases?: readonly string[];
   /** What the auth method needs to repeat its check at a renewal, such as the credential of the login. Secret. */
   readonly internal?: unknown;

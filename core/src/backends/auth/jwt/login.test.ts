@@ -222,6 +222,31 @@ test('addresses are bound by the role, and a token is renewed by the role as it 
   assert.deepEqual((await renew()).errors, ['failed to renew entry: role app does not exist during renewal']);
 });
 
+test("a renewal keeps the groups of the user's latest login, unless their alias has changed", async () => {
+  const { login, good, ask } = await withStaticKey({ groups_claim: 'groups' });
+  const { accessor } = (await ask('read', 'sys/auth')).data['jwt/'] as { readonly accessor: string };
+  const aliasOf = async (name: string) => {
+    const { data } = await ask('update', 'identity/group', { body: { type: 'external', policies: name } });
+    const body = { name, mount_accessor: accessor, canonical_id: data['id'] };
+    return `identity/group-alias/id/${(await ask('update', 'identity/group-alias', { body })).data['id']}`;
+  };
+  const tokenOf = async (...groups: string[]) =>
+    String((await login({ jwt: await good({ groups }) })).auth['client_token']);
+  const renewed = async (token: string) =>
+    (await ask('update', 'auth/token/renew-self', { token })).auth['identity_policies'];
+  const [admins, staff] = [await aliasOf('admins'), await aliasOf('staff')];
+  const old = await tokenOf('admins', 'staff');
+  await aliasOf('ops');
+  const newer = await tokenOf('staff', 'ops');
+  for (const token of [old, newer]) assert.deepEqual(await renewed(token), ['ops', 'staff']);
+
+  const latest = await tokenOf('admins', 'staff', 'ops');
+  await ask('delete', admins);
+  assert.deepEqual(await renewed(latest), ['ops', 'staff']);
+  await ask('update', staff, { body: { name: 'others', mount_accessor: accessor } });
+  assert.deepEqual(await renewed(latest), ['ops']);
+});
+
 test('with groups_claim_optional a token without groups logs in, but an overage is named and refused', async () => {
   const { login, good, ask } = await withStaticKey({ groups_claim: 'groups', groups_claim_optional: true });
   assert.equal((await ask('read', 'auth/jwt/role/app')).data['groups_claim_optional'], true);

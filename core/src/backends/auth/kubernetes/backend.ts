@@ -24,9 +24,9 @@ export const kubernetesBackend: Backend = {
   routes: served(SERVING, kubernetesRoutes),
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: async (view, token, call) => {
-    // All pods of an account are one entity: the renewal of an old token must not end what a newer group gives to all.
+    // These follow from the account's namespace, so they need no token review. The others stay as the latest login left them.
     const { service_account_namespace: namespace = '' } = token.metadata;
-    const groupAliases = [...groupsOfNamespace(namespace), ...(token.groupAliases ?? [])];
+    const groupAliases = [...groupsOfNamespace(namespace), ...(await call.presentGroups())];
     return { ...(await timesByRole(view, token, call)), groupAliases };
   },
   recovery: {

@@ -4,7 +4,7 @@ import { tokenRenew, tokenRenewAccessor, tokenRenewSelf } from '@holdfast/api/en
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { entityOfToken } from '../../../model/identity/entity.ts';
-import { keepGroups } from '../../../model/identity/login.ts';
+import { keepGroups, presentGroups } from '../../../model/identity/login.ts';
 import { renewToken, type TokenRenewal } from '../../../model/leases/renew.ts';
 import { authBlock } from '../../../model/logical/auth-block.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../../model/logical/backend.ts';
@@ -71,7 +71,7 @@ function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>
 
 async function outsideCheck({ call, mount, entry, increment }: Asked) {
   if (mount === undefined || entry.type === 'batch') return undefined;
-  const renewal = { ...renewalAt(call, mount), incrementMs: boundedIncrement(increment) };
+  const renewal = { ...renewalAt(call, mount, entry), incrementMs: boundedIncrement(increment) };
   return methodOf(call, mount)?.renewalCheck?.(await renewal.instance.view(call.tx), entry, renewal);
 }
 
@@ -79,8 +79,13 @@ function boundedIncrement(ms: number): number {
   return Math.min(Math.max(0, ms), DURATION_MS_MAX);
 }
 
-function renewalAt({ env, request, mounts }: Context, mount: MountEntry): RenewalCall {
-  return { env, request, instance: mounts.of(mount) };
+function renewalAt({ tx, env, request, mounts }: Context, mount: MountEntry, entry: TokenEntry): RenewalCall {
+  return {
+    env,
+    request,
+    instance: mounts.of(mount),
+    presentGroups: () => presentGroups(tx, entry, mount.accessor),
+  };
 }
 
 function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined {
@@ -89,7 +94,7 @@ function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined
 
 async function renewed({ call, entry, text, increment, mount }: Asked, checked?: unknown): Promise<Response> {
   const { tx } = call;
-  const { groupAliases = entry.groupAliases, ...times } = await (entry.role === ''
+  const { groupAliases: fresh, ...times } = await (entry.role === ''
     ? timesOfLogin(call, mount, entry, checked)
     : timesOfRole(call, entry));
   const renewal: TokenRenewal = {
@@ -98,6 +103,9 @@ async function renewed({ call, entry, text, increment, mount }: Asked, checked?:
     ...times,
   };
   const result = await renewToken(tx, depsOf(call), entry, renewal);
+  // Without an answer of the provider, the entity only leaves groups whose alias was deleted or replaced.
+  const groupAliases =
+    fresh ?? (mount && entry.groupAliases && (await presentGroups(tx, entry, mount.accessor)));
   const entity = groupAliases === undefined ? undefined : await entityOfToken(tx, entry.entityId);
   if (groupAliases !== undefined && entity !== undefined && mount !== undefined) {
     await keepGroups(call, entity.id, mount.accessor, groupAliases, mount.local);
@@ -125,7 +133,7 @@ async function timesOfLogin(
   checked: unknown,
 ): Promise<RenewedTimes> {
   if (mount === undefined || entry.type === 'batch') return {};
-  const renewal = { ...renewalAt(call, mount), checked };
+  const renewal = { ...renewalAt(call, mount, entry), checked };
   return methodOf(call, mount)?.renewedTimes?.(await renewal.instance.view(call.tx), entry, renewal) ?? {};
 }
 

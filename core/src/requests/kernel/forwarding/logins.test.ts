@@ -87,9 +87,10 @@ test('only a first login and a change of external groups need the primary', asyn
   });
   assert.equal((await logIn(b, 'jwt', 'ann')).at('auth.identity_policies'), undefined);
   assert.equal((await a.read(`identity/group/id/${group}`)).at('data.member_entity_ids'), null);
-  assert.deepEqual((await write(b, 'auth/token/renew-self', {}, first.token)).at('auth.identity_policies'), [
-    'ops',
-  ]);
+  await cutOff(async () => {
+    const renewed = await write(b, 'auth/token/renew-self', {}, first.token);
+    assert.equal(renewed.at('auth.identity_policies'), undefined);
+  });
 });
 
 test("templates see the metadata of the token's own login on both clusters, until the entity is disabled", async () => {
