@@ -14,6 +14,7 @@ import {
 } from '../requests/kernel/forwarding/from-secondary.ts';
 import { IDENTITY_CALL, REQUEST_CALL } from '../requests/kernel/forwarding/messages.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { secretsOutliveMove } from '../requests/kernel/mounts/deps.ts';
 import { MOUNT_MESSAGE_CALL, serveMountMessage } from '../requests/kernel/mounts/messages.ts';
 import { PLUGIN_LEASE_CALL, servePluginLease } from '../requests/kernel/plugins/lease-calls.ts';
 
@@ -30,11 +31,12 @@ const CALLS: ReadonlyMap<string, Serve> = new Map<string, Serve>([
 /** The core is built after replication, so `core` is called only when a hook runs. */
 export function performanceHooks(core: () => Core, handle: Handle): PerformanceHooks {
   return {
-    async revokePrefix(tx, prefix, owner, leasesMax) {
+    async revokePrefix(tx, prefix, owner, leasesMax, moved) {
       const { revoked, more } = await revokePrefix(tx, tokenDeps(core()), prefix, {
         force: false,
         owner,
         leasesMax,
+        releases: secretsOutliveMove(core(), moved),
       });
       return revoked > 0 || more;
     },

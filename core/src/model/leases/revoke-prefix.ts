@@ -9,9 +9,15 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
+import { lookupTokenById } from '../tokens/lookup.ts';
 import type { Owner } from '../tokens/owner.ts';
-import { addRevokedPrefix, dropRevokedPrefix, revocationName } from '../tokens/revoked-prefixes.ts';
-import { type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import {
+  addRevokedPrefix,
+  dropRevokedPrefix,
+  revocationName,
+  revokedPrefixes,
+} from '../tokens/revoked-prefixes.ts';
+import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
 import { owns } from './owned.ts';
 import { type Revoked, revokeLease } from './revoke.ts';
 
@@ -28,6 +34,8 @@ type PrefixJob = {
   /** Absent in jobs that an earlier version began. */
   readonly force?: boolean;
   readonly owner?: Owner | undefined;
+  /** For `releases`. Secrets made up to this time are revoked all the same, for an earlier job that this one has replaced. */
+  readonly releasesAfter?: number | undefined;
 };
 
 export type PrefixRevocation = {
@@ -35,6 +43,8 @@ export type PrefixRevocation = {
   readonly force: boolean;
   /** Absent: whatever is below the prefix. */
   readonly owner?: Owner;
+  /** Drops the leases of secrets without revoking them, as `releaseLease` does. */
+  readonly releases?: boolean;
   /** Most leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
   readonly leasesMax?: number;
 };
@@ -47,7 +57,7 @@ export async function revokePrefix(
   tx: Tx,
   deps: TokenDeps,
   prefix: string,
-  { force, owner, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
+  { force, owner, releases, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
 ): Promise<{ readonly revoked: number; readonly more: boolean }> {
   const revoked = stopwatch(deps.env, force ? 'vault.expire.revoke-force' : 'vault.expire.revoke-prefix');
   if (!prefix.endsWith('/')) {
@@ -57,8 +67,11 @@ export async function revokePrefix(
   const folder = prefix.endsWith('/') ? prefix : `${prefix}/`;
   const limit = Math.min(leasesMax, REVOCATION_LEASES_INLINE_MAX);
   const keys = await tx.scan(LEASE_PREFIX + folder, limit);
+  const order = { prefix: folder, force, owner };
+  const earlier = releases ? await getJson<PrefixJob>(tx, jobKey(deps, order)) : undefined;
+  const releasesAfter = releases ? (earlier?.releasesAfter ?? earlier?.before ?? 0) : undefined;
   const done = await Promise.all(
-    keys.map((key) => revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { force, owner })),
+    keys.map((key) => revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { ...order, releasesAfter })),
   );
   if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
@@ -66,13 +79,31 @@ export async function revokePrefix(
     const before = deps.env.clock.now();
     await addRevokedPrefix(tx, { prefix: folder, before, owner });
     const after = keys.at(-1)?.slice(LEASE_PREFIX.length);
-    const job: PrefixJob = { prefix: folder, after, before, force, owner };
+    const job: PrefixJob = { ...order, after, before, releasesAfter };
     putJson(tx, jobKey(deps, job), job);
   }
   return {
     revoked: done.filter((one) => one !== undefined).length,
     more: beyond || done.includes('due'),
   };
+}
+
+/**
+ * Drops the lease of a secret, which stays valid. False, and nothing changes, when the secret is due for revocation already: by itself, with
+ * its token, or below a prefix whose job does not release it.
+ */
+export async function releaseLease(tx: Tx, deps: TokenDeps, id: string): Promise<boolean> {
+  const lease = await getJson<LeaseRow>(tx, leaseKey(id));
+  if (lease?.kind !== 'secret' || lease.revoked || lease.unconfirmed) return false;
+  if (lease.tokenId !== '' && !(await lookupTokenById(tx, deps, lease.tokenId))) return false;
+  for (const other of await revokedPrefixes(tx)) {
+    if (!id.startsWith(other.prefix) || lease.issueTime > other.before) continue;
+    const job = await getJson<PrefixJob>(tx, jobKey(deps, other));
+    if (lease.issueTime > (job?.releasesAfter ?? other.before)) continue;
+    if (other.owner === undefined || (await owns(tx, other.owner, id))) return false;
+  }
+  deleteSecretLease(tx, lease);
+  return true;
 }
 
 /** One bounded step of the revocation that is stored at `key`; returns the leases it looked at. */
@@ -119,9 +150,10 @@ async function revokeOwned(
   tx: Tx,
   deps: TokenDeps,
   id: string,
-  { force, owner }: Pick<PrefixJob, 'force' | 'owner'>,
+  { force, owner, releasesAfter }: Pick<PrefixJob, 'force' | 'owner' | 'releasesAfter'>,
 ): Promise<Revoked> {
   if (owner !== undefined && !(await owns(tx, owner, id))) return undefined;
+  if (releasesAfter !== undefined && (await releaseLease(tx, deps, id))) return 'ended';
   const revoked = await revokeLease(tx, deps, id, force);
   if (revoked !== 'due' || owner?.kind !== 'mount') return revoked;
   const lease = await getJson<SecretLease>(tx, leaseKey(id));
@@ -129,7 +161,7 @@ async function revokeOwned(
   return revoked;
 }
 
-function jobKey(deps: TokenDeps, job: PrefixJob): string {
+function jobKey(deps: TokenDeps, job: Pick<PrefixJob, 'prefix' | 'owner'>): string {
   return JOBS + toHex(deps.env.crypto.sha256(utf8(revocationName(job))));
 }
 

@@ -116,6 +116,8 @@ export type Backend = Plugin & {
       world: World,
       lease: { readonly id: string; readonly issueTime: number },
     ) => Promise<void>;
+    /** A move of the mount drops the leases, and leaves their secrets valid. The engine can still revoke those at its new path. */
+    readonly outlivesMove?: true;
     /**
      * In place of `revoke` when the mount has moved from the root into a namespace, whose rights may not suffice. Work with
      * `asServer` uses no address or statement that the tenant could have chosen.

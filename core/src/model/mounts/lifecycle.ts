@@ -263,7 +263,7 @@ export async function planMove(
   return { entry, moved };
 }
 
-/** Moves a mount; its data stays where it is, its leases are revoked. Refuses as `planMove`. */
+/** Moves a mount; its data stays where it is, its leases end. Refuses as `planMove`. */
 export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
   const writing = writingOf(deps);
   const { entry, moved } = await planMove(tx, from, to);

@@ -3,7 +3,7 @@
 import type { TreeStatus } from '@holdfast/api/dr-status';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { Json } from '../../model/logical/request.ts';
-import type { MountId } from '../../model/mounts/mount.ts';
+import type { MountEntry, MountId } from '../../model/mounts/mount.ts';
 import type { MountSet } from '../../model/mounts/mount-set.ts';
 import type { MountOwner } from '../../model/tokens/owner.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -25,8 +25,14 @@ export type PeerCall = {
 export type PerformanceHooks = {
   /** Writes what a new secondary does not get from its primary, such as the cubbyhole mount. May be retried. */
   prepareSecondary(tx: Tx): Promise<void>;
-  /** Revokes the leases and tokens below a mount's path: `leasesMax` within `tx`, the rest afterwards. False for none. */
-  revokePrefix(tx: Tx, prefix: string, owner: MountOwner, leasesMax: number): Promise<boolean>;
+  /** Revokes the leases and tokens below a mount's path: `leasesMax` within `tx`, the rest afterwards. False for none. `moved` is the mount, if it still exists. */
+  revokePrefix(
+    tx: Tx,
+    prefix: string,
+    owner: MountOwner,
+    leasesMax: number,
+    moved?: MountEntry,
+  ): Promise<boolean>;
   /** Ends the instance of a shared mount that was disabled or filtered. */
   mountRemoved(mount: MountId): void;
   /** Runs on the primary. A Refusal reaches the secondary as it is. */

@@ -4,7 +4,9 @@ import { sysRemount } from '@holdfast/api/endpoints/sys-remount';
 import { uuid } from '../../base/ids.ts';
 import { relativeTo, sameNamespace } from '../../base/namespace.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { getLease, type SecretLease } from '../../model/leases/lease.ts';
 import { noteRevokeError, revokeErrorOf } from '../../model/leases/revoke.ts';
+import { releaseLease } from '../../model/leases/revoke-prefix.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { admitPlugins, pluginsOfMount } from '../../model/logical/plugin-admission.ts';
 import { reaching, type World } from '../../model/logical/reach.ts';
@@ -19,9 +21,10 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
-import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { type Core, type SystemContext, systemRoute } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
-import { mountDeps } from '../kernel/mounts/deps.ts';
+import { tokenDeps } from '../kernel/matrix/steps.ts';
+import { mountDeps, secretsOutliveMove } from '../kernel/mounts/deps.ts';
 import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
 
 export type Migration = {
@@ -103,13 +106,30 @@ async function revokeFirst(
   const { clock } = world.env;
   const deadline = clock.monotonic() + REVOKING_MS_MAX;
   for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline; ) {
-    await revokeAwaited({ core, secrets }, world, async ({ id }, failure) => {
+    const due = secretsOutliveMove(core, entry)
+      ? await world.writeAll((tx) => unreleased(core, tx, secrets))
+      : secrets;
+    await revokeAwaited({ core, secrets: due }, world, async ({ id }, failure) => {
       await world.writeAll((tx) => noteRevokeError(tx, id, failure));
       throw badRequest(`the mount was not moved: failed to revoke lease: ${revokeErrorOf(failure)}`);
     });
     secrets = await world.readAll((tx) => awaitedOfMount(tx, entry));
   }
   return true;
+}
+
+/** Releases the leases, and returns those whose secrets must be revoked all the same. */
+async function unreleased(
+  core: Core,
+  tx: Tx,
+  secrets: readonly SecretLease[],
+): Promise<readonly SecretLease[]> {
+  const due: SecretLease[] = [];
+  for (const secret of secrets) {
+    const isGone = (await getLease(tx, tokenDeps(core), secret.id)) === undefined;
+    if (!isGone && !(await releaseLease(tx, tokenDeps(core), secret.id))) due.push(secret);
+  }
+  return due;
 }
 
 const update = reaching({

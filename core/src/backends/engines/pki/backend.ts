@@ -64,6 +64,6 @@ export const pkiBackend: Backend = {
   receive: receiveReports,
   tracksRestores: true,
   revived: pkiRevived,
-  secrets: { revoke: revokeLeased },
+  secrets: { revoke: revokeLeased, outlivesMove: true },
   recovery: pkiRecovery,
 };

@@ -56,7 +56,7 @@ export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): 
   let result: StepResult = 'next';
   for (const path of paths) {
     await endSuspension(tx, path, owner);
-    if (!stays && (await hooks.revokePrefix(tx, path, owner, leasesMax))) result = 'full';
+    if (!stays && (await hooks.revokePrefix(tx, path, owner, leasesMax, mount))) result = 'full';
   }
   if (mount?.namespace && !stays && (await isRevoking(tx, departure)))
     putJson(tx, tenantKey(uuid), mount.namespace);

@@ -4,8 +4,9 @@ import { sameNamespace } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { needsStorage } from '../../../model/leases/owned.ts';
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
 import type { MountDeps } from '../../../model/mounts/lifecycle.ts';
-import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { type MountEntry, mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
 import type { MovePosition } from '../../../model/mounts/moves.ts';
 import { STAGED } from '../../../model/mounts/staging.ts';
 import { mountOwner } from '../../../model/tokens/owner.ts';
@@ -18,21 +19,28 @@ import { tokenDeps } from '../matrix/steps.ts';
 const HAS_SECRETS =
   'the mount was not moved: its leases must be revoked before it changes its namespace. Try again when sys/leases/revoke-prefix has finished, or abandon them with sys/leases/revoke-force';
 
+/** Whether the end of a mount's leases leaves their secrets valid. `moved` is undefined when the mount is gone. */
+export function secretsOutliveMove({ backends }: Core, moved: MountEntry | undefined): boolean {
+  return moved !== undefined && backendAt(backends, moved)?.secrets?.outlivesMove === true;
+}
+
 export function mountDeps(core: Core): MountDeps {
   return {
     env: core.env,
     catalog: core.backends,
     isAlone: core.replication.drMode() === 'disabled',
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
-    async revokeLeases(tx, mount, moved = mount) {
+    async revokeLeases(tx, mount, moved) {
       const path = mountRequestPath(mount);
       // The other namespace may lack the credentials to revoke them, and its administrator may change the configuration.
       if (
+        moved !== undefined &&
         !sameNamespace(mount.namespace, moved.namespace) &&
         (await needsStorage(tx, mountPrefix(mount), path))
       )
         throw new Refusal(409, HAS_SECRETS);
-      await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount) });
+      const releases = secretsOutliveMove(core, moved);
+      await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount), releases });
     },
     isStaged: (uuid) => core.memory.of(STAGED).has(uuid),
     walIndex: () => core.barrier.ledger.head().index,
