@@ -14,6 +14,8 @@ export type Description = {
   readonly publicAddr: string;
   /** IP addresses and CIDR ranges. */
   readonly loadBalancers: readonly string[];
+  /** What its author should check. */
+  readonly notes: readonly string[];
   /** The first one is the first primary. */
   readonly sites: readonly [Site, Site];
   readonly backup: Backup;

@@ -1,7 +1,8 @@
 /** A description is kept in git, and its stanzas are copied into public files. So it may refer to secrets, but contain none. */
 import type { HclItem, HclValue } from '@holdfast/core/base/hcl/ast';
+import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { folded } from '../config/block-reader.ts';
-import { type Findings, placeOf } from '../config/place.ts';
+import { type Findings, placeOf, placeText } from '../config/place.ts';
 import { itemsOf, nameOf, positionOf } from './hcl-items.ts';
 
 /** Of folded names, which include those of a hook's headers and variables. */
@@ -14,6 +15,81 @@ const NO_SECRET = /^(?:maxjsontoken|allowforwardingviatoken)$/;
 const PATH_OR_SECRET = /^(?:credentials|tlsclientkey)$/;
 const SECRET_TEXT = /PRIVATE KEY|:\/\/[^/:\s]*:.*@|(?:password|token|secret)\s*=/is;
 const REFERENCE = /^(?:file:\/\/.+|env:\/\/\w+)$/;
+
+/** A word that announces a credential, in the name of a variable, a flag, a header or a parameter. */
+const CREDENTIAL_WORD =
+  /key|token|secret|pass|pwd|auth|cred|cookie|signature|dsn|(?:^|[^a-z])(?:pin|pw|sig|pat|psk)$/i;
+/** Flags of common programs that take a user and password. */
+const CREDENTIAL_FLAG = /^(?:-[uUpPa]|--(?:proxy-)?user)$/;
+/** `name=value`, `name: value` or `--name value` inside a text, where the value is neither a path nor a variable. */
+const NAMED_VALUE = /(?:([\w-]+)["']?\s*[=:]|(?:^|\s)(--?[\w-]+)\s)\s*["']?(?![/$@\s"'-])(?=.)/g;
+const CREDENTIAL_TEXT =
+  /\b(?:bearer|basic)\s+[^\s$]|\b(?!postgres)[a-z][a-z\d+]*:\/\/[^/\s]+@|\bhttps?:\/\/\S+\?\S|^[^\s:/@]+:[^\s/@]+@/i;
+/** Letters mixed with digits, a long run of letters, or a UUID. */
+const GENERATED_TEXT =
+  /(?<![a-z\d])(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{12}|[a-z]{24}|[a-f\d]{8}(?:-[a-f\d]{4}){3}-/i;
+/** Settings whose values look generated, and are public. */
+const IDENTIFIER = /(?:id|arn|hosts|image|name|label|ring|key|project|bucket|slot|loadbalancers|^to)$/;
+const AUTHORITY = /(?<=:\/\/)[^/\s]*|(?<=\bhost=)\S+/g;
+const REMEDIES: Readonly<Record<string, string>> = {
+  command: 'have the program read it from a file in "files", or from a variable in "pass_env"',
+  env: 'set it in holdfast.env, and name it in "pass_env"',
+  url: 'write "file://PATH" or "env://VARIABLE" in place of the whole URL',
+};
+const REMEDY = 'keep it in a file in secrets/';
+
+/**
+ * Notes on values that may be credentials, judged by their shape and their surroundings. They are accepted, because many are harmless.
+ * No note repeats the value.
+ */
+export function credentialNotes(file: string, items: readonly HclItem[]): readonly string[] {
+  return doubtful(items).map(({ item, parent }) => {
+    const remedy = REMEDIES[parent === 'env' ? parent : folded(nameOf(item))] ?? REMEDY;
+    return `${placeText(placeOf(file, positionOf(item)))}: "${nameOf(item)}" may contain a credential, and is copied into files for git. If it does, replace the credential, and ${remedy} (docs/deploy-reference.md#secrets).`;
+  });
+}
+
+/** A line of a generated file's diff, without a value that may be a credential. That includes one that is being removed. */
+export function withoutCredential(line: string): string {
+  const [, start = '', setting = ''] = /^([-+ ]\s*)(\S+\s*=.*)$/.exec(line) ?? [];
+  let items: readonly HclItem[];
+  try {
+    items = parseHcl(setting).items;
+  } catch {
+    // Not a setting of HCL.
+    return line;
+  }
+  // The line does not show its block, so a name in capitals counts as a variable.
+  const isHidden = doubtful(items, /^"?[A-Z]/.test(setting) ? 'env' : '').length > 0;
+  return isHidden ? `${start}${setting.slice(0, setting.indexOf('='))}= (hidden)` : line;
+}
+
+function doubtful(items: readonly HclItem[], parent = ''): readonly { item: HclItem; parent: string }[] {
+  return items.flatMap((item) => {
+    const texts = textsOf(item.value);
+    const label = parent === 'env' ? nameOf(item) : '';
+    const isIdentifier = parent !== 'env' && IDENTIFIER.test(folded(nameOf(item)));
+    const isDoubtful = texts.some((text, at) => {
+      const before = texts[at - 1] ?? '';
+      return mayBeCredential(text, /^--?[\w-]+$/.test(before) ? before : label, isIdentifier);
+    });
+    return [
+      ...(isDoubtful ? [{ item, parent }] : []),
+      ...doubtful(itemsOf(item.value), folded(nameOf(item))),
+    ];
+  });
+}
+
+/** `label` is the variable or flag that it is the value of. */
+function mayBeCredential(text: string, label: string, isIdentifier: boolean): boolean {
+  if (text === '' || REFERENCE.test(text) || /^\/\S*$/.test(text)) return false;
+  const announces = (name: string) => CREDENTIAL_WORD.test(name) || CREDENTIAL_FLAG.test(name);
+  if (CREDENTIAL_TEXT.test(text) || (announces(label) && !text.startsWith('-'))) return true;
+  if (isIdentifier) return false;
+  const rest = text.replace(AUTHORITY, '');
+  const names = [...rest.matchAll(NAMED_VALUE)].map(([, name, flag]) => name ?? flag ?? '');
+  return names.some(announces) || GENERATED_TEXT.test(rest);
+}
 
 /** No message repeats the value. */
 export function refuseInlineSecrets(

@@ -13,6 +13,7 @@ import { checksum, Draft } from './draft.ts';
 import { haproxyConfig } from './haproxy.ts';
 import { helmValues } from './helm.ts';
 import { hostFiles } from './host-files.ts';
+import { withoutCredential } from './inline-secrets.ts';
 import { GENERATED_NOTICE, isSecret, LAYOUT, NODE_FILES } from './layout.ts';
 import { checkChanges, type LockedSite, lockFiles, readLock, sealNames } from './lock.ts';
 import { FILE_NAME, isWithin } from './names.ts';
@@ -45,7 +46,7 @@ export async function planFiles(description: Description, folder: string, option
   if (lock !== undefined) checkChanges(description, lock, options.changesSeal, draft);
   draft.findings.stopOnProblems();
 
-  draft.notes.push(...regionNotes(description));
+  draft.notes.push(...description.notes, ...regionNotes(description));
   const issuing = { ...options, description, draft };
   const authority = await authorityOf(issuing, lock?.ca ?? '');
   const sites = description.sites.map((site, at) => draftSite(description, site, lock?.sites[at], draft));
@@ -73,8 +74,12 @@ export async function planFiles(description: Description, folder: string, option
     sites,
     files: Object.fromEntries(tracked.map(([path, { content }]) => [path, checksum(content)])),
   }).flatMap(([path, text]) => replacement(draft, path, Buffer.from(text)));
+  const shown = [...changes, ...locks].map((change) => ({
+    ...change,
+    diff: change.diff.map(withoutCredential),
+  }));
   const { isNew, notes, unsigned } = draft;
-  return { isNew, notes: [...new Set(notes)], unsigned, changes: [...changes, ...locks] };
+  return { isNew, notes: [...new Set(notes)], unsigned, changes: shown };
 }
 
 function draftSite(

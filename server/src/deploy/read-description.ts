@@ -12,7 +12,7 @@ import { readWitness } from '../config/witness-stanza.ts';
 import { readBackup } from './backup-block.ts';
 import type { Description, Site } from './description.ts';
 import { block, isNamed, nameOf, objectOf } from './hcl-items.ts';
-import { refuseInlineSecrets } from './inline-secrets.ts';
+import { credentialNotes, refuseInlineSecrets } from './inline-secrets.ts';
 import * as names from './names.ts';
 import { checkSafety } from './safety.ts';
 
@@ -50,9 +50,10 @@ export function readDescription(file: string): Description {
   // First and alone, because other messages quote values.
   refuseInlineSecrets(file, root?.items ?? [], findings);
   findings.stopOnProblems();
-  const description = root && readTop(new BlockReader(file, root, '', findings));
+  const read = root && readTop(new BlockReader(file, root, '', findings));
   findings.stopOnProblems();
-  if (description === undefined) throw new Error('a description without findings is incomplete');
+  if (read === undefined) throw new Error('a description without findings is incomplete');
+  const description = { ...read, notes: credentialNotes(file, root?.items ?? []) };
   const at = (name: string) =>
     placeOf(file, root?.items.find((item) => isNamed(item, name))?.keys[0]?.position ?? START);
   checkSafety(description, at, findings);
@@ -71,7 +72,7 @@ function treeOf(file: string, findings: Findings): HclObject | undefined {
   }
 }
 
-function readTop(top: BlockReader): Description | undefined {
+function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {
   const { file, findings } = top;
   const start = placeOf(file, START);
   need(top, start, 'public_addr', 'the URL at which clients reach the load balancers');
