@@ -8,7 +8,6 @@ import { permissionDenied } from '../../base/refusal.ts';
 import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { policyNames } from '../policy/names.ts';
-import type { TokenEntry } from '../tokens/token.ts';
 import type { Alias } from './alias.ts';
 import { type IdentityChange, type IdentityChanged, IdentityWrite, type Login } from './change.ts';
 import {
@@ -113,7 +112,7 @@ export async function keepGroups(
  */
 export async function presentGroups(
   tx: ReadTx,
-  token: Pick<TokenEntry, 'entityId' | 'creationTime' | 'groupAliases'>,
+  token: Pick<Login, 'groupAliases'> & { readonly entityId: string; readonly creationTime: number },
   mountAccessor: string,
 ): Promise<readonly string[]> {
   const entity = await entityOfToken(tx, token.entityId);
