@@ -73,7 +73,8 @@ function renewedGroups(
   const held = new Set(present.map(folded));
   const earlier = new Set(before.map(({ name }) => folded(name)));
   const names = answered.filter((name) => held.has(folded(name)) || !earlier.has(folded(name)));
-  return held.symmetricDifference(new Set(names.map(folded))).size === 0 ? undefined : names;
+  const named = new Set(names.map(folded));
+  return named.size === held.size && [...named].every((name) => held.has(name)) ? undefined : names;
 }
 
 function renew(
