@@ -56,7 +56,9 @@ type Move =
   | 'there-and-back'
   | 'replace-mount'
   | 'replace-namespace'
-  | 'replace-entry';
+  | 'replace-entry'
+  | 'restrict-then-add'
+  | 'delete-locked';
 
 const WEIGHTS: Readonly<Record<Move, number>> = {
   write: 8,
@@ -79,10 +81,28 @@ const WEIGHTS: Readonly<Record<Move, number>> = {
   'replace-mount': 1,
   'replace-namespace': 1,
   'replace-entry': 1,
+  'restrict-then-add': 6,
+  'delete-locked': 0,
 };
 
 const MOVES = Object.entries(WEIGHTS).flatMap(([move, weight]) => Array<string>(weight).fill(move)) as Move[];
-const DELETIONS: readonly Move[] = ['delete', 'disable', 'disable', 'delete-namespace'];
+const DELETIONS: readonly Move[] = [
+  'delete',
+  'disable',
+  'disable',
+  'delete-namespace',
+  'delete-namespace',
+  'delete-locked',
+];
+const RESTRICTIONS: readonly Move[] = [
+  'write-policy',
+  'write-policy',
+  'delete-policy',
+  'revoke-token',
+  'set-policies',
+  'delete',
+  'disable',
+];
 
 export function groupOf(seed: number): number {
   return Math.floor(seed / GROUP_SIZE);
@@ -251,6 +271,11 @@ class Author {
       case 'lock':
       case 'unlock':
         return this.#add({ kind, namespace });
+      case 'delete-locked':
+        return this.#add({ kind: 'lock', namespace }) && this.#add({ kind: 'delete-namespace', namespace });
+      case 'restrict-then-add':
+        this.#draw(RESTRICTIONS);
+        return this.#draw(['write', 'write', 'write', 'write-login', 'write-policy']);
       case 'replace-namespace':
         return this.#add({ kind: 'delete-namespace', namespace }) && this.#addTenant(namespace);
       case 'enable':

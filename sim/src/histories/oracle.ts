@@ -3,9 +3,8 @@
 import { allows, type Place, samePlace, type View, viewOf } from './access.ts';
 import type { Administrator } from './administrator.ts';
 import { entitlementsOf, isEntitled, placesIn } from './entitlements.ts';
-import { isLocked } from './state.ts';
 import type { Found, Session, Survey } from './survey.ts';
-import type { Timeline } from './timeline.ts';
+import type { Moment, Timeline } from './timeline.ts';
 
 export const CHECKS = {
   gain: 'Nobody reads, decrypts, signs or administers what they never could.',
@@ -66,19 +65,28 @@ export async function judge(
   return undefined;
 }
 
-/** A namespace counts as locked if the last word on it, on either side of the cut, is a lock. */
-export function judgeLocks({ moments, state }: Timeline, { items, sessions }: Survey): Violation | undefined {
+/** A lost lock counts only for the data that was lost with it. The rest has been open since the cut. */
+export function judgeLocks(
+  { common, since, moments }: Timeline,
+  { items, sessions }: Survey,
+): Violation | undefined {
+  const surviving = [...common, ...since];
+  const [lockedLast, lockedHere] = [lockedAfter(moments), lockedAfter(surviving)];
+  const survivors = new Set(placesIn(surviving).map(({ id }) => id));
+  const open = [...items, ...sessions.flatMap(({ login }) => login ?? [])].find((one) =>
+    one.namespace.chain.some((id) => lockedLast.has(id) && (lockedHere.has(id) || !survivors.has(one.id))),
+  );
+  return open && { check: 'lock', text: `${textOf(open)} is open, although its namespace was locked` };
+}
+
+/** The IDs of the namespaces that were locked, and not unlocked again. */
+function lockedAfter(moments: readonly Moment[]): ReadonlySet<number | undefined> {
   const locked = new Set<number | undefined>();
   for (const { change, state } of moments) {
     if (change?.kind === 'lock') locked.add(state.namespaces.get(change.namespace)?.id);
     if (change?.kind === 'unlock') locked.delete(state.namespaces.get(change.namespace)?.id);
   }
-  const wasOpen = (one: Place) =>
-    !isLocked(state, one.path) && viewOf(state).places.some(({ id }) => id === one.id);
-  const open = [...items, ...sessions.flatMap(({ login }) => login ?? [])].find(
-    (one) => one.namespace.chain.some((id) => locked.has(id)) && !wasOpen(one),
-  );
-  return open && { check: 'lock', text: `${textOf(open)} is open, although its namespace was locked` };
+  return locked;
 }
 
 function textOf({ id, path, namespace }: Place): string {

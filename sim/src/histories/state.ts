@@ -13,10 +13,9 @@ export type Namespace = {
 /** A secret, key or CA with its versions, or a user or role with its valid credentials. */
 export type Entry = {
   readonly ids: readonly number[];
-  /** Of a login: who holds its credentials, and what they get. */
+  /** Of a login: who holds its credentials, and what they get. A login that is deleted and written again has another holder. */
   readonly holder?: {
     readonly principal: number;
-    readonly namespace: number;
     readonly policies: readonly string[];
   };
 };
@@ -82,7 +81,7 @@ export function applied(state: State, change: Change): State | undefined {
       return open(split(change.to)[0]) && !mounts.has(change.to)
         ? { ...state, mounts: others.set(change.to, mount) }
         : undefined;
-    const entries = entriesAfter(mount, namespace, change);
+    const entries = entriesAfter(mount, change);
     return entries && { ...state, mounts: others.set(change.mount, { ...mount, entries }) };
   }
   const path = change.namespace;
@@ -131,7 +130,6 @@ export function applied(state: State, change: Change): State | undefined {
 
 function entriesAfter(
   { type, entries }: Mount,
-  namespace: Namespace,
   change: Extract<Change, { mount: string; name: string }>,
 ): ReadonlyMap<string, Entry> | undefined {
   const entry = entries.get(change.name);
@@ -142,10 +140,10 @@ function entriesAfter(
   if (isAuth(type) !== (change.kind === 'write-login') || (type === 'pki' && entry)) return undefined;
   const ids = [...(ACCUMULATING.includes(type) ? (entry?.ids ?? []) : []), change.id];
   if (change.kind === 'write') return stored({ ids });
-  // A password that another tenant sets is somebody else's. The earlier secret IDs of a role stay valid, so it has one holder.
-  const isSame = entry?.holder?.namespace === namespace.id || type === 'approle';
-  const principal = (isSame ? entry?.holder?.principal : undefined) ?? change.id;
-  return stored({ ids, holder: { principal, namespace: namespace.id, policies: change.policies } });
+  return stored({
+    ids,
+    holder: { principal: entry?.holder?.principal ?? change.id, policies: change.policies },
+  });
 }
 
 function without<K, V>(map: ReadonlyMap<K, V>, isGone: (key: K) => boolean): Map<K, V> {
