@@ -318,6 +318,7 @@ export async function startServer(options: {
       }
       for (const file of files) file.reopen();
       await vault.core.audit.reload();
+      await vault.core.drills.reload();
     },
     stop: closeAll,
   };

@@ -13,6 +13,7 @@ import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { BackupAccess } from '../model/ha/nodes.ts';
+import type { Caller } from '../model/logical/context.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
 import { type Deleted, existedAt } from '../model/mounts/recently-deleted.ts';
 import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
@@ -33,6 +34,7 @@ import { LoadedSnapshots } from './loaded/snapshots.ts';
 import { backupSource, OF_OTHER_CLUSTER } from './loaded/sources.ts';
 import { parseMoment } from './moment.ts';
 import { AccessProbes, accessOfNodes, destinationId } from './node-access.ts';
+import { TOKEN_REPLACED, tokenForecast, tokenOutcome } from './own-token.ts';
 import {
   ORDERS_PREFIX,
   PROOFS_PREFIX,
@@ -63,6 +65,7 @@ import {
   type Source,
   type SourceOrder,
 } from './source.ts';
+import { sourceSettings } from './source-settings.ts';
 import { readWalSince, type WalReader } from './wal-since.ts';
 import { shownWindow, windowCheck, windowGauges } from './window-report.ts';
 
@@ -286,15 +289,19 @@ export class Backups {
     );
   }
 
-  async files(order: SourceOrder): Promise<BackupFiles> {
-    return describeFiles(this.#deps, await this.#open(this.#settingsOf(order)), order);
+  async files(order: SourceOrder, caller: Caller | undefined): Promise<BackupFiles> {
+    return describeFiles(this.#deps, await this.#open(this.#settingsOf(order, caller)), order);
   }
 
-  async restore(order: RestoreOrder, seal: RestoreOptions['seal']): Promise<BackupRestored> {
+  async restore(
+    order: RestoreOrder,
+    caller: Caller | undefined,
+    seal: RestoreOptions['seal'],
+  ): Promise<BackupRestored> {
     const { force, dry_run, keep_keys: keepsKeys } = order;
     mustChooseKeys(force, keepsKeys);
     const deps = this.#deps;
-    const settings = this.#settingsOf(order);
+    const settings = this.#settingsOf(order, caller);
     const archiver = this.#archiverOf(settings);
     if (order.time) await this.#catchUp(archiver, archiver?.looked === undefined);
     const stored = archiver?.stored;
@@ -317,9 +324,11 @@ export class Backups {
     };
     if (dry_run) {
       const ofKeys = plan.full.lineage === lineageOf(deps.barrier) ? KEYS_UNCHECKED : NEEDS_FORCE;
-      if (force && ofKeys === KEYS_UNCHECKED) return { ...answer, warnings: [FILES_UNCHECKED, KEYS_FORCED] };
+      const ofToken = ofKeys === NEEDS_FORCE ? [TOKEN_REPLACED] : tokenForecast(caller, plan.restoredTo);
+      if (force && ofKeys === KEYS_UNCHECKED)
+        return { ...answer, warnings: [FILES_UNCHECKED, KEYS_FORCED, ...ofToken] };
       const isChosen = force || (keepsKeys && ofKeys === KEYS_UNCHECKED);
-      return { ...answer, warnings: isChosen ? [FILES_UNCHECKED] : [FILES_UNCHECKED, ofKeys] };
+      return { ...answer, warnings: [FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken] };
     }
     const before = deps.barrier.ledger.head().index;
     const file = async (staged: Ledger) => {
@@ -336,12 +345,18 @@ export class Backups {
     const restored = await deps.replication.restore({ file, force, keepsKeys, seal });
     const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
-    if (sealed || replaced) return { ...answer, sealed, ...(replaced && { replaced }), warnings: [] };
+    if (sealed || replaced)
+      return { ...answer, sealed, ...(replaced && { replaced }), warnings: replaced ? [TOKEN_REPLACED] : [] };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())
       .filter(({ cause, to, complete }) => cause === 'restore' && to >= before && !complete)
       .map(incompleteText);
-    return { ...answer, sealed, warnings: [...warnings, ...restored.warnings, ...restored.risks] };
+    const ofToken = await tokenOutcome(deps, caller);
+    return {
+      ...answer,
+      sealed,
+      warnings: [...warnings, ...restored.warnings, ...restored.risks, ...ofToken],
+    };
   }
 
   /** Lets a point-in-time recovery undo the restore of a snapshot. A silent destination does not hold that restore up for long. */
@@ -355,12 +370,12 @@ export class Backups {
   }
 
   /** Starts to load a point in time. */
-  async load(order: LoadOrder): Promise<LoadedSnapshotStatus> {
+  async load(order: LoadOrder, caller: Caller | undefined): Promise<LoadedSnapshotStatus> {
     const deletions = await deletionsMeant(this.#deps, order);
     const time = deletions[0] ? rfc3339(existedAt(deletions[0])) : order.time;
     const moment = parseMoment(time);
     const loadFrom = async (name: string | undefined) => {
-      const settings = this.#settingsOf({ ...order, name, lineage: undefined });
+      const settings = this.#settingsOf({ ...order, name, lineage: undefined }, caller);
       const schedule = this.#scheduleOf(settings);
       if (time) await this.#catchUp(schedule?.archiver, true);
       return withCause(schedule, moment, this.#load(settings, { ...order, name, time }, false, deletions));
@@ -483,9 +498,12 @@ export class Backups {
     return { ...source, files, onRead: schedule?.onRead };
   }
 
-  #settingsOf(order: SourceOrder): Settings {
-    if (order.name) return mergeSettings(this.schedule(order.name).settings, order);
-    if (order.path_prefix || order.aws_s3_bucket) return mergeSettings(DEFAULTS, order);
+  #settingsOf(order: SourceOrder, caller: Caller | undefined): Settings {
+    if (order.name || order.path_prefix || order.aws_s3_bucket) {
+      const stored = order.name ? this.schedule(order.name).settings : DEFAULTS;
+      const configured = [...this.#schedules.values()].map(({ settings }) => settings);
+      return sourceSettings(stored, order, configured, caller);
+    }
     const names = [...this.#schedules.keys()].join(', ') || 'none';
     throw badRequest(
       `give the name of a backup, or its destination in path_prefix or aws_s3_bucket; this cluster has: ${names}`,

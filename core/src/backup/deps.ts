@@ -3,6 +3,7 @@
 import type { Bytes } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { Fault, Refusal } from '../base/refusal.ts';
+import type { AuditBroker, AuditSink } from '../model/audit/broker.ts';
 import type { Member } from '../model/ha/nodes.ts';
 import type { Request } from '../model/logical/request.ts';
 import type { ReplicationControl } from '../replication/control.ts';
@@ -90,7 +91,10 @@ export type BackupDeps = {
   readonly identity: () => { readonly clusterId: string; readonly clusterName: string } | undefined;
   readonly edge: BackupEdge | undefined;
   readonly otherNodes: () => readonly Member[];
-  readonly createCopy: (ledger: Ledger, isolation: Isolation) => Promise<Copy>;
+  readonly audit: Pick<AuditBroker, 'localRecord'>;
+  /** A further, stopped broker for the audit devices of this cluster. */
+  readonly createAudit: () => AuditBroker;
+  readonly createCopy: (ledger: Ledger, isolation: Isolation, audit?: AuditSink) => Promise<Copy>;
 };
 
 export function edgeOf({ edge }: BackupDeps): BackupEdge {

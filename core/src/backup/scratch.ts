@@ -4,6 +4,7 @@ import { EMPTY, text, utf8, wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { Fault } from '../base/refusal.ts';
+import type { AuditSink } from '../model/audit/broker.ts';
 import { createRootToken } from '../model/tokens/create.ts';
 import type { StorageEngine, Write } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
@@ -29,11 +30,13 @@ export type ScratchOptions = {
   /** Awaited with the cost of the rows that are written and scanned, until the vault starts. */
   readonly pause: (workMs: number) => Promise<void>;
   readonly blocked?: () => void;
+  /** Without it, the audit entries of the vault are discarded. */
+  readonly audit?: AuditSink;
 };
 
 export async function withScratch<T>(
   deps: BackupDeps,
-  { bytes, signal, pause, blocked = () => undefined }: ScratchOptions,
+  { bytes, signal, pause, blocked = () => undefined, audit }: ScratchOptions,
   work: (scratch: Scratch) => Promise<T>,
 ): Promise<T> {
   const isolation = isolationOf(deps.env, blocked);
@@ -55,7 +58,7 @@ export async function withScratch<T>(
       await opened.adopt(staged);
       // The clock of the primary may be ahead.
       const copiedAt = Math.max(deps.env.clock.now(), opened.head().time + 1);
-      copy = await deps.createCopy(opened, { ...isolation, env: { ...isolation.env, copiedAt } });
+      copy = await deps.createCopy(opened, { ...isolation, env: { ...isolation.env, copiedAt } }, audit);
       const rootKey = await deps.barrier.rootKeyOf(opened);
       if (rootKey !== undefined) await copy.reopen(rootKey).finally(() => wipe(rootKey));
       if (copy.core.barrier.sealed()) throw new Fault('the root key of this cluster cannot decrypt the copy');

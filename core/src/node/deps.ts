@@ -41,6 +41,7 @@ export type VaultDeps = SealDeps & {
   readonly hookEdge?: ReplicationDeps['hookEdge'];
   /** The isolated copy of a drill or restore test, which says nothing about the fitness of its node. */
   readonly isCopy?: boolean;
+  readonly divertAuditTo?: AuditBrokerDeps['divertTo'];
   readonly mustLog?: MustLog;
   /** Absent where log levels cannot be changed. */
   readonly loggers?: Loggers;

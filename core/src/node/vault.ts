@@ -93,7 +93,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const { fitness = new Fitness(env) } = ha;
   const identity = () => node.cluster()?.identity;
 
-  const audit = createAuditBroker({
+  const auditDeps = {
     env,
     store: barrier,
     openDevice: deps.openAuditDevice,
@@ -101,7 +101,8 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     openLocalRecord: deps.openLocalRecord,
     mustLog: deps.mustLog,
     isStopping: () => gate.isClosed,
-  });
+  };
+  const audit = createAuditBroker({ ...auditDeps, divertTo: deps.divertAuditTo });
 
   const hooks = sealHooks(() => ({ core, node }), keyProofs);
   const seal = new Seal(barrier, env, hooks, deps);
@@ -201,9 +202,12 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     identity,
     edge: deps.backupEdge,
     otherNodes: () => ha.otherNodes?.() ?? [],
-    createCopy: (copy, isolation) =>
+    audit,
+    createAudit: () => createAuditBroker(auditDeps),
+    createCopy: (copy, isolation, divertAuditTo) =>
       createVault({
         ...isolation,
+        divertAuditTo,
         ledger: copy,
         isCopy: true,
         config,

@@ -85,7 +85,7 @@ test('a drill and a restore test pass with plugin mounts, and start no plugin', 
   );
 });
 
-test('the copy reaches no cluster, server, database, audit device or backup, and replication goes on', async (t) => {
+test('the copy reaches no cluster, server, database or backup, and replication goes on', async (t) => {
   const world = sites(t);
   const reached: string[] = [];
   const nothing = async () => undefined;
@@ -93,7 +93,7 @@ test('the copy reaches no cluster, server, database, audit device or backup, and
   const { a, b, inSync } = await world.pair(
     { openAuditDevice: async () => device },
     {
-      openAuditDevice: async () => ({ ...device, write: async (line) => void reached.push(line) }),
+      openAuditDevice: async () => device,
       outside: {
         ...nobodyOutside,
         databases: { session: (lane) => Promise.reject(reached.push(lane)) },
@@ -225,4 +225,46 @@ test('the copy spends nothing that would stay usable on the real cluster, and it
   const { client_token } = (await copy('POST', 'auth/token/create', batch)).auth;
   await copy('GET', 'auth/token/lookup-self', {}, client_token);
   await assert.rejects(real('GET', 'auth/token/lookup-self', {}, client_token), /403/);
+});
+
+test("a request to the copy is audited by the cluster's own devices, and fails without an entry", async (t) => {
+  const lines: string[] = [];
+  const opened = new Set<string | undefined>();
+  let isFull = false;
+  const nothing = async () => undefined;
+  const device = { write: nothing, reopen: nothing, close: nothing };
+  const write = async (line: string) => (isFull ? assert.fail('the disk is full') : void lines.push(line));
+  const { a, b, inSync } = await sites(t).pair(
+    { openAuditDevice: async () => device },
+    {
+      async openAuditDevice(_, options) {
+        opened.add(options['file_path']);
+        return { ...device, write };
+      },
+    },
+  );
+  await a.call('POST', 'secret/app', { password: 'tiger' });
+  const { auth } = await a.call('POST', 'auth/token/create', { display_name: 'alice' });
+  await inSync();
+  const id = await held(b);
+  await a.call('POST', 'sys/audit/file', { type: 'file', options: { file_path: 'audit.log' } });
+  await inSync();
+  const headers = { 'X-Vault-Token': auth.client_token };
+  const ask = (method: string, path: string, body = {}) =>
+    order(b, 'request', { id, method, target: `/v1/${path}`, headers, body: btoa(JSON.stringify(body)) });
+  await ask('POST', 'sys/audit/other', { type: 'file', options: { file_path: 'other.log' } });
+  await ask('DELETE', 'sys/audit/file');
+  assert.equal((await ask('GET', 'secret/app')).status, 200);
+  const { hash } = await a.call('POST', 'sys/audit-hash/file', { input: auth.accessor });
+  const entry = { auth: { accessor: hash, display_name: 'token-alice' }, request: { drill_id: id } };
+  assert.partialDeepStrictEqual(
+    lines.filter((line) => line.includes('secret/app')).map((line) => JSON.parse(line)),
+    ['request', 'response'].map((type) => ({ type, ...entry })),
+  );
+  assert.deepEqual([...opened], ['audit.log']);
+  assert.doesNotMatch(lines.join(), /tiger|cubbyhole/);
+  isFull = true;
+  const refused = await ask('GET', 'secret/app');
+  assert.equal(refused.status, 500);
+  assert.match(atob(refused.body), /no audit device logged the request/);
 });

@@ -16,6 +16,7 @@ import { archiveOf } from '../archive-of.ts';
 import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
 import { stampOf } from '../moment.ts';
 import { mustServe, type Scratch, withScratch } from '../scratch.ts';
+import { DrillAudit } from './audit.ts';
 import { type Check, runChecks } from './checks.ts';
 import { repeatRevocation } from './revocations.ts';
 
@@ -34,6 +35,7 @@ const ENTRY_BYTES = 512;
 export class Drill {
   readonly id: string;
   readonly started: string;
+  readonly audit: DrillAudit;
   step: DrillStep = 'copy';
   /** Of the data that is copied. */
   share = 0;
@@ -59,6 +61,7 @@ export class Drill {
     const now = deps.env.clock.now();
     this.id = stampOf(now);
     this.started = rfc3339(now);
+    this.audit = new DrillAudit(deps, this.id);
     this.#deps = deps;
     this.#order = order;
   }
@@ -112,13 +115,13 @@ export class Drill {
     };
     await withScratch(
       this.#deps,
-      { bytes, signal: this.#scope.signal, pause: paceOf(env), blocked },
+      { bytes, signal: this.#scope.signal, pause: paceOf(env), blocked, audit: this.audit },
       (scratch) =>
         this.#steps(scratch).finally(() => {
           this.step = 'discard';
           this.#held = undefined;
         }),
-    );
+    ).finally(() => this.audit.stop());
   }
 
   async #steps({ ledger, open }: Scratch): Promise<void> {
@@ -133,6 +136,7 @@ export class Drill {
       await mustServe(this.#deps, copy);
     });
     this.step = 'checks';
+    await this.audit.start();
     const ask = (question: CopyQuestion) => this.#ask(copy, question, from);
     for await (const result of runChecks(this.#deps.env, this.#order, ask)) this.#checks.push(result);
     if (holdMs > 0) await this.#hold(copy);
@@ -180,7 +184,7 @@ export class Drill {
       throw new Fault(`the operator's checks reported nothing within ${goDuration(holdMs)}`);
   }
 
-  /** The audit devices of the copy are silent, so the log of the standby names each request. */
+  /** The server log names each request, because the cluster may have no audit device. */
   async #ask(copy: Copy, question: CopyQuestion, from: Request): Promise<CopyAnswer> {
     if (this.cancelledFor !== undefined) throw badRequest(this.cancelledFor);
     try {

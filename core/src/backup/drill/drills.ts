@@ -67,6 +67,11 @@ export class Drills {
     };
   }
 
+  /** Reopens the audit files of a running drill (SIGHUP). */
+  async reload(): Promise<void> {
+    await this.#running?.audit.reload();
+  }
+
   stop(): void {
     this.#running?.cancel(DRILL_INTERRUPTED);
   }

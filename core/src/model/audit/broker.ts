@@ -9,6 +9,8 @@ export type AuditRecord = {
   readonly request: Request;
   readonly caller: Caller | undefined;
   readonly mount: MountEntry | undefined;
+  /** The ID of the drill whose copy serves the request. */
+  readonly drillId?: string;
   /** Of the mount's external plugin, while it runs on this node. */
   readonly running?: { readonly version: string; readonly sha256: string } | undefined;
   /** What the policies were asked for: `create` where the entry was not there yet. Absent: the request's own. */
@@ -47,6 +49,8 @@ export type Relayed = boolean | readonly boolean[];
 
 /** `write` sends a test line. `retry` does so unless the device is in use and has taken its last line. */
 export type AuditTest = 'open' | 'retry' | 'write';
+
+export type AuditSink = Pick<AuditBroker, 'request' | 'response' | 'localRecord'>;
 
 export interface AuditBroker {
   /** Before `start` and after `stop`. Then `request` and `response` reject with Refusal 503. */

@@ -25,7 +25,7 @@ import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { Reloader } from '../../base/reloader.ts';
 import { SingleFlight } from '../../base/single-flight.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import type { AuditBroker, AuditRecord, AuditTest, DeviceState, Relayed } from './broker.ts';
+import type { AuditBroker, AuditRecord, AuditSink, AuditTest, DeviceState, Relayed } from './broker.ts';
 import { type AuditDevice, Congested, type OpenDevice, Unreachable } from './device.ts';
 import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
 import { HangWatch, Hung } from './hang-watch.ts';
@@ -71,6 +71,8 @@ export type AuditBrokerDeps = {
   readonly mustLog?: MustLog | undefined;
   /** In a request worker, in place of `openDevice`. */
   readonly relay?: Relay;
+  /** In the copy of a drill: takes its entries, whatever devices the copy has. */
+  readonly divertTo?: AuditSink | undefined;
   /** A role change or a seal is waiting for the requests in flight. */
   readonly isStopping?: () => boolean;
 };
@@ -252,11 +254,11 @@ class Broker implements AuditBroker {
   }
 
   request(record: AuditRecord): Promise<void> {
-    return this.#writeAll('request', record);
+    return this.#deps.divertTo?.request(record) ?? this.#writeAll('request', record);
   }
 
   response(record: AuditRecord): Promise<void> {
-    return this.#writeAll('response', record);
+    return this.#deps.divertTo?.response(record) ?? this.#writeAll('response', record);
   }
 
   async writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed> {
@@ -292,7 +294,7 @@ class Broker implements AuditBroker {
   }
 
   localRecord(record: AuditRecord, what = 'DR operation'): Promise<void> {
-    return this.#keepLocally(record, what);
+    return this.#deps.divertTo?.localRecord(record, what) ?? this.#keepLocally(record, what);
   }
 
   async #keepLocally(record: AuditRecord, what: string): Promise<void> {

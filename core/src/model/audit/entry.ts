@@ -143,6 +143,7 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
     jsonMember('data', data) +
     member('snapshot_id', use && use.kind !== 'malformed' && isUuid(use.id) && use.id) +
     member('recover_source_path', use?.kind === 'recover' && use.sourcePath) +
+    member('drill_id', record.drillId) +
     member('replication_cluster', request.forwarded?.secondaryId) +
     member('remote_address', request.remoteAddress) +
     member('remote_port', request.remotePort) +

@@ -359,6 +359,19 @@ class AesGcmBarrier implements BarrierControl {
     });
   }
 
+  async takeKeysOf(present: BarrierControl): Promise<void> {
+    const stored = await present.ledger.begin().get(KEYRING_KEY);
+    await this.transact(async (tx) => {
+      const { keyring, roots } = await this.#keyringOf(tx);
+      const later = stored && openKeyring(stored, roots.present, this.#env.crypto);
+      // The restore is refused if the root key has changed meanwhile.
+      this.#putRotated(tx, later ? mergedKeyring(keyring, later) : keyring, roots, present.keyStatus().term);
+      wipeKeyring(keyring);
+      if (later) wipeKeyring(later);
+      await this.#rotateSet(tx, roots, LOST_TERMS_MAX);
+    });
+  }
+
   async keyringToKeep(tx: ReadTx): Promise<Bytes> {
     const { keyring, roots } = await this.#keyringOf(tx);
     try {

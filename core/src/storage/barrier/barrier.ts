@@ -129,6 +129,11 @@ export interface BarrierControl extends Store {
    */
   takeRootKeyOf(present: BarrierControl, extra: (tx: Tx) => void): Promise<void>;
   /**
+   * Adds the keys of `present`, which has the same root key, to the keyring of restored data, and rotates above them. What `cipher`
+   * has sealed since the restore point then still opens, unless a rotation has revoked it.
+   */
+  takeKeysOf(present: BarrierControl): Promise<void>;
+  /**
    * The keyring as `tx` sees it, under a key that this cluster will always hold: what is kept together with it
    * stays readable whatever root keys come later. Fault when the stored one is under a root key that is not held.
    */

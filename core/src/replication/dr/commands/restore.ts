@@ -17,6 +17,7 @@ import { type Bytes, toHex, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import { deleteBatchKeys } from '../../../model/tokens/imported/batch-keys.ts';
+import { ON_CALL_EXPIRY_KEY } from '../../../model/tokens/keys.ts';
 import type { ArchiveFile, ArchiveRead } from '../../../storage/archive/archive.ts';
 import { readState, type StateRead } from '../../../storage/archive/read.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -287,7 +288,10 @@ async function restoreInPlace(
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
       await options.hooks.carry(beside);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
-      await beside.transact((tx) => beside.rotate(tx, barrier.keyStatus().term));
+      await beside.takeKeysOf(barrier);
+      // The batch tokens since the restore point stay valid, so their expiry stays known.
+      const expiry = await barrier.read((tx) => tx.get(ON_CALL_EXPIRY_KEY)).catch(() => undefined);
+      if (expiry !== undefined) await beside.transact(async (tx) => tx.put(ON_CALL_EXPIRY_KEY, expiry));
       // Native batch tokens stay revoked through the root key. Imported ones are older than any rotation, and have keys in the data.
       if (barrier.cipherTermMin() > 0) await beside.transact((tx) => deleteBatchKeys(tx, env));
       if (ledger.features().includes(FAILOVER_FEATURE))

@@ -20,18 +20,18 @@ export const backupRoutes = [
   systemRoute(sysBackupConfigs, { list: listBackups }),
   systemRoute(sysBackupConfig, settingsHandlers(DEFAULTS)),
   systemRoute(sysBackupFiles, {
-    update: async ({ core, fields }) => ({ data: await core.backups.files(fields) }),
+    update: async ({ core, fields, caller }) => ({ data: await core.backups.files(fields, caller) }),
   }),
   systemRoute(sysBackupLoad, {
-    update: async ({ core, fields, request }) => {
+    update: async ({ core, fields, request, caller }) => {
       checkExactParameters('a load', sysBackupLoad, request);
-      return { data: await core.backups.load(fields) };
+      return { data: await core.backups.load(fields, caller) };
     },
   }),
   systemRoute(sysBackupRestore, {
-    update: async ({ core, fields, request }) => {
+    update: async ({ core, fields, request, caller }) => {
       checkExactParameters('a restore', sysBackupRestore, request);
-      return { data: await core.backups.restore(fields, (behind) => core.seal.seal(behind)) };
+      return { data: await core.backups.restore(fields, caller, (behind) => core.seal.seal(behind)) };
     },
   }),
   systemRoute(sysBackupRun, {

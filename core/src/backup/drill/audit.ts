@@ -1,0 +1,52 @@
+/**
+ * The audit log of a drill. Its copy serves real secrets, so its entries go to the cluster's own devices, and a request that none takes
+ * fails. The devices are read from the DR secondary, so no request to the copy can add or disable one.
+ */
+import type { AuditBroker, AuditRecord, AuditSink } from '../../model/audit/broker.ts';
+import { KEY as HEADERS_KEY } from '../../model/audit/headers.ts';
+import type { BackupDeps } from '../deps.ts';
+
+export class DrillAudit implements AuditSink {
+  readonly #deps: BackupDeps;
+  readonly #drillId: string;
+  /** Undefined while the copy serves only its own probe. */
+  #broker: AuditBroker | undefined;
+
+  constructor(deps: BackupDeps, drillId: string) {
+    this.#deps = deps;
+    this.#drillId = drillId;
+  }
+
+  /** Before the first request of a client. */
+  start(): Promise<void> {
+    this.#broker = this.#deps.createAudit();
+    return this.#broker.start();
+  }
+
+  /** Later requests are refused. */
+  async stop(): Promise<void> {
+    await this.#broker?.stop();
+  }
+
+  async reload(): Promise<void> {
+    await this.#broker?.reload();
+  }
+
+  async request(record: AuditRecord): Promise<void> {
+    // A DR secondary does not watch these settings. Any of their keys makes the broker load them all again.
+    this.#broker?.changed([HEADERS_KEY]);
+    await this.#broker?.request(this.#marked(record));
+  }
+
+  async response(record: AuditRecord): Promise<void> {
+    await this.#broker?.response(this.#marked(record));
+  }
+
+  localRecord(record: AuditRecord, what?: string): Promise<void> {
+    return this.#deps.audit.localRecord(this.#marked(record), what);
+  }
+
+  #marked(record: AuditRecord): AuditRecord {
+    return { ...record, drillId: this.#drillId };
+  }
+}

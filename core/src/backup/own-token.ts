@@ -1,0 +1,49 @@
+/** What a restore means for the token that orders it, whose holder has further steps to take. */
+import { Memory } from '../base/memory.ts';
+import { Refusal } from '../base/refusal.ts';
+import { callerOf } from '../model/logical/caller.ts';
+import type { Caller } from '../model/logical/context.ts';
+import { lookupToken } from '../model/tokens/lookup.ts';
+import type { BackupDeps } from './deps.ts';
+
+const REVIVED = 'sys/replication/dr/revived/revoke';
+const NEXT = 'An administrator who can log in to the restored data must take the next steps';
+
+export const TOKEN_REPLACED =
+  'This restore replaces the keys of the server. Your token, and any on-call token, works afterwards only if the restored cluster has issued it.';
+
+/** For a dry run on this lineage. It reads no files, so it cannot know the policies of the restore point. */
+export function tokenForecast(caller: Caller | undefined, restoredTo: number): readonly string[] {
+  if (caller === undefined || caller.token.creationTime <= restoredTo) return [];
+  const { type, parent, policies } = caller.token;
+  if (type !== 'batch')
+    return [`Your token was created after the restore point, so the restore ends it. ${NEXT}.`];
+  const needed = parent === '' ? 'policies' : 'parent token and its policies';
+  return [
+    `Your token was created after the restore point. It keeps working only if its ${needed} (${policies.join(', ')}) existed then.`,
+  ];
+}
+
+/** After a restore in place. */
+export async function tokenOutcome(
+  { env, barrier }: BackupDeps,
+  caller: Caller | undefined,
+): Promise<readonly string[]> {
+  if (caller === undefined) return [];
+  const { tokenText } = caller;
+  const restored = await barrier
+    .read(async (tx) => {
+      const entry = await lookupToken(tx, { env, cipher: barrier.cipher }, tokenText);
+      return entry && callerOf(tx, new Memory(), entry, tokenText, env);
+    })
+    .catch((error: unknown) => {
+      // The restore has succeeded, whatever keeps this node from checking the token.
+      return error instanceof Refusal && error.status === 403 ? undefined : caller;
+    });
+  if (restored === undefined) return [`The restore has ended your token. ${NEXT}.`];
+  const mayRevoke = ({ acl }: Caller) =>
+    acl.decide({ operation: 'update', path: REVIVED, body: {}, wrapTtlMs: undefined }).allowed;
+  return mayRevoke(caller) && !mayRevoke(restored)
+    ? [`The restored policies do not let your token revoke revived credentials. ${NEXT}.`]
+    : [];
+}
