@@ -17,18 +17,24 @@ export type OnCallNeed = {
   readonly capabilities: readonly OperatorCapability[];
 };
 
+/** Capabilities by path, by task. */
+type Tasks = Readonly<Record<string, Readonly<Record<string, readonly OperatorCapability[]>>>>;
+
 const DR = 'sys/replication/dr';
 const PERFORMANCE = 'sys/replication/performance';
 const RAFT = 'sys/storage/raft';
 
-const TASKS: Readonly<Record<string, Readonly<Record<string, readonly OperatorCapability[]>>>> = {
-  'fail over and switch over': {
+const FAIL_OVER = 'fail over and switch over';
+const REJOIN = 'rejoin a cluster, and revoke a secondary';
+
+const TASKS: Tasks = {
+  [FAIL_OVER]: {
     [`${DR}/failover`]: ['update'],
     [`${DR}/switchover`]: ['update'],
     [`${DR}/secondary/promote`]: ['update'],
     [`${DR}/primary/demote`]: ['update'],
   },
-  'rejoin a cluster, and revoke a secondary': {
+  [REJOIN]: {
     [`${DR}/follow`]: ['update'],
     [`${DR}/failback`]: ['update'],
     [`${DR}/secondary/update-primary`]: ['update'],
@@ -140,30 +146,47 @@ const CONSTRAINTS: Readonly<Record<string, string>> = {
   [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',
 };
 
-export const ON_CALL_NEEDS: readonly OnCallNeed[] = Object.entries(TASKS).flatMap(([task, rules]) =>
-  Object.entries(rules).map(([path, capabilities]) => ({
-    task,
-    path,
-    samplePath: path.replace(/(?<=[^/])\*$/, '').replace(/[+*]/g, 'any'),
-    capabilities,
-  })),
-);
+/** The part of the runbook that moves the primary role. Lost writes can be listed, but neither put back nor dropped. */
+const FAILOVER_TASKS: Tasks = {
+  ...Object.fromEntries(Object.entries(TASKS).filter(([task]) => task === FAIL_OVER || task === REJOIN)),
+  'list lost writes, and revoke revived credentials': {
+    [`${DR}/revived*`]: ['read', 'update', 'sudo'],
+    [`${DR}/put-back*`]: ['read', 'sudo'],
+    [`${DR}/stranded`]: ['read', 'sudo'],
+    [`${DR}/secondary/stranded`]: ['read', 'sudo'],
+  },
+  'pause automatic failover, and suspend the write lease': {
+    [`${DR}/auto-failover`]: ['read', 'sudo'],
+    [`${DR}/auto-failover/+`]: ['update', 'sudo'],
+    [`${DR}/safety*`]: ['read', 'update', 'sudo'],
+  },
+  'read the status, and run the doctor': {
+    [`${DR}/doctor`]: ['read', 'update', 'sudo'],
+    [`${DR}/doctor/*`]: ['read', 'update', 'sudo'],
+    [`${DR}/backup/status`]: ['read'],
+    [`${DR}/drill/status`]: ['read'],
+    [`${DR}/source`]: ['read'],
+    'sys/features': ['read'],
+    'sys/metrics': ['read'],
+    'sys/ha-status': ['read'],
+    'sys/key-status': ['read'],
+    [`${RAFT}/configuration`]: ['read', 'update'],
+    [`${RAFT}/autopilot/state`]: ['read', 'update'],
+    [`${RAFT}/autopilot/configuration`]: ['read'],
+  },
+};
+
+export const ON_CALL_NEEDS: readonly OnCallNeed[] = needsOf(TASKS);
+export const ON_CALL_FAILOVER_NEEDS: readonly OnCallNeed[] = needsOf(FAILOVER_TASKS);
 
 /** The name of the policy, and of the token role. */
 export const ON_CALL = 'on-call';
+/** The same for the smaller policy. */
+export const ON_CALL_FAILOVER = 'on-call-failover';
 export const ADMIN = 'admin';
 
-export const ON_CALL_POLICY: string = Object.entries(TASKS)
-  .map(([task, rules]) => {
-    const lines = Object.entries(rules).map(([path, capabilities]) => {
-      const granted = `capabilities = ["${capabilities.join('", "')}"]`;
-      return path in CONSTRAINTS
-        ? `path "${path}" {\n  ${granted}\n  ${CONSTRAINTS[path]}\n}\n`
-        : `path "${path}" { ${granted} }\n`;
-    });
-    return `# May ${task}.\n${lines.join('')}`;
-  })
-  .join('\n');
+export const ON_CALL_POLICY: string = policyOf(TASKS);
+export const ON_CALL_FAILOVER_POLICY: string = policyOf(FAILOVER_TASKS);
 
 export const ADMIN_POLICY = `# Whoever writes policies can grant themselves any right, so this policy has every capability but scan.
 # A stored policy with scan would rule out a rollback to 0.3.0.
@@ -184,3 +207,35 @@ export const ON_CALL_ROLE = {
 
 /** The `ttl` for `auth/token/create/on-call`: 30 days, within the default `max_lease_ttl`. */
 export const ON_CALL_TTL = '720h';
+
+export const ON_CALL_FAILOVER_ROLE = { ...ON_CALL_ROLE, allowed_policies: [ON_CALL_FAILOVER] } as const;
+
+/** The role that issues a token with these policies; undefined if it has neither on-call policy. */
+export function onCallRoleOf(policies: readonly string[]): string | undefined {
+  return [ON_CALL, ON_CALL_FAILOVER].find((name) => policies.includes(name));
+}
+
+function needsOf(tasks: Tasks): readonly OnCallNeed[] {
+  return Object.entries(tasks).flatMap(([task, rules]) =>
+    Object.entries(rules).map(([path, capabilities]) => ({
+      task,
+      path,
+      samplePath: path.replace(/(?<=[^/])\*$/, '').replace(/[+*]/g, 'any'),
+      capabilities,
+    })),
+  );
+}
+
+function policyOf(tasks: Tasks): string {
+  return Object.entries(tasks)
+    .map(([task, rules]) => {
+      const lines = Object.entries(rules).map(([path, capabilities]) => {
+        const granted = `capabilities = ["${capabilities.join('", "')}"]`;
+        return path in CONSTRAINTS
+          ? `path "${path}" {\n  ${granted}\n  ${CONSTRAINTS[path]}\n}\n`
+          : `path "${path}" { ${granted} }\n`;
+      });
+      return `# May ${task}.\n${lines.join('')}`;
+    })
+    .join('\n');
+}

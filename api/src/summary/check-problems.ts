@@ -44,7 +44,7 @@ export function checkProblems(site: Site, primary: Site | undefined, facts: Fact
 }
 
 export function primaryProblems(primary: Site, facts: Facts): readonly Problem[] {
-  const { backups, tokenExpires, now } = facts;
+  const { backups, tokenExpires, tokenRole = 'on-call', now } = facts;
   const address = addressOf(primary);
   const problems = failedBackups(facts).map(
     ({ name, last_error, proof }): Problem => ({
@@ -75,8 +75,8 @@ export function primaryProblems(primary: Site, facts: Facts): readonly Problem[]
       text: `Your on-call token expires at ${utc(tokenExpires)}.`,
       risk: 'After that, a failover needs a quorum of key holders.',
       next: {
-        text: 'Have an administrator create a new one with their own token.',
-        command: commandAt(address, 'token create', '-role=on-call', '-ttl=720h', '-field=token'),
+        text: 'Have an administrator create a new one with their own token, and with your name in -display-name.',
+        command: commandAt(address, 'token create', `-role=${tokenRole}`, '-ttl=720h', '-field=token'),
       },
     });
   return problems;

@@ -9,7 +9,7 @@ import type { Reported, ReportedStatus } from '../dr-status.ts';
 import type { Cluster, Readiness, Sighting, WhoServes } from '../failover.ts';
 import type { Topology, TopologyCluster } from '../history.ts';
 import { apiAddressesOf, isUp, type NodeHealth } from '../node-health.ts';
-import { ON_CALL } from '../operator-policies.ts';
+import { onCallRoleOf } from '../operator-policies.ts';
 import { sightingOf } from '../who-serves.ts';
 import {
   addressOf,
@@ -263,7 +263,12 @@ async function primaryFacts(site: Site, read: Read, own: Reported<Token> | undef
     backupsPass ? undefined : read<BackupStatus>(`${DR}/backup/status`),
     hasStrandedWrites(site) ? readLostWork(read) : undefined,
   ]);
-  const expires =
-    token?.policies?.includes(ON_CALL) && token.orphan && token.type === 'batch' && token.expire_time;
-  return { backups: backups?.backups, lost, tokenExpires: expires ? Date.parse(expires) : undefined };
+  const tokenRole = onCallRoleOf(token?.policies ?? []);
+  const expires = tokenRole && token?.orphan && token.type === 'batch' && token.expire_time;
+  return {
+    backups: backups?.backups,
+    lost,
+    tokenExpires: expires ? Date.parse(expires) : undefined,
+    ...(expires && { tokenRole }),
+  };
 }

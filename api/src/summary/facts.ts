@@ -39,6 +39,7 @@ export type PrimaryFacts = {
   readonly lost?: LostWork | undefined;
   /** Of the caller's token if that is the on-call token, ms since 1970. */
   readonly tokenExpires?: number | undefined;
+  readonly tokenRole?: string | undefined;
 };
 
 export type Facts = PrimaryFacts & {

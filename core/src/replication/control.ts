@@ -111,6 +111,7 @@ export interface ReplicationControl {
     readonly force: boolean;
     readonly withoutWitness?: boolean;
     readonly orderedBy?: string;
+    readonly holder?: string | undefined;
   }): Promise<Response>;
   updatePrimary(
     options: ConnectOptions & {

@@ -37,7 +37,7 @@ export const LAYOUT = {
   prometheusCa: 'prometheus/holdfast-ca.pem',
   podPrometheus: (site: string) => `prometheus/kubernetes-${site}.yml`,
   alerts: 'prometheus/alerts.yml',
-  policy: (name: 'admin' | 'on-call') => `policies/${name}.hcl`,
+  policy: (name: 'admin' | 'on-call' | 'on-call-failover') => `policies/${name}.hcl`,
   helm: (site: string) => `helm/${site}.yaml`,
   request: (host: string) => `requests/${host}.csr`,
   signed: (host: string) => `signed/${host}.pem`,

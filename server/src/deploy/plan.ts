@@ -2,7 +2,14 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, relative, resolve } from 'node:path';
-import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import {
+  ADMIN,
+  ADMIN_POLICY,
+  ON_CALL,
+  ON_CALL_FAILOVER,
+  ON_CALL_FAILOVER_POLICY,
+  ON_CALL_POLICY,
+} from '@holdfast/api/operator-policies';
 import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { certificatesIn } from './certificate-check.ts';
@@ -63,6 +70,7 @@ export async function planFiles(description: Description, folder: string, option
   for (const [path, text] of Object.entries(prometheusFiles(description))) draft.want(path, text);
   draft.want(LAYOUT.policy(ADMIN), ADMIN_POLICY);
   draft.want(LAYOUT.policy(ON_CALL), ON_CALL_POLICY);
+  draft.want(LAYOUT.policy(ON_CALL_FAILOVER), ON_CALL_FAILOVER_POLICY);
   draft.findings.stopOnProblems();
 
   const changes = changesOf(draft, lock?.files ?? {}, options.overwrites);

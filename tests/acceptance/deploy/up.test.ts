@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, globSync, rmSync, statSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as openpgp from 'openpgp';
@@ -9,6 +9,7 @@ import { DRILL_INTERRUPTED } from '../../../api/src/drill.ts';
 import { ADMIN_POLICY } from '../../../api/src/operator-policies.ts';
 import { ApiError, TransportError } from '../../../cli/src/client/errors.ts';
 import { DR, type NodeRequest, sender } from '../../../cli/src/commands/operator/deploy/up/requests.ts';
+import { writeState } from '../../../cli/src/commands/operator/deploy/up/state.ts';
 import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { ENROLL_TEXT } from '../../../core/src/replication/link/enroll/texts.ts';
@@ -318,4 +319,39 @@ test('a run reports a shortened on-call token, outlasts a failed connection and 
   assert.match(pair.output(), /WARNING: The on-call token: .*24h/s);
   pair.write(LAYOUT.onCallToken, onCall);
   assert.equal(await pair.up(), 0);
+});
+
+test('the on-call token names its holder, and a deployment of 0.4.0 gets the smaller role once', async (t) => {
+  const pair = await smallPair(t, 'static');
+  const { a, b } = pair;
+  await pair.up({ onCallHolder: 'alice' });
+  assert.match(pair.read('log/audit-1.log'), /"drill_id"/);
+  const as = async <T>(token: string, path: string, body?: NodeRequest['body'], to = a) =>
+    pair.send<T>({ address: to.address, path, token, body });
+  type Login = { auth: { client_token: string } };
+  const password = pair.read(LAYOUT.administrator('admin'));
+  const admin = (await as<Login>('', 'auth/userpass/login/admin', { password })).auth.client_token;
+  const own = await as<{ data: object }>(pair.read(LAYOUT.onCallToken), 'auth/token/lookup-self');
+  assert.partialDeepStrictEqual(own.data, { display_name: 'token-on-call-alice' });
+  const cli = (token: string, to: typeof a, line: string) => {
+    const host = pretendedHost({ env: to.clientEnv(token) });
+    return run(host, 'holdfast', line.split(' ')).then((code) =>
+      assert.equal(code, 0, host.out() + host.err()),
+    );
+  };
+  for (const item of ['sys/policies/acl', 'auth/token/roles'])
+    await cli(admin, a, `delete ${item}/on-call-failover`);
+  const { hasFailoverRole: _, ...released } = pair.state();
+  writeState(pair.folder, released);
+  assert.equal(await pair.up(), 0);
+  assert.match(pair.output(), /"on-call-failover" were added/);
+  assert.equal(await pair.up({ send: pair.readOnly }), 0);
+
+  const body = { ttl: '720h', display_name: 'bob' };
+  const token = (await as<Login>(admin, 'auth/token/create/on-call-failover', body)).auth.client_token;
+  await cli(token, a, 'operator dr status');
+  await cli(token, b, 'operator dr failover -force -cluster=b');
+  await cli(token, a, 'operator dr follow -cluster=a');
+  for (const { dataFolder } of [a, b])
+    assert.match(readFileSync(join(dataFolder, 'dr-operations.log'), 'utf8'), /"display_name":"token-bob"/);
 });

@@ -91,7 +91,9 @@ async function replaceKeys(call: OnCall): Promise<void> {
 
   await call.run(primary, 'operator rotate-root -revoke-batch-tokens');
   assert.match((await call.attempt(primary, 'operator key-status')).stderr, /Code: 403/);
-  deployment.onCallToken = await call.askAdministrator('token create -role=on-call -ttl=720h -field=token');
+  deployment.onCallToken = await call.askAdministrator(
+    'token create -role=on-call -ttl=720h -display-name=alice -field=token',
+  );
   await call.watch(primary, 'operator key-status', /Credentials Pending +none/);
 
   const token = await call.logIn();

@@ -300,7 +300,13 @@ class Broker implements AuditBroker {
   async #keepLocally(record: AuditRecord, what: string): Promise<void> {
     const { env, openLocalRecord } = this.#deps;
     const { path, remoteAddress, id } = record.request;
-    const fields = { path, remote_address: remoteAddress, request_id: id };
+    const name = record.caller?.token.displayName;
+    const fields = {
+      path,
+      remote_address: remoteAddress,
+      request_id: id,
+      ...(name && { display_name: name }),
+    };
     if (openLocalRecord === undefined) return this.#mustLog('info', what, fields);
     const style = { raw: false, hmacAccessor: true, elideListResponses: false, ...this.#localHashing };
     const making = auditLine('request', record, { ...style, headers: this.#headers }, env.clock.now());

@@ -9,7 +9,7 @@
  *   local/token/revoked-prefixes            lease prefixes under revocation: what is below is dead already
  *   local/token/suspended/<path>/mounts     absent auth mounts, whose tokens are invalid meanwhile
  *   local/token/imported/...                keys for the tokens that Vault or OpenBao issued (imported/)
- *   local/token/on-call-expiry              {sealed}: when the last on-call token expires
+ *   local/token/on-call-expiry              {sealed, role}: when the last on-call token expires
  *   local/token/roles/<name>                TokenRole; below `shared/` in a performance replication set
  *   local/lease/id/<lease id>               the lease; of a token only {kind: "auth", tokenId}
  *   local/lease/token/<token id>/<lease id> leases that die with a token

@@ -19,7 +19,8 @@ Usage: {program} operator deploy up [options] DESCRIPTION
 
   If it fails or is interrupted, run it again. It refuses a cluster that it has
   not initialized, and a second site that holds data. Once it has completed, a
-  further run only shows the state of each node.
+  further run only shows the state of each node, and adds the policy and the
+  token role "on-call-failover" to a deployment of 0.4.0.
 
   The addresses come from the description, and the CA from "ca.pem". The HTTP
   options do not apply, and VAULT_ADDR, VAULT_TOKEN, VAULT_NAMESPACE and
@@ -28,6 +29,12 @@ Usage: {program} operator deploy up [options] DESCRIPTION
   flags: flags({
     ...outFlag,
     'dry-run': { kind: 'bool', usage: 'Check the nodes and show the plan, without changing anything.' },
+    'on-call-holder': {
+      kind: 'string',
+      nonEmpty: true,
+      usage:
+        'Person who gets the on-call token, and whom the audit log names. The default is the first administrator.',
+    },
     'pgp-keys': {
       kind: 'string',
       nonEmpty: true,
@@ -44,6 +51,9 @@ Usage: {program} operator deploy up [options] DESCRIPTION
         `-${unused} does not apply: the description and its directory say how to reach the servers`,
       );
     if (call.flags.timeout <= 0) throw new Failure(1, '-timeout must be greater than 0');
+    const holder = call.flags['on-call-holder'];
+    if (!/^(?:[a-z\d][\w.@-]{0,63})?$/i.test(holder))
+      throw new Failure(1, '-on-call-holder can have up to 64 letters, digits, ".", "_", "@" and "-"');
     const { description, folder } = await givenDeployment(call.args, call.flags.out);
     // Not static imports: clients start without loading any of the server.
     const { bringUp } = await import('./up/bring-up.ts');
@@ -54,6 +64,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
       folder,
       send: sender(call, description, folder),
       pgpKeys: pgpKeys('pgp-keys', call.flags['pgp-keys']),
+      onCallHolder: holder || undefined,
       isDryRun: call.flags['dry-run'],
       timeoutMs: call.flags.timeout,
     });

@@ -5,7 +5,15 @@
 
 import { matchesAny } from '@holdfast/api/glob';
 import { currentType } from '@holdfast/api/mount-aliases';
-import { ADMIN, ADMIN_POLICY, ON_CALL, ON_CALL_NEEDS, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import {
+  ADMIN,
+  ADMIN_POLICY,
+  ON_CALL,
+  ON_CALL_FAILOVER,
+  ON_CALL_FAILOVER_POLICY,
+  ON_CALL_NEEDS,
+  ON_CALL_POLICY,
+} from '@holdfast/api/operator-policies';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { isSame } from './members.ts';
 import { inParallel } from './parallel.ts';
@@ -24,9 +32,13 @@ export type Operators = {
 };
 
 const AUTH = 'sys/auth/';
-const ROLE = `auth/token/roles/${ON_CALL}`;
+const ROLES = [ON_CALL, ON_CALL_FAILOVER].map((name) => `auth/token/roles/${name}`);
 const ENFORCEMENTS = 'identity/mfa/login-enforcement/';
-const GENERATED = { [ADMIN]: ADMIN_POLICY, [ON_CALL]: ON_CALL_POLICY };
+const GENERATED = {
+  [ADMIN]: ADMIN_POLICY,
+  [ON_CALL]: ON_CALL_POLICY,
+  [ON_CALL_FAILOVER]: ON_CALL_FAILOVER_POLICY,
+};
 
 /** Administrators who can write `default` can repair everything else. */
 const NEEDS = [
@@ -63,7 +75,7 @@ function isKept({ policies, differing, logins }: Operators, path: string, item: 
       'the administrators of this deployment may log in with this auth method, so no import replaces or disables it; move it to another path here with sys/remount and log in again, or disable it if nobody uses it',
     );
   const policy = [...policies.keys()].find((name) => path === ACL + name);
-  if (policy === undefined && path !== ROLE && (item.wasImported || !path.startsWith(ENFORCEMENTS)))
+  if (policy === undefined && !ROLES.includes(path) && (item.wasImported || !path.startsWith(ENFORCEMENTS)))
     return false;
   if (policy === undefined ? isSame(mapOf(item.content), item.present) : !differing.includes(policy))
     return true;

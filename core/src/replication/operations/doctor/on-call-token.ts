@@ -1,7 +1,13 @@
 /** Whether a token can do what the runbook asks of the on-call token, by the data of this node. */
 
 import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
-import { ON_CALL_NEEDS } from '@holdfast/api/operator-policies';
+import {
+  ON_CALL,
+  ON_CALL_FAILOVER,
+  ON_CALL_FAILOVER_NEEDS,
+  ON_CALL_NEEDS,
+  onCallRoleOf,
+} from '@holdfast/api/operator-policies';
 import { utc } from '@holdfast/api/time';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
@@ -19,7 +25,7 @@ const FAILOVER = {
   wrapTtlMs: undefined,
 } as const;
 const PATHS_SHOWN_MAX = 4;
-const REPLACE = 'Have an administrator create a new token with the token role "on-call".';
+const replace = (role: string) => `Have an administrator create a new token with the token role "${role}".`;
 
 /** Only such a token is valid on a DR secondary. */
 export function isPortable({ type, parent }: TokenEntry): boolean {
@@ -37,21 +43,28 @@ export function ownTokenChecks(caller: Caller | undefined, now: number): readonl
 export function onCallTokenChecks(holder: Caller | undefined, now: number): readonly NodeCheck[] {
   if (holder === undefined)
     return [
-      stop('token', '', 'The token has expired, was revoked, or belongs to another deployment.', REPLACE),
+      stop(
+        'token',
+        '',
+        'The token has expired, was revoked, or belongs to another deployment.',
+        replace(ON_CALL),
+      ),
     ];
-  const { token, acl } = holder;
+  const { token, acl, policies } = holder;
+  const role = onCallRoleOf(policies) ?? ON_CALL;
   if (!isPortable(token)) {
     const flaw = token.type === 'batch' ? 'has a parent' : 'is not a batch token';
-    return [stop('token', '', `The token ${flaw}, so a DR secondary refuses it.`, REPLACE)];
+    return [stop('token', '', `The token ${flaw}, so a DR secondary refuses it.`, replace(role))];
   }
   const { expireTime } = token;
   const end = expireTime === undefined ? 'does not expire' : `expires at ${utc(expireTime)}`;
   const expiresSoon = expireTime !== undefined && expireTime - now < LIFETIME_MS_MIN;
   const findings = [
-    ...(expiresSoon ? [warn('token', '', `The token ${end}.`, REPLACE)] : []),
-    ...rightsChecks(acl),
+    ...(expiresSoon ? [warn('token', '', `The token ${end}.`, replace(role))] : []),
+    ...rightsChecks(acl, role),
   ];
-  return findings.length > 0 ? findings : [go('token', '', `The token covers the runbook, and ${end}.`)];
+  const covered = role === ON_CALL_FAILOVER ? 'failover and rejoin, but no restore' : 'the runbook';
+  return findings.length > 0 ? findings : [go('token', '', `The token covers ${covered}, and ${end}.`)];
 }
 
 /** Readiness warns of recovery keys that were never used, because it cannot know whether a batch token was prepared. */
@@ -66,8 +79,9 @@ export function withTokenChecks(
   ];
 }
 
-function rightsChecks(acl: Acl): readonly NodeCheck[] {
-  const gaps = ON_CALL_NEEDS.flatMap(({ task, path, samplePath, capabilities }) => {
+function rightsChecks(acl: Acl, role: string): readonly NodeCheck[] {
+  const needs = role === ON_CALL_FAILOVER ? ON_CALL_FAILOVER_NEEDS : ON_CALL_NEEDS;
+  const gaps = needs.flatMap(({ task, path, samplePath, capabilities }) => {
     const granted = acl.capabilities(samplePath);
     const lacking = acl.root ? [] : capabilities.filter((capability) => !granted.includes(capability));
     return lacking.length === 0 ? [] : [{ task, text: `${lacking.join(', ')} on ${path}` }];
@@ -79,6 +93,11 @@ function rightsChecks(acl: Acl): readonly NodeCheck[] {
   const reason = `The token lacks capabilities to ${tasks}. It needs ${shown.join('; ')}.`;
   const finding = isGranted(acl, FAILOVER, false) ? warn : stop;
   return [
-    finding('token', '', reason, 'Have an administrator write the policy "on-call" as the runbook has it.'),
+    finding(
+      'token',
+      '',
+      reason,
+      `Have an administrator write the policy "${role}" as ${role === ON_CALL ? 'the runbook has it' : 'it is generated'}.`,
+    ),
   ];
 }

@@ -17,6 +17,7 @@ export type DirectPromotion = {
   readonly force: boolean;
   readonly withoutWitness?: boolean;
   readonly orderedBy?: string;
+  readonly holder?: string | undefined;
 };
 
 export function promoteDirectly(
@@ -35,6 +36,7 @@ export function promoteDirectly(
     const run = {
       started,
       orderedBy,
+      holder: options.holder,
       skipped: force ? failuresIn(checks) : [],
       self: peerOf(snapshot.self),
       other: otherOf(snapshot),

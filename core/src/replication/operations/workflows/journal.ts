@@ -49,6 +49,8 @@ export type Run = {
   readonly started: number;
   readonly finished?: number;
   readonly orderedBy: string;
+  /** The display name of the caller's token. Only callers with a token see it. */
+  readonly holder?: string | undefined;
   readonly attempts: number;
   /** From the latest attempt that gave one. */
   readonly primaryClusterAddr?: string | undefined;

@@ -27,6 +27,7 @@ export async function readReports(
   parts: WorkflowParts,
   runningId: number | undefined,
   checksAddress: boolean,
+  namesHolders: boolean,
 ): Promise<readonly Report[]> {
   const { dr, hooks, peers, readiness } = parts;
   const runs = await readRuns(dr);
@@ -74,12 +75,16 @@ export async function readReports(
         ? `This report is out of date: ${roleText(snapshot)}.`
         : `Report ${runs[at - 1]?.id} is newer.`;
     const span = { started: run.started, until: runs[at - 1]?.started, epochId: run.promotion?.epoch.id };
-    return reportOf(run, {
-      ...present,
-      state,
-      hooks: deliveriesOf(entriesOfRun(events, span)),
-      ...(isCurrent ? { outdated: undefined, publicAddress } : { outdated }),
-    });
+    const orderedBy = namesHolders && run.holder ? `${run.orderedBy}, as ${run.holder}` : run.orderedBy;
+    return reportOf(
+      { ...run, orderedBy },
+      {
+        ...present,
+        state,
+        hooks: deliveriesOf(entriesOfRun(events, span)),
+        ...(isCurrent ? { outdated: undefined, publicAddress } : { outdated }),
+      },
+    );
   });
 }
 

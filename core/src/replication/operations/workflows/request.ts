@@ -22,6 +22,7 @@ export type WorkflowRequest = {
   /** The secondary ID to register; '' keeps the last one, or uses the name of this cluster. */
   readonly id: string;
   readonly orderedBy: string;
+  readonly holder?: string | undefined;
   /** Checks the operator's token again, because the role may have changed while the request was queued. */
   readonly authorize: () => Promise<unknown>;
 };

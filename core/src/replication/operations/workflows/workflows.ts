@@ -62,7 +62,7 @@ export class Workflows {
     const work = async () => {
       const run = await (request.automatic ? this.#admitAutomatic(request) : this.#admit(request));
       if (run !== undefined) await this.#attempt(request, run);
-      const [report] = await this.reports();
+      const [report] = await this.reports(undefined, true);
       if (report === undefined) throw new Refusal(503, TEXT.bootstrapping);
       if (run !== undefined && report.state === 'done') this.#announce(run, 'done', report.summary);
       return report;
@@ -76,8 +76,8 @@ export class Workflows {
   }
 
   /** Newest first. The check of the public address may take seconds, so no workflow waits for it. */
-  reports(check?: 'with the public address'): Promise<readonly Report[]> {
-    return readReports(this.#parts, this.#runningId, check !== undefined);
+  reports(check?: 'with the public address', namesHolders = false): Promise<readonly Report[]> {
+    return readReports(this.#parts, this.#runningId, check !== undefined, namesHolders);
   }
 
   /** The run that the request starts or resumes; undefined when its work is already done. Stores nothing. */
@@ -217,6 +217,7 @@ function runFor(
     self: peerOf(snapshot.self),
     other: otherOf(snapshot),
     orderedBy: request.orderedBy,
+    holder: request.holder,
     automatic: request.automatic && true,
     claim: request.automatic?.claim,
     ofSource: snapshot.view.source && true,

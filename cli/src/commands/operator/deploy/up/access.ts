@@ -48,7 +48,7 @@ export async function createOnCallToken(primary: Cluster): Promise<void> {
   await primary.send(`auth/token/roles/${ON_CALL}`, ON_CALL_ROLE);
   const { auth, warnings } = await primary.send<Login>(`auth/token/create/${ON_CALL}`, {
     ttl: ON_CALL_TTL,
-    display_name: ON_CALL,
+    display_name: `${ON_CALL}-${onCallHolder(primary.run)}`,
   });
   writeSecret(primary.run.options.folder, LAYOUT.onCallToken, auth.client_token);
   // A `max_lease_ttl` may have shortened its life.
@@ -73,6 +73,10 @@ export async function revokeRootToken(primary: Cluster): Promise<void> {
 
 export function onCallToken({ options }: Run): string {
   return readOptional(options.folder, LAYOUT.onCallToken)?.trim() ?? '';
+}
+
+function onCallHolder({ options }: Run): string {
+  return options.onCallHolder ?? options.description.administrators[0] ?? ADMIN;
 }
 
 export function passwordOf({ options }: Run, name: string): string {

@@ -1,9 +1,10 @@
 /** The steps of `up`, and what each waits for. A step may be interrupted anywhere, and then starts again. */
-import { ADMIN, ON_CALL } from '@holdfast/api/operator-policies';
+import { ADMIN, ON_CALL, ON_CALL_FAILOVER, ON_CALL_FAILOVER_ROLE } from '@holdfast/api/operator-policies';
 import { backupFields } from '@holdfast/server/deploy/backup-block';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { createAdministrators, createOnCallToken, enableAudit, revokeRootToken } from './access.ts';
 import type { Cluster } from './cluster.ts';
+import { FAILOVER_ROLE_PATH, failoverPolicy } from './failover-role.ts';
 import { readGenerated } from './files.ts';
 import { awaitVoters, initialize } from './initialize.ts';
 import { writeKeyShares } from './key-shares.ts';
@@ -54,12 +55,15 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   if (run.state.phase === 'revoking') return [writeShares([]), last()];
 
   const caPem = readGenerated(folder, LAYOUT.ca);
-  const policyTexts = ([ADMIN, ON_CALL] as const).map(
-    (name) => [name, readGenerated(folder, LAYOUT.policy(name))] as const,
-  );
+  const policyTexts = [
+    ...([ADMIN, ON_CALL] as const).map((name) => [name, readGenerated(folder, LAYOUT.policy(name))] as const),
+    [ON_CALL_FAILOVER, failoverPolicy(folder)] as const,
+  ];
   const backupBody = backupFields(description, call.host.env);
   const writePolicies = async () => {
     for (const [name, policy] of policyTexts) await primary.send(`sys/policies/acl/${name}`, { policy });
+    await primary.send(FAILOVER_ROLE_PATH, ON_CALL_FAILOVER_ROLE);
+    run.state.hasFailoverRole = true;
   };
   const setIssuer = async () => {
     for (const path of ['config', 'provider/default'])
@@ -83,10 +87,12 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
     () => enableAudit(primary),
     ['audit', auditFiles],
   );
-  const policies = step(`Write the policies ${ADMIN} and ${ON_CALL}`, [audit], writePolicies, [
-    'policies',
-    policyTexts,
-  ]);
+  const policies = step(
+    `Write the policies ${ADMIN}, ${ON_CALL} and ${ON_CALL_FAILOVER}`,
+    [audit],
+    writePolicies,
+    ['policies', policyTexts],
+  );
   const access = [
     step(`Create and test the logins of the administrators: ${administrators.join(', ')}`, [policies], () =>
       createAdministrators(primary),

@@ -1,10 +1,12 @@
 /** What `up` says at its end, and when it runs again afterwards. */
 import { dirname, resolve } from 'node:path';
+import { ON_CALL_FAILOVER } from '@holdfast/api/operator-policies';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { quoted } from '../../../../client/curl.ts';
 import type { ExitCode } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
 import { columns } from '../../../../output/table.ts';
+import { addFailoverRole } from './failover-role.ts';
 import { addressesOf, healthAt, type NodeHealth } from './nodes.ts';
 import { allOf, reasonOf } from './requests.ts';
 import type { Run } from './run.ts';
@@ -31,13 +33,14 @@ export function nextSteps(run: Run): string {
     ...administrators.map((name) => `    ${call.program} login -method=userpass username=${name}`),
     `\nOn-call token: ${run.pathOf(LAYOUT.onCallToken)}`,
     '  Store it outside this deployment. It expires within 30 days, so schedule its replacement.',
+    '  The audit log names its holder, so create a token of their own for everybody else.',
     `  With it, "${call.program} operator dr doctor" checks the whole deployment.`,
     witness && '\nAutomatic failover only observes until you set its mode to "on".',
   ];
   return lines.filter(Boolean).join('\n');
 }
 
-/** Either site may be the primary by now. It sends no token, so it knows only the health of each node. */
+/** Either site may be the primary by now. It asks without a token, so it knows only the health of each node. */
 export async function reportFinished(run: Run): Promise<ExitCode> {
   const { description, send, call } = run.options;
   const nodes = await allOf(
@@ -53,8 +56,13 @@ export async function reportFinished(run: Run): Promise<ExitCode> {
       }),
     ),
   );
+  const active = nodes.find(({ role, health }) => role === PRIMARY && !health?.standby);
+  const outcome =
+    active !== undefined && (await addFailoverRole(run, active.address))
+      ? `so only the policy and the token role "${ON_CALL_FAILOVER}" were added`
+      : 'so nothing was changed';
   call.terminal.output(
-    `${run.pathOf(LAYOUT.upState)} records a completed run, so nothing was changed. The nodes report:\n`,
+    `${run.pathOf(LAYOUT.upState)} records a completed run, ${outcome}. The nodes report:\n`,
   );
   call.terminal.output(columns(nodes.map(({ site, address, role }) => [site.name, address, role])));
   call.terminal.output(

@@ -14,6 +14,8 @@ export type UpOptions = {
   readonly folder: string;
   readonly send: Send;
   readonly pgpKeys: readonly string[];
+  /** By default the first administrator. */
+  readonly onCallHolder?: string | undefined;
   readonly isDryRun: boolean;
   readonly timeoutMs: number;
 };

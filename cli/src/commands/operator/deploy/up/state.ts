@@ -29,6 +29,8 @@ export type State = {
   pgpKeys: readonly string[];
   /** Present once the second site may have been asked to become a secondary; '' after the token has failed. */
   activationToken?: string;
+  /** A run has installed the smaller on-call policy and its role, or has left that to an administrator. */
+  hasFailoverRole?: true;
 };
 
 const VERSION = 1;
@@ -66,9 +68,15 @@ export function writeState(folder: string, state: State): void {
   );
 }
 
-export function finished({ sites: [first, second], pgpKeys }: State): State {
+export function finished({ sites: [first, second], pgpKeys, hasFailoverRole }: State): State {
   const withoutKeys = ({ keys: _, ...site }: SiteState) => site;
-  return { sites: [withoutKeys(first), withoutKeys(second)], phase: 'finished', done: {}, pgpKeys };
+  return {
+    sites: [withoutKeys(first), withoutKeys(second)],
+    phase: 'finished',
+    done: {},
+    pgpKeys,
+    ...(hasFailoverRole && { hasFailoverRole }),
+  };
 }
 
 export function fingerprint(value: unknown): string {

@@ -19,7 +19,7 @@ import type { TokenCeremony } from '../../../../storage/seal/ceremonies.ts';
 import { type Core, systemRoute } from '../../../kernel/core.ts';
 import { attemptHandlers, updateHandler } from '../../generate-root/handlers.ts';
 import { connectOptions } from '../connect-options.ts';
-import { orderedBy } from './workflow.ts';
+import { originOf } from './workflow.ts';
 
 /**
  * Only a cluster that serves nobody has operation tokens: a DR secondary, and a primary that was replaced. A sealed node
@@ -66,7 +66,7 @@ export const drSecondaryRoutes = [
         primaryClusterAddr: fields.primary_cluster_addr,
         force: fields.force,
         withoutWitness: fields.without_witness,
-        orderedBy: orderedBy({ caller, request }),
+        ...originOf({ caller, request }),
       }),
   }),
   systemRoute(sysReplicationDrSecondaryUpdatePrimary, {

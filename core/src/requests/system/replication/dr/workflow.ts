@@ -48,9 +48,16 @@ export function workflowHandlers(workflow: Workflow) {
   };
 }
 
-/** Reports need no token, so they name only the request. The local log of DR operations has the caller under that ID. */
-export function orderedBy({ caller, request }: Pick<Call, 'caller' | 'request'>): string {
-  return `${caller === undefined ? 'the DR operation token' : `a ${caller.token.type} token`}, in request ${request.id}`;
+/** Reports need no token, so `orderedBy` names only the request. A token that was created without a name has no `holder`. */
+export function originOf({ caller, request }: Pick<Call, 'caller' | 'request'>): {
+  readonly orderedBy: string;
+  readonly holder: string | undefined;
+} {
+  const name = caller?.token.displayName;
+  return {
+    orderedBy: `${caller === undefined ? 'the DR operation token' : `a ${caller.token.type} token`}, in request ${request.id}`,
+    holder: name === 'token' ? undefined : name,
+  };
 }
 
 function run(workflow: Workflow, call: Call) {
@@ -67,7 +74,7 @@ function run(workflow: Workflow, call: Call) {
     primaryToken: fields.primary_token,
     connect: connectOptions(fields, fields.token),
     id: fields.id,
-    orderedBy: orderedBy(call),
+    ...originOf(call),
     authorize: () =>
       core.replication.authorizeDrOperation(token, path, body, {
         remoteAddress,
