@@ -47,6 +47,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
       'write -f auth/token/roles/failover-handler',
       'write -f auth/token/roles/app',
       'write -f auth/token/roles/on-call',
+      'write -f auth/token/roles/on-call-failover',
     ),
   ],
   [/^audit (list|disable)|audit-hash/, commands('audit enable file file_path=stdout')],

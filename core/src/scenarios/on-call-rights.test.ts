@@ -22,6 +22,7 @@ async function deployment() {
     close: nothing,
   });
   const { a, b } = await Sites.pair({}, sites);
+  await a.send('delete', 'sys/mounts/accounts');
   await a.write('sys/audit/file', { type: 'file', options: { file_path: 'audit.log' } });
   const issue = async (name: string, policy: string, role: object, display_name: string) => {
     await a.write(`sys/policies/acl/${name}`, { policy });
@@ -55,6 +56,17 @@ test('the smaller token fails over and rejoins, and the logs and reports name it
   );
   await sites.settle(a.write(`${DR}/switchover`, {}, small));
   assert.equal(await a.status('mode'), 'primary');
+});
+
+test('a DR secondary and a fenced primary log the holder of a command', async () => {
+  const { sites, a, b, full } = await deployment();
+  await sites.settle(b.write(`${DR}/failover`, { force: true, dr_operation_token: full }));
+  await sites.until('fenced', async () => (await a.status('role')) === 'fenced');
+  await sites.settle(a.write('sys/seal', {}, full));
+  assert.partialDeepStrictEqual(
+    sites.env.log.lines.filter(({ message }) => message === 'DR operation').map(({ fields }) => fields),
+    [`${DR}/failover`, 'sys/seal'].map((path) => ({ path, display_name: 'token-alice' })),
+  );
 });
 
 /** Each word is a path below `prefix`. */

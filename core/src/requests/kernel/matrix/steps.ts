@@ -208,7 +208,10 @@ function spendAhead(pass: Pass): Promise<void> | undefined {
 function auditRequest(pass: Pass): Promise<void> | undefined {
   // The line of a request that runs again after a conflict was written the first time.
   if (pass.auditedRequest || pass.requestLine !== undefined || pass.target.declaration.unaudited) return;
-  if (goesWithoutDevices(pass)) return pass.state === 'active' ? recordLocally(pass) : undefined;
+  if (goesWithoutDevices(pass)) {
+    const isRecorded = pass.state === 'active' || (pass.state === 'fenced' && pass.caller !== undefined);
+    return isRecorded ? recordLocally(pass) : undefined;
+  }
   const record = auditRecord(pass);
   if (!isPlainRead(pass) || !pass.core.audit.takesAtOnce(record)) return writeRequestLine(pass, record);
   // The handler runs meanwhile, so that one write to a file takes both lines.
