@@ -70,12 +70,8 @@ export async function admitReturn(core: Core, data: Return, requester: Requester
     );
 }
 
-/** A token's rules for the paths in a folder, which counts from the root namespace and need not exist. */
-export function rulesBelow(
-  { store, memory, env }: Core,
-  { token }: Pick<Caller, 'token'>,
-  folder: string,
-): Promise<Acl> {
+/** The caller's rules for the paths in a folder, which counts from the root namespace and need not exist. */
+export function rulesBelow({ store, memory, env }: Core, { token }: Caller, folder: string): Promise<Acl> {
   return store.read(async (tx) => {
     const { chain, rest } = await descend(tx, undefined, folder);
     return aclBelow((await callerOf(inNamespace(tx, chain.at(-1)), memory, token, '', env)).acl, rest);

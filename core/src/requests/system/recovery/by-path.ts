@@ -121,7 +121,7 @@ export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
       await checkItemRights(run, new Permits(core, caller), order, async (tx) =>
         planItem(await recoveringOf(run, tx, order.mounts, later), order),
       );
-      await admitLaterWrites({ ...run, history }, order.mounts, later);
+      await admitLaterWrites({ ...run, history }, order.mounts, later, order.rule.folder + order.from);
       return { id, order, later };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),

@@ -20,7 +20,7 @@ import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
 import type { Later, LaterWrite } from '../../../model/logical/recovery.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
-import { LocationHistory, type MountLocation } from '../../../model/mounts/location.ts';
+import { LocationHistory, type MountLocation, sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, pathInNamespace, uuidStem } from '../../../model/mounts/mount.ts';
 import { mountsIn, partOfKey } from '../../../model/mounts/stored-table.ts';
 import {
@@ -183,6 +183,14 @@ export class LaterWrites {
       ...(hasAllStranded ? [] : [STRANDED_UNKNOWN]),
     ];
     return { isKnown, writes, elsewhere, notes };
+  }
+
+  /** Whether it, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
+  hasMoved(mount: MountEntry): boolean {
+    const uuids = this.#followed.get(followedAs(mount))?.homes.keys() ?? [];
+    return [...uuids].some((uuid) =>
+      this.#locations.during(uuid, mount, 0).some((one) => !sameLocation(one, mount)),
+    );
   }
 
   /** The keys and credentials among `later`, which `of` has returned for `mount`. */

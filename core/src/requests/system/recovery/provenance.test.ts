@@ -102,3 +102,19 @@ test('a namespace returns with its last lock, and without keys that its former p
   await past.recover('frozen/');
   assert.equal((await a.read('sys/namespaces/frozen')).at('data.locked'), true);
 });
+
+test('the policies of a user do not return to a later user of the same name', async () => {
+  const { world, a } = await RecoveryWorld.with({ 'auth/people': 'userpass' });
+  const write = (name: string, password: string, token_policies: string) =>
+    a.write(`auth/people/users/${name}`, { password, token_policies });
+  for (const name of ['ann', 'bob']) await write(name, 'first', 'admin');
+  const past = await world.snapshot(a);
+  const onCall = past.as(await world.token(a, ON_CALL));
+  await world.remove(a, 'auth/people/users/bob');
+  for (const name of ['ann', 'bob']) await write(name, 'second', 'app');
+  await assert.rejects(onCall.recover('auth/people/users/bob'), /403.*deleted and created again/s);
+  assert.equal((await onCall.recover('auth/people/users/ann')).counts.update, 1);
+  await world.remove(a, 'sys/auth/people');
+  await assert.rejects(onCall.recover('auth/people/'), /403.*auth\/people\/users\/bob/s);
+  assert.equal((await past.recover('auth/people/')).counts.create, 1);
+});

@@ -1,6 +1,7 @@
 /** Presents what a recovery brings back to the rule of kernel/provenance.ts. */
 
 import { sameValue } from '../../../base/bytes.ts';
+import { familyOf } from '../../../model/logical/key-table.ts';
 import type { Later } from '../../../model/logical/recovery.ts';
 import { sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -11,12 +12,14 @@ import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { AFTER_MOVE, admitReturn, type Requester, type Return } from '../../kernel/provenance.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
+import { policiesIn } from '../replication/put-back/login-policies.ts';
 import { Rules } from '../replication/put-back/rules.ts';
 import { type Comparison, ownerFor, viewFor } from './comparison.ts';
 import type { RuleChange } from './later-writes.ts';
 import type { Run } from './task.ts';
 
 type Asking = Comparison & Pick<Run, 'caller'>;
+type Following = Asking & Pick<Run, 'history'>;
 
 const LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
@@ -39,12 +42,25 @@ export function admitRecovery(
   });
 }
 
-/** The keys and credentials that were written after the snapshot come along, and their mount may have been elsewhere then. */
+/** For what a recovery takes from the writes that followed the snapshot. `below` is the path of an item, and absent for the whole mount. */
 export async function admitLaterWrites(
-  run: Asking & Pick<Run, 'history'>,
+  run: Following,
+  mounts: Pair<MountEntry>,
+  later: Later,
+  below?: string,
+): Promise<void> {
+  await admitLaterLocations(run, mounts, later);
+  await admitLaterHolders(run, mounts, later, below);
+  if (below === undefined) await admitLaterKeys(run, mounts, later);
+}
+
+/** The keys and credentials that were written after the snapshot come along, and their mount may have been elsewhere then. */
+async function admitLaterLocations(
+  run: Following,
   { past, now }: Pair<MountEntry>,
   later: Later,
 ): Promise<void> {
+  if (!run.history.hasMoved(past)) return;
   const admitted = new Set<string>();
   for (const { origins } of run.history.carried(past, later)) {
     await run.pace();
@@ -61,8 +77,38 @@ export async function admitLaterWrites(
   }
 }
 
+/**
+ * A user or a role keeps its last credential, and gets the policies of the snapshot. If its name was given to somebody else
+ * meanwhile, that person would get them. `below` narrows the check to one item.
+ */
+async function admitLaterHolders(
+  run: Asking,
+  { past, now }: Pair<MountEntry>,
+  later: Later,
+  below?: string,
+): Promise<void> {
+  if (past.table !== 'auth') return;
+  const [rules, owner] = [new Rules(run.core), ownerFor(run.core, now)];
+  const view = await viewFor(run.core, run.past, past);
+  const name = below?.slice(below.lastIndexOf('/'));
+  for (const [key, writes] of later.writes) {
+    if (name !== undefined && !key.endsWith(name)) continue;
+    await run.pace();
+    const deletion = writes.findIndex(({ value }) => value === undefined);
+    const successor = deletion < 0 ? undefined : writes.slice(deletion).findLast(({ value }) => value)?.value;
+    if (successor === undefined || !familyOf(owner.backend?.keys, key)?.isFollowed) continue;
+    const held = policiesIn(successor);
+    if (policiesIn(await view.get(key)).every((policy) => held.includes(policy))) continue;
+    const { path } = rules.ruling({ owner, key, value: () => successor });
+    if (below !== undefined && path !== mountRequestPath(now) + below) continue;
+    const lacks = `${path} was deleted and created again, and its new credential would get the former policies`;
+    const data = { origins: [now], destination: now, below: path.slice(mountRequestPath(now).length), lacks };
+    await admitRecovery(run, data, { remedy: AFTER_CHANGE });
+  }
+}
+
 /** A whole mount gets its later keys, but the roles of the snapshot. With its namespace it also gets the policies of the snapshot. */
-export async function admitLaterKeys(run: Run, { past, now }: Pair<MountEntry>, later: Later): Promise<void> {
+async function admitLaterKeys(run: Following, { past, now }: Pair<MountEntry>, later: Later): Promise<void> {
   let newest = 0;
   for (const { index, isKeyMaterial } of run.history.carried(past, later))
     if (isKeyMaterial) newest = Math.max(newest, index);

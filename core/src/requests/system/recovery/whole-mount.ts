@@ -54,7 +54,7 @@ import { passVersionGate, recoveringOf, recoveryOf } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { MOVED_AWAY } from './later-writes.ts';
 import { mountPermit, refuseLocked } from './permits.ts';
-import { admitLaterKeys, admitLaterWrites } from './provenance.ts';
+import { admitLaterWrites } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Run, type Task } from './task.ts';
@@ -108,7 +108,6 @@ export function mountTask(
         const later = await run.history.of(past, target);
         await checkRights(run, prepared, permits);
         await admitLaterWrites(run, prepared.mounts, later);
-        await admitLaterKeys(run, prepared.mounts, later);
         const remarks = await recoverMount(run, prepared, later, permits);
         return { result: 'create', remarks };
       } finally {

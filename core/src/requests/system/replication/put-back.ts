@@ -21,7 +21,8 @@ import { Left } from './put-back/left.ts';
 import { lostWrites } from './put-back/lost-writes.ts';
 import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
 import { casOf, type LostWrite, type Plan, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
-import type { Prerequisite } from './put-back/prerequisites.ts';
+import { inWalOrder } from './put-back/prerequisites.ts';
+import type { LostRestriction } from './put-back/revived-access.ts';
 import { lostRestrictions } from './revived.ts';
 import { deniedTo, inBatches, mendEach, mustChoose, type Outcome } from './stranded/mend.ts';
 import { setJson, wholeId } from './stranded.ts';
@@ -73,7 +74,7 @@ async function compared(
   { core, set, admission }: Comparison,
   tx: Tx,
   write: LostWrite,
-  isReady: (restriction: Prerequisite) => boolean,
+  isReady: (restriction: LostRestriction) => boolean,
 ): Promise<Json | undefined> {
   const { path, how, time } = write;
   const plan = await planOf(core, tx, write);
@@ -99,13 +100,11 @@ async function compared(
 /** The restrictions that a put-back of all writes below `prefix` repeats. */
 async function readyAmong(
   comparison: Comparison,
-  restrictions: readonly Prerequisite[],
+  restrictions: readonly LostRestriction[],
   prefix: string,
-): Promise<ReadonlySet<Prerequisite>> {
-  const ready = new Set<Prerequisite>();
-  for (const restriction of restrictions.toSorted(
-    (a, b) => (a.source.firstIndex ?? 0) - (b.source.firstIndex ?? 0),
-  )) {
+): Promise<ReadonlySet<LostRestriction>> {
+  const ready = new Set<LostRestriction>();
+  for (const restriction of inWalOrder(restrictions)) {
     const { source } = restriction;
     if (!('changes' in source) || !source.path.startsWith(prefix)) continue;
     const shown = await comparison.core.store.read((tx) =>

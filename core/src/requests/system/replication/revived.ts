@@ -20,7 +20,7 @@ import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
 import { Admission, givesNothing } from './put-back/admission.ts';
 import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
-import type { Prerequisite } from './put-back/prerequisites.ts';
+import type { LostRestriction } from './put-back/revived-access.ts';
 import { Rules } from './put-back/rules.ts';
 import { Endings } from './revived/endings.ts';
 import { LOST_LEASE, lostSecret } from './revived/lost-secrets.ts';
@@ -44,7 +44,7 @@ type Found = RevivedCredential & {
   readonly doubt?: string;
   /** The write that applying it repeats, unless it can only take access away. */
   readonly repeats?: { readonly write: LostWrite; readonly plan: Plan };
-} & Pick<Prerequisite, 'closedMount' | 'closedNamespace'>;
+} & Pick<LostRestriction, 'closedMount' | 'closedNamespace'>;
 
 export type Revived = {
   readonly owner: Owner;
@@ -56,7 +56,8 @@ export type Revived = {
 };
 
 /** A revived credential or a lost restriction, as it was found when the request began. */
-type Noted = Prerequisite & Pick<Revived, 'findIn' | 'item'> & { readonly id: string; readonly found: Found };
+type Noted = LostRestriction &
+  Pick<Revived, 'findIn' | 'item'> & { readonly id: string; readonly found: Found };
 
 /** What one set has, and why there may be more. */
 type OfSet = { readonly noted: Map<string, Noted>; readonly gaps: string[] };
@@ -96,7 +97,7 @@ export async function findRevived(core: Core): Promise<Findings> {
 }
 
 /** The restrictions of a set that this cluster lacks. Refusal when some may be missing, because the set cannot be read. */
-export async function lostRestrictions(core: Core, kept: KeptSet): Promise<readonly Prerequisite[]> {
+export async function lostRestrictions(core: Core, kept: KeptSet): Promise<readonly LostRestriction[]> {
   const ofSet: OfSet = { noted: new Map(), gaps: [] };
   for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet);
   return [...ofSet.noted.values()];
@@ -276,7 +277,9 @@ async function addFindings(
 ): Promise<void> {
   const { set } = kept;
   const admission = new Admission(core, kept, [...noted.values()]);
-  const certain = new Set<Prerequisite>([...noted.values()].filter(({ found }) => found.doubt === undefined));
+  const certain = new Set<LostRestriction>(
+    [...noted.values()].filter(({ found }) => found.doubt === undefined),
+  );
   const pace = paceOf(core.env);
   for (const { id, kind, path, changedSince, owner, source, item, found, findIn } of noted.values()) {
     await pace();

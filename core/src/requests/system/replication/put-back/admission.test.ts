@@ -276,6 +276,29 @@ test('a secret waits for the lost end of a login that leads to it, directly or t
   );
 });
 
+test('a policy gets no new right while a token or a login that had lost it still has it', async () => {
+  let token = '';
+  const { list } = await failover({
+    async before(a) {
+      for (const name of ['of-token', 'of-login', 'of-nobody']) await policy(a, name, 'old/*');
+      token = await holder(a, 'of-token');
+      await a.write('sys/auth/people', { type: 'userpass' });
+      await a.write('auth/people/users/ann', { password: 'p', token_policies: ['of-login'] });
+    },
+    async lost(a) {
+      await a.write('auth/token/revoke', { token });
+      await a.send('delete', 'sys/auth/people');
+      for (const name of ['of-token', 'of-login', 'of-nobody']) await policy(a, name, 'old/*', 'new/*');
+    },
+  });
+  assert.deepEqual(
+    (await list('state'))
+      .filter((row) => row.startsWith('sys/policies/'))
+      .map((row) => row.split('/').at(-1)),
+    ['of-token conflict', 'of-login conflict', 'of-nobody ready'],
+  );
+});
+
 test('a grant on a path waits until the mount that had left that path is gone', async () => {
   const leavings: Act[] = [
     (a) => move(a, 'shop/secret', 'payroll/secret'),

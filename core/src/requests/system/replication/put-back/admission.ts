@@ -10,7 +10,8 @@ import { admitReturn, isDisplaced, objectionTo, type Return } from '../../../ker
 import { deniedTo, type Outcome } from '../stranded/mend.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite, Plan } from './plan.ts';
-import { type Prerequisite, Prerequisites } from './prerequisites.ts';
+import { Prerequisites } from './prerequisites.ts';
+import type { LostRestriction } from './revived-access.ts';
 import { WritesSince } from './writes-since.ts';
 
 /** How a request has chosen a write. */
@@ -23,7 +24,7 @@ export type Choice = {
 };
 
 /** Whether the same command also repeats a restriction, so that a list need not hold it against a write. */
-type IsPlanned = (restriction: Prerequisite) => boolean;
+type IsPlanned = (restriction: LostRestriction) => boolean;
 
 export class Admission {
   readonly #prerequisites: Prerequisites;
@@ -31,7 +32,7 @@ export class Admission {
   readonly #writesSince: WritesSince;
 
   /** `restrictions` are those of the set that this cluster lacks. */
-  constructor(core: Core, kept: KeptSet, restrictions: readonly Prerequisite[]) {
+  constructor(core: Core, kept: KeptSet, restrictions: readonly LostRestriction[]) {
     this.#core = core;
     // What a repair has replaced is no history.
     this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions);
@@ -73,12 +74,12 @@ export class Admission {
   async #returnOf(tx: Tx, write: LostWrite, plan: Plan, isPlanned: IsPlanned): Promise<Return> {
     const { mount } = plan;
     const moved = movedTo(write.item);
-    const target = { mount: moved ?? mount, below: write.below };
+    const destination = moved ?? mount;
     // A move also takes along what clients have written to the mount on this cluster.
     const origins = moved && (await this.#writesSince.mayInclude(mount)) ? [mount] : write.origins;
-    const data = { origins: origins ?? [target.mount], destination: target.mount, below: write.below };
+    const data = { origins: origins ?? [destination], destination, below: write.below };
     if (isDisplaced(data) || givesNothing(write, plan)) return data;
-    for await (const restriction of this.#prerequisites.missing(tx, write, target)) {
+    for await (const restriction of this.#prerequisites.missing(tx, write, destination)) {
       if (isPlanned(restriction)) continue;
       const { kind, path } = restriction;
       return {

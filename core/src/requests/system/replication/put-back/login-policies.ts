@@ -2,6 +2,7 @@
 
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, textIn } from '../../../../base/bytes.ts';
+import { namespacePath } from '../../../../base/namespace.ts';
 import type { Pace } from '../../../../base/pace.ts';
 import { getEntity } from '../../../../model/identity/entity.ts';
 import { directGroupIds, groupHead, groupsAbove } from '../../../../model/identity/group.ts';
@@ -81,13 +82,14 @@ export async function policiesOfMethod(
   return names;
 }
 
-/** Where these policies may allow something. `tx` is in their namespace. */
+/** Where these policies may allow something, from the root namespace. `tx` is in their namespace. */
 export async function rangesOf(tx: ReadTx, names: PolicyNames, pace: Pace): Promise<readonly PathRange[]> {
-  if (names === 'any' || names.includes('root')) return [ALL_PATHS];
+  const base = namespacePath(tx.namespace);
+  if (names === 'any' || names.includes('root')) return [{ ...ALL_PATHS, stem: base }];
   const ranges: PathRange[] = [];
   for (const name of new Set(names))
     ranges.push(...(await mayAllowMore((await getPolicy(tx, name))?.text ?? '', '', pace)));
-  return ranges;
+  return ranges.map((range) => ({ ...range, stem: base + range.stem }));
 }
 
 /** A mapping of the GitHub method has them in `value`, separated by commas. */

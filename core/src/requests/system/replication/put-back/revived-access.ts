@@ -1,0 +1,224 @@
+/** Who has access on this cluster because a lost restriction is not in force, and to what. Each answer errs towards more. */
+
+import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
+import type { Pace } from '../../../../base/pace.ts';
+import { Refusal } from '../../../../base/refusal.ts';
+import { OPEN_GROUPS } from '../../../../model/identity/keys.ts';
+import { callerOf } from '../../../../model/logical/caller.ts';
+import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { inAncestors } from '../../../../model/namespaces/lineage.ts';
+import { ALL_PATHS, mayAllowMore, overlap, type PathRange } from '../../../../model/policy/grants.ts';
+import {
+  getPolicy,
+  POLICY_PREFIX,
+  type PolicyEntry,
+  sameSettings,
+} from '../../../../model/policy/policies.ts';
+import type { TokenEntry } from '../../../../model/tokens/token.ts';
+import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
+import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
+import type { Core } from '../../../kernel/core.ts';
+import type { LostChange, Owner } from '../stranded/lost-changes.ts';
+import { type PolicyNames, policiesOfGroups, policiesOfMethod, rangesOf } from './login-policies.ts';
+import type { LostWrite } from './plan.ts';
+
+/** A restriction of a stranded set that this cluster lacked when the request began. */
+export type LostRestriction = {
+  readonly kind: string;
+  readonly path: string;
+  readonly owner: Owner;
+  /** The lost write that it is part of, or else the lost change of a credential. */
+  readonly source: LostWrite | LostChange;
+  /** The mount that it moves or disables. */
+  readonly closedMount?: MountEntry | undefined;
+  /** The path of the namespace that it deletes or locks. */
+  readonly closedNamespace?: string | undefined;
+  readonly changedSince: boolean;
+  /** Undefined once it is in force. */
+  readonly findIn: (tx: Tx) => Promise<unknown>;
+};
+
+/** Says of a path below a mount whether the secret there can be read. */
+export type Covers = (below: string) => boolean;
+
+const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
+const TOKENS = ['token', 'token-uses'];
+
+/** Whether it concerns a policy, a token or a login. */
+export function isOfAccess(restriction: LostRestriction): boolean {
+  return (
+    TOKENS.includes(restriction.kind) || (policyOf(restriction.source) ?? loginOf(restriction)) !== undefined
+  );
+}
+
+/** It keeps what it has read, so each request has its own. */
+export class RevivedAccess {
+  readonly #core: Core;
+  readonly #pace: Pace;
+  readonly #policies = new Map<string, Promise<PolicyNames>>();
+  readonly #ranges = new Map<string, Promise<readonly PathRange[]>>();
+  readonly #foreign = new Map<string, Promise<boolean>>();
+  readonly #callers = new Map<string, ReturnType<typeof callerAt>>();
+
+  constructor(core: Core, pace: Pace) {
+    this.#core = core;
+    this.#pace = pace;
+  }
+
+  /** Undefined when it gives no access to this secrets engine. */
+  async to(restriction: LostRestriction, mount: MountEntry): Promise<Covers | undefined> {
+    if (TOKENS.includes(restriction.kind)) {
+      const acl = (await this.#callerOf(restriction, mount.namespace))?.acl;
+      if (acl?.root) return () => true;
+      if (!acl?.reaches(mount.path)) return undefined;
+      return (below) => acl.capabilities(mount.path + below).includes('read');
+    }
+    const path = mountRequestPath(mount);
+    const ranges = await this.rangesIn(restriction, mount.namespace);
+    if (!reaches(ranges, folder(path))) return undefined;
+    return (below) => reaches(ranges, { stem: path + below, matches: 'stem' });
+  }
+
+  /** Whether the token or the login that it restricts may have this policy. */
+  async holds(
+    restriction: LostRestriction,
+    namespace: Namespace | undefined,
+    name: string,
+  ): Promise<boolean> {
+    if (TOKENS.includes(restriction.kind)) {
+      const caller = await this.#callerOf(restriction, namespace);
+      const own = caller && { namespace: caller.token.namespace, policies: caller.policies };
+      return [...(own ? [own] : []), ...(caller?.memberships ?? [])].some(
+        (held) => sameNamespace(held.namespace, namespace) && held.policies.includes(name),
+      );
+    }
+    const login = loginOf(restriction);
+    if (login === undefined) return false;
+    if (!sameNamespace(login.namespace, namespace)) return this.#mayBeMember(login, namespace);
+    const names = await this.#policiesOf(restriction, login);
+    return names === 'any' || names.includes(name);
+  }
+
+  /** Of a policy or a login: the paths from the root namespace, as far as they concern `namespace`. */
+  async rangesIn(
+    restriction: LostRestriction,
+    namespace: Namespace | undefined,
+  ): Promise<readonly PathRange[]> {
+    const { store } = this.#core;
+    const login = loginOf(restriction);
+    if (login && (await this.#mayBeMember(login, namespace))) return [ALL_PATHS];
+    return cached(this.#ranges, login ? nameOfLogin(restriction, login) : restriction.path, async () => {
+      if (login === undefined)
+        return store.read((tx) => excessOf(tx, restriction.source, 'here', this.#pace));
+      const names = await this.#policiesOf(restriction, login);
+      return store.read((tx) => rangesOf(inNamespace(tx, login.namespace), names, this.#pace));
+    });
+  }
+
+  #policiesOf(restriction: LostRestriction, login: MountEntry): Promise<PolicyNames> {
+    return cached(this.#policies, nameOfLogin(restriction, login), () =>
+      this.#core.store.read(async (whole) => {
+        const tx = inNamespace(withoutWrites(whole), login.namespace);
+        if (login.table === 'auth') return policiesOfMethod(this.#core, tx, login, this.#pace);
+        const groups = groupsOf(restriction.source);
+        // An entity or an MFA secret concerns tokens with any policies.
+        return groups.length > 0 ? policiesOfGroups(tx, groups) : 'any';
+      }),
+    );
+  }
+
+  /** Whether `namespace` is below that of the login, and a group on the way to it has members from an ancestor. */
+  async #mayBeMember(login: MountEntry, namespace: Namespace | undefined): Promise<boolean> {
+    if (!isWithin(namespace, login.namespace) || sameNamespace(namespace, login.namespace)) return false;
+    return cached(this.#foreign, namespacePath(namespace), () =>
+      this.#core.store.read(async (whole) => {
+        const tx = inNamespace(whole, namespace);
+        for (const home of [tx, ...(await inAncestors(tx))])
+          if ((await home.scan(OPEN_GROUPS, 1)).length > 0) return true;
+        return false;
+      }),
+    );
+  }
+
+  async #callerOf({ source }: LostRestriction, namespace: Namespace | undefined) {
+    const token =
+      'key' in source && (await this.#core.store.read((tx) => getJson<TokenEntry>(tx, source.key)));
+    if (!token) return undefined;
+    const name = JSON.stringify([namespace, token.namespace, token.policies, token.entityId]);
+    return cached(this.#callers, name, () => callerAt(this.#core, token, namespace));
+  }
+}
+
+/** The ACL policy that a write changes, as the former primary left it. */
+export function policyOf(source: LostRestriction['source']) {
+  const change = 'changes' in source && source.how.kind === 'policy' ? source.changes[0] : undefined;
+  if (!change?.key.startsWith(POLICY_PREFIX)) return undefined;
+  const { key, value } = change;
+  return { name: key.slice(POLICY_PREFIX.length), lost: value && parseJsonEntry<PolicyEntry>(value) };
+}
+
+/** Where one version of the policy that `source` writes may allow more than the other, from the root namespace. */
+export async function excessOf(
+  tx: ReadTx,
+  source: LostRestriction['source'],
+  version: 'here' | 'lost',
+  pace: Pace,
+): Promise<readonly PathRange[]> {
+  const { name = '', lost } = policyOf(source) ?? {};
+  const { namespace } = source.owner.mount;
+  const here = await getPolicy(inNamespace(tx, namespace), name);
+  const texts = [here?.text ?? '', lost?.policy ?? ''] as const;
+  const [ours, theirs] = version === 'here' ? texts : [texts[1], texts[0]];
+  const isComparable = here === undefined || lost === undefined || sameSettings(here, lost);
+  const ranges = [
+    ...(await mayAllowMore(ours, theirs, pace)),
+    ...(isComparable ? [] : await mayAllowMore(ours, '', pace)),
+  ];
+  return ranges.map((range) => ({ ...range, stem: namespacePath(namespace) + range.stem }));
+}
+
+/** The ID of the group whose members or policies a write changes. */
+export function groupsOf(source: LostRestriction['source']): readonly string[] {
+  const isOfGroup = 'changes' in source && ['group', 'member'].includes(source.how.kind);
+  return isOfGroup ? (source.below ?? '').split('/').slice(2, 3) : [];
+}
+
+/** Whether a write of this kind to this mount decides who logs in, or with which policies. */
+export function isOfLogin({ table, type }: MountEntry, kind: string): boolean {
+  return table === 'auth' || (type === 'identity' && OF_IDENTITY.test(kind));
+}
+
+export function folder(path: string): PathRange {
+  return { stem: path, matches: 'all-below' };
+}
+
+export function reaches(ranges: readonly PathRange[], target: PathRange): boolean {
+  return ranges.some((range) => overlap(range, target));
+}
+
+/** The auth method or identity store in which a restriction takes a login, or some of its rights, away. */
+function loginOf({ kind, owner, closedMount }: LostRestriction): MountEntry | undefined {
+  const mount = closedMount ?? owner.mount;
+  return isOfLogin(mount, kind) ? mount : undefined;
+}
+
+function nameOfLogin({ source }: LostRestriction, login: MountEntry): string {
+  return [login.uuid, ...groupsOf(source)].join();
+}
+
+/** Undefined for a token that does not work, as when its entity is disabled. */
+function callerAt({ store, memory, env }: Core, token: TokenEntry, namespace: Namespace | undefined) {
+  return store
+    .read((tx) => callerOf(inNamespace(tx, namespace), memory, token, '', env))
+    .catch((error: unknown) => {
+      if (error instanceof Refusal && error.status === 403) return undefined;
+      throw error;
+    });
+}
+
+function cached<T>(known: Map<string, T>, name: string, create: () => T): T {
+  const value = known.get(name) ?? create();
+  known.set(name, value);
+  return value;
+}
