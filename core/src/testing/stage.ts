@@ -42,7 +42,7 @@ export function configOf(name: string, clusterName?: string): CoreConfig {
     clusterName,
     defaultLeaseTtlMs: 768 * HOUR_MS,
     maxLeaseTtlMs: 768 * HOUR_MS,
-    apiLevel: '1.18.3',
+    apiLevel: '2.0.1',
     version: '0.1.0',
     buildDate: '2024-01-01T00:00:00Z',
     storageType: 'inmem',

@@ -65,6 +65,8 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly maxLeaseTtlMs: number;
   /** Where clients reach this cluster (config `api_addr`), '' when nobody said it. */
   readonly apiAddress: string;
+  /** Config `vault_api_level`, for `laterFields`. */
+  readonly apiLevel?: string;
   /** Config `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean | undefined;
   /** Whether the token is of the root namespace, whose policies alone allow the request. Those that a tenant's group gives do not count. */

@@ -16,11 +16,12 @@ async function list({ tx, env }: Pick<SystemContext, 'tx' | 'env'>): Promise<Res
 export const policyRoute = systemRoute(sysPolicy, { read: list, list });
 
 export const policyNameRoute = systemRoute(sysPolicyName, {
-  read: async ({ tx, fields, env }) => {
+  read: async (call) => {
+    const { tx, fields, env } = call;
     const policy = await getPolicy(tx, fields.name, env.clock.now());
     return policy === undefined
       ? {}
-      : { data: { name: policy.name, rules: policy.text, ...shownSettings(policy) }, topLevel: true };
+      : { data: { name: policy.name, rules: policy.text, ...shownSettings(call, policy) }, topLevel: true };
   },
   update: (call) => {
     const { policy = '', rules } = call.fields;

@@ -146,7 +146,7 @@ describe('sys/seal-status', () => {
       n: 0,
       progress: 0,
       nonce: '',
-      version: '1.18.3',
+      version: '2.0.1',
       build_date: '2024-01-01T00:00:00Z',
       migration: false,
       recovery_seal: false,

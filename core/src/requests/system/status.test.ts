@@ -89,7 +89,7 @@ describe('sys/health', () => {
       replication_performance_mode: 'unknown',
       replication_dr_mode: 'unknown',
       server_time_utc: 1_704_067_200,
-      version: '1.18.3',
+      version: '2.0.1',
       enterprise: false,
       echo_duration_ms: 0,
       clock_skew_ms: 0,
@@ -215,7 +215,7 @@ describe('sys/ha-status', () => {
           cluster_address: 'https://a.example:8201',
           active_node: true,
           last_echo: null,
-          version: '1.18.3',
+          version: '2.0.1',
         },
       ],
     });
@@ -284,7 +284,7 @@ describe('facts of the node', () => {
       },
     });
     const health = (await node.ask('read', 'sys/health')).body as Body;
-    assert.equal(health['version'], '1.18.3');
+    assert.equal(health['version'], '2.0.1');
   });
 });
 

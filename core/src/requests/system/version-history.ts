@@ -1,3 +1,4 @@
+import { API_LEVEL_FIRST } from '@holdfast/api/api-level';
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
 import { rfc3339 } from '../../base/time.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -15,8 +16,6 @@ type Installed = {
 };
 
 const HISTORY_KEY = 'shared/core/version-history';
-/** Of the releases that did not write it down. */
-const API_LEVEL_FIRST = '1.18.3';
 
 const levelOf = ({ apiLevel }: Installed): string => apiLevel ?? API_LEVEL_FIRST;
 

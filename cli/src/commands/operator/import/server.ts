@@ -95,9 +95,9 @@ export class Server {
   }
 
   /** Empty if nothing is there, or if the token may not read it. */
-  async visible(path: string): Promise<TreeMap> {
+  async visible(path: string, query: Query = {}): Promise<TreeMap> {
     try {
-      return mapOf(await this.read(path));
+      return mapOf(await this.read(path, query));
     } catch (error) {
       if (!(error instanceof Denied)) throw error;
       return new Map();

@@ -18,7 +18,7 @@ async function list(call: Context<typeof kvV2DetailedMetadata>): Promise<Respons
       isDetailed: true,
       async inspect(view, path) {
         const history = await loadHistory({ view, mount }, path);
-        return history && historyJson(history);
+        return history && historyJson({ ...call, view }, history);
       },
     });
   }
@@ -29,7 +29,7 @@ async function list(call: Context<typeof kvV2DetailedMetadata>): Promise<Respons
     const history = key.endsWith('/')
       ? undefined
       : await loadHistory(call, listPrefix(call.fields.path) + key);
-    details[key] = history === undefined ? {} : historyJson(history);
+    details[key] = history === undefined ? {} : await historyJson(call, history);
   }
   return { data: { keys, key_info: details } };
 }

@@ -8,6 +8,7 @@ import { goDuration } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { laterFields } from '../../../model/logical/later-fields.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -37,7 +38,7 @@ import { loadSettings } from './settings.ts';
 type Call = Context<typeof kvV2Metadata>;
 
 /** A secret's metadata as clients see it. */
-export function historyJson(history: History): Json {
+export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, history: History): Promise<Json> {
   const updatedBy = asMigrated(history, 'updatedBy', history.updatedTime);
   // Until its next write, a secret from Vault reads as it did there: without OpenBao's fields.
   const isFromVault =
@@ -46,13 +47,12 @@ export function historyJson(history: History): Json {
   return {
     cas_required: history.casRequired,
     created_time: shownTime(history, 'createdTime'),
-    ...(!isFromVault && { current_metadata_version: history.metadataVersion ?? 0 }),
     current_version: history.currentVersion,
     custom_metadata: customMetadataJson(history),
     delete_version_after: goDuration(history.deleteVersionAfterMs),
     ...(updatedBy !== undefined && { last_updated_by: updatedBy }),
     max_versions: history.maxVersions,
-    ...(!isFromVault && { metadata_cas_required: history.metadataCasRequired ?? false }),
+    ...(!isFromVault && (await metadataCasJson(call, history))),
     oldest_version: history.oldestVersion,
     updated_time: shownTime(history, 'updatedTime'),
     versions: Object.fromEntries(
@@ -61,11 +61,22 @@ export function historyJson(history: History): Json {
   };
 }
 
+/** While check-and-set is required, a client needs the version at every API level. */
+async function metadataCasJson(call: Pick<Context, 'view' | 'apiLevel'>, history: History): Promise<Json> {
+  const { metadataVersion = 0, metadataCasRequired = false } = history;
+  const isRequired = metadataCasRequired || (await loadSettings(call.view)).metadataCasRequired;
+  return laterFields(
+    call,
+    { current_metadata_version: metadataVersion, metadata_cas_required: metadataCasRequired },
+    isRequired,
+  );
+}
+
 async function read(call: Call): Promise<Response> {
   if (call.fields.path === '') return rootWarning(call.request);
   const history = await loadHistory(call, call.fields.path);
   if (history === undefined) throw notFound();
-  return { data: historyJson(history) };
+  return { data: await historyJson(call, history) };
 }
 
 async function list(call: Call): Promise<Response> {

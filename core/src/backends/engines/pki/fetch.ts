@@ -18,6 +18,7 @@ import { type Certificate, readCertificate } from '../../../base/x509/certificat
 import { keyFactsOf } from '../../../base/x509/key-facts.ts';
 import { subjectOf } from '../../../base/x509/names.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
+import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
 import { type Page, pageOf } from '../../../model/logical/page.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -86,7 +87,7 @@ async function readDefault(call: Call<typeof pkiAuthority>, path: string): Promi
     return {
       data: {
         certificate,
-        ...shownAuthorityKey(ders[0] ?? EMPTY),
+        ...shownAuthorityKey(call, ders[0] ?? EMPTY),
         ...shownRevocation(undefined),
         ...(isChain && { ca_chain: certificate }),
       },
@@ -106,7 +107,8 @@ async function readIssuer(call: Call<typeof pkiIssuerCertificate>, path: string)
   );
 }
 
-async function readIssued({ view, fields }: Call<typeof pkiCertificate>, path: string): Promise<Response> {
+async function readIssued(call: Call<typeof pkiCertificate>, path: string): Promise<Response> {
+  const { view, fields } = call;
   const serial = parseSerial(fields.serial ?? '');
   if (serial === undefined) throw notFound();
   const der = await view.get(CERTIFICATE_PREFIX + serial);
@@ -117,16 +119,16 @@ async function readIssued({ view, fields }: Call<typeof pkiCertificate>, path: s
   return {
     data: {
       certificate: pemOf(der),
-      ...shownAuthorityKey(der),
+      ...shownAuthorityKey(call, der),
       ...shownRevocation(revocation?.time, revocation && shownTime(revocation, 'time')),
       ...(issuer && { issuer_id: issuer.id }),
     },
   };
 }
 
-function shownAuthorityKey(der: Bytes): Json {
+function shownAuthorityKey(call: Leveled, der: Bytes): Json {
   const id = readCertificate(der)?.authorityKeyId ?? EMPTY;
-  return id.length === 0 ? {} : { authority_key_id: withColons(toHex(id)) };
+  return id.length === 0 ? {} : laterFields(call, { authority_key_id: withColons(toHex(id)) });
 }
 
 async function readMetadata({ view, fields }: Call<typeof pkiCertificateMetadata>): Promise<Response> {

@@ -16,6 +16,7 @@ import { keyFactsOf } from '../../../base/x509/key-facts.ts';
 import { algorithmNamed } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { nothingEnded } from '../../../model/logical/ended.ts';
+import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -74,12 +75,16 @@ export async function publicIssuer(view: ReadTx, catalog: Catalog, issuer: Issue
   return { issuer_id: issuer.id, issuer_name: issuer.name, certificate: chain[0], ca_chain: chain };
 }
 
-async function shown(view: ReadTx, catalog: Catalog, issuer: Issuer): Promise<Json> {
-  const { settings } = issuer;
+async function shown(
+  call: Leveled & { readonly view: ReadTx },
+  catalog: Catalog,
+  issuer: Issuer,
+): Promise<Json> {
+  const { disable_name_checks, ...settings } = { ...defaultsOf(ISSUER_SETTINGS), ...issuer.settings };
   return {
-    ...defaultsOf(ISSUER_SETTINGS),
     ...settings,
-    ...(await publicIssuer(view, catalog, issuer)),
+    ...laterFields(call, { disable_name_checks }, disable_name_checks),
+    ...(await publicIssuer(call.view, catalog, issuer)),
     key_id: keyOfIssuer(catalog, issuer)?.id ?? '',
     manual_chain: settings.manual_chain.length === 0 ? null : settings.manual_chain,
     usage: settings.usage.join(),
@@ -89,9 +94,9 @@ async function shown(view: ReadTx, catalog: Catalog, issuer: Issuer): Promise<Js
   };
 }
 
-async function read({ view, fields }: Call<typeof pkiIssuer>): Promise<Response> {
-  const catalog = await getCatalog(view);
-  return { data: await shown(view, catalog, requireIssuer(catalog, fields.issuer_ref)) };
+async function read(call: Call<typeof pkiIssuer>): Promise<Response> {
+  const catalog = await getCatalog(call.view);
+  return { data: await shown(call, catalog, requireIssuer(catalog, call.fields.issuer_ref)) };
 }
 
 async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
@@ -121,7 +126,7 @@ async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
     outdateListsEverywhere(call);
   const changed = await replaceIssuer(call, issuer);
   return {
-    data: await shown(view, changed, issuer),
+    data: await shown(call, changed, issuer),
     warnings: warningsOf(
       ...(old.settings.usage.includes('crl-signing') ? missingListWarnings(changed, [issuer]) : []),
       ...(issuer.name === old.name ? [] : await referenceWarnings(view, [old.name])),
@@ -202,7 +207,7 @@ async function revoke(call: Call<typeof pkiRevokeIssuer>): Promise<Response> {
   const { view, env } = call;
   const catalog = await getCatalog(view);
   const old = requireIssuer(catalog, call.fields.issuer_ref);
-  if (old.revocationTime !== undefined) return { data: await shown(view, catalog, old) };
+  if (old.revocationTime !== undefined) return { data: await shown(call, catalog, old) };
   const usage = old.settings.usage.filter((one) => one !== 'issuing-certificates');
   // An import brings the revocation of its certificate first.
   const earlier = await getRevocation(view, old.serial);
@@ -217,7 +222,7 @@ async function revoke(call: Call<typeof pkiRevokeIssuer>): Promise<Response> {
   const parent = catalog.issuers.find(({ id }) => id !== old.id && old.parents.includes(id));
   await recordIssuerRevocation(call, await issuerCertificate(view, old), parent, issuer.revocationTime);
   return {
-    data: await shown(view, await replaceIssuer(call, issuer), issuer),
+    data: await shown(call, await replaceIssuer(call, issuer), issuer),
     warnings: warningsOf(
       isRoot(old) &&
         "This issuer is a self-signed (potentially root) certificate. This means it may not be considered revoked if there is not an external, cross-signed variant of this certificate. This issuer's serial number will not appear on its own CRL.",

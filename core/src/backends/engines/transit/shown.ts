@@ -1,9 +1,11 @@
 /** A key as clients see it: settings, and what is public of its usable versions. */
+
 import { shownTime } from '../../../base/as-migrated.ts';
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { certificateChain, pem } from '../../../base/x509/pem.ts';
 import type { Context } from '../../../model/logical/context.ts';
+import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import {
   type Event,
@@ -19,10 +21,11 @@ import { derivedPoint } from './signature.ts';
 
 /** The answer with `key`. `context` asks for the public keys that a derived key has in it. */
 export async function shownKey(
-  { env, view }: Pick<Context, 'env' | 'view'>,
+  call: Pick<Context, 'env' | 'view'> & Leveled,
   key: Key,
   context?: Bytes,
 ): Promise<Response> {
+  const { env, view } = call;
   const { encrypts, signs, derives, publicName } = KEY_TYPES[key.type];
   const versions = await usableVersions(view, key);
   const withRecovered = new Map([...versions].filter(([, { recovered }]) => recovered !== undefined));
@@ -32,7 +35,10 @@ export async function shownKey(
   const keys = await shownVersions(env, versions, (version) =>
     publicName === undefined
       ? Math.floor(version.creationTime / 1000)
-      : shownVersion(env, key, version, publicName, context),
+      : {
+          ...shownVersion(env, key, version, publicName, context),
+          ...laterFields(call, { hybrid_public_key: '' }),
+        },
   );
   return {
     data: {
@@ -92,7 +98,6 @@ function shownVersion(env: Env, key: Key, version: KeyVersion, name: string, con
   return {
     name,
     public_key: publicKey(env, key, version, context),
-    hybrid_public_key: '',
     certificate_chain: certificateChain(version.certificates ?? []),
     creation_time: shownTime(version, 'creationTime'),
   };

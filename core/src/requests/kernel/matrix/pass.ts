@@ -353,6 +353,7 @@ export function contextOf(
     defaultLeaseTtlMs,
     maxLeaseTtlMs,
     apiAddress: core.config.apiAddress,
+    apiLevel: core.config.apiLevel,
     sharesCredentials: core.config.sharesCredentials,
     async isGrantedByRoot() {
       const { caller, asked } = pass;

@@ -71,7 +71,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
   const config: Partial<CoreConfig> = {
     defaultLeaseTtlMs: SYSTEM_TTL_MS,
     maxLeaseTtlMs: SYSTEM_TTL_MS,
-    apiLevel: '1.18.3',
+    apiLevel: '2.0.1',
   };
   // Handlers of this family reach only these parts.
   const core = {

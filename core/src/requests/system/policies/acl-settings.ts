@@ -1,8 +1,10 @@
 /** The settings of an ACL policy in requests and responses. All but `semantics` are OpenBao's, as are the error texts. */
+
 import type { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { isOfVault, POLICY_SEMANTICS } from '@holdfast/api/policy-semantics';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
+import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { type PolicySettings, type StoredPolicy, versionOf } from '../../../model/policy/policies.ts';
 import { parseExpiration } from '../../../model/policy/policy.ts';
@@ -20,9 +22,9 @@ const RESETTABLE = [
 
 const UTC_WITH_FRACTION = /^[\d-]{10}T[\d:]{8}\.\d*[1-9]Z$/;
 
-export function shownSettings(policy: StoredPolicy): Json {
+export function shownSettings(call: Leveled, policy: StoredPolicy): Json {
   const { semantics, modified, expiration, isClosed } = policy;
-  return {
+  const settings = {
     version: versionOf(policy),
     cas_required: policy.needsCas === true,
     allow_slashes_in_identity_templates: policy.allowsSlashes === true,
@@ -33,6 +35,11 @@ export function shownSettings(policy: StoredPolicy): Json {
     ...(modified && { modified }),
     ...(expiration && { expiration }),
   };
+  return laterFields(
+    call,
+    settings,
+    Boolean(semantics || isClosed) || RESETTABLE.some(([, name]) => policy[name]),
+  );
 }
 
 /** A write resets what it omits, as in OpenBao. Vault's clients know no template settings, so a policy from Vault keeps them. */

@@ -33,11 +33,12 @@ export const policiesAclRoute = systemRoute(sysPoliciesAcl, {
 });
 
 export const policiesAclNameRoute = systemRoute(sysPoliciesAclName, {
-  read: async ({ tx, fields, env }) => {
+  read: async (call) => {
+    const { tx, fields, env } = call;
     const policy = await getPolicy(tx, fields.name, env.clock.now());
     return policy === undefined
       ? {}
-      : { data: { name: policy.name, policy: policy.text, ...shownSettings(policy) } };
+      : { data: { name: policy.name, policy: policy.text, ...shownSettings(call, policy) } };
   },
   update: (call) => writePolicy(call, call.fields.policy),
   patch: patchPolicy,

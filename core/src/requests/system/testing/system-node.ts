@@ -78,7 +78,7 @@ const CONFIG: CoreConfig = {
   clusterName: undefined,
   defaultLeaseTtlMs: 768 * 3_600_000,
   maxLeaseTtlMs: 768 * 3_600_000,
-  apiLevel: '1.18.3',
+  apiLevel: '2.0.1',
   version: '0.1.0',
   buildDate: '2024-01-01T00:00:00Z',
   storageType: 'inmem',

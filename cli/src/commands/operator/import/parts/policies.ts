@@ -1,8 +1,9 @@
 /** ACL policies, with the semantics of their source, and password policies. */
+import { API_LEVEL_FIRST, isFirstLevel } from '@holdfast/api/api-level';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
 import { isSet } from '@holdfast/api/import-rule';
 import { type PolicySemantics, vaultSemantics } from '@holdfast/api/policy-semantics';
-import { type TreeMap, textOf } from '../../../../output/tree.ts';
+import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
 import { plus, without } from '../members.ts';
 import { checkDefaultPolicy } from '../operators.ts';
 import { ACL } from '../policy-rules.ts';
@@ -13,9 +14,8 @@ import { bodyOf, listed, named } from '../settings.ts';
 const FOLDER = 'policies/acl/';
 /** Nobody can write these. */
 const FIXED_POLICIES: readonly string[] = ['root', 'response-wrapping', 'control-group'];
+const FEATURE = 'policy-settings';
 const REVISION = ['modified', 'version'];
-/** What Holdfast reported as its version before its policies had the field `closed`. */
-const FORMER_API_LEVEL = '1.18.3';
 /** Every node then answers 200. */
 const ANY_NODE = { standbyok: 'true', perfstandbyok: 'true' };
 
@@ -63,7 +63,7 @@ async function itemOf(
       `Holdfast cannot enforce ${unenforced.join(', ')}; remove it from the policy on the source server`,
     );
   const restricts = isSet(content.get('expiration')) || content.get('cas_required') === true;
-  if (restricts && (await target.read(`${ACL}default`))?.has('version') === false)
+  if (restricts && !(await obeysSettings(target)))
     throw new ItemFailure('this server would ignore its expiration or cas_required; upgrade this server');
   if (holds.operators && name === 'default') await checkDefaultPolicy(holds.operators, target, text);
   const body = plus(bodyOf(place, sysPoliciesAclName, path, content), {
@@ -78,6 +78,13 @@ async function itemOf(
       return target.write(path, plus(body, { cas }));
     },
   };
+}
+
+/** A server that is pinned to the first API level shows no version of an ordinary policy. */
+async function obeysSettings(target: Server): Promise<boolean> {
+  if ((await target.read(`${ACL}default`))?.has('version') !== false) return true;
+  const features = await target.root().visible('sys/features');
+  return mapOf(features.get('in_use')).has(FEATURE) || textsOf(features.get('available')).includes(FEATURE);
 }
 
 /** A policy without settings looks as older versions showed it, so that their journals still match. */
@@ -104,10 +111,17 @@ async function semanticsOf(source: Server): Promise<PolicySemantics | undefined>
       return (await source.root().read('sys/health', ANY_NODE))?.has('enterprise') === false
         ? 'openbao'
         : 'vault';
-    if (version !== FORMER_API_LEVEL) return vaultSemantics(version);
+    if (isFirstLevel(version) && (await namesReleases(source))) return 'holdfast';
+    if (version !== API_LEVEL_FIRST) return vaultSemantics(version);
     return (await source.root().list('sys/version-history')).includes(version) ? 'vault' : 'holdfast';
   } catch (error) {
     if (!(error instanceof ItemFailure)) throw error;
     return undefined;
   }
+}
+
+/** Holdfast's version history names its own releases. At the first API level, nothing in an ordinary policy tells it from Vault. */
+async function namesReleases(source: Server): Promise<boolean> {
+  const history = await source.root().visible('sys/version-history', { list: 'true' });
+  return [...mapOf(history.get('key_info')).values()].some((level) => mapOf(level).has('releases'));
 }

@@ -36,7 +36,7 @@ function operations(doc: Document): Operation[] {
 test('the document has the endpoints of every mount below its prefix', async () => {
   const doc = await document();
   assert.match(doc.openapi, /^3\.0\./);
-  assert.equal(doc.info.version, '1.18.3');
+  assert.equal(doc.info.version, '2.0.1');
   for (const path of [
     '/sys/mounts',
     '/sys/mounts/{path}',

@@ -116,7 +116,7 @@ test('autopilot sees one healthy voter', async () => {
       healthy: true,
       stable_since: '2024-01-02T00:00:00Z',
       status: 'leader',
-      version: '1.18.3',
+      version: '2.0.1',
       node_type: 'voter',
     },
   );

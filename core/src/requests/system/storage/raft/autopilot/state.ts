@@ -1,12 +1,21 @@
 import { sysStorageRaftAutopilotState } from '@holdfast/api/endpoints/sys-storage-raft';
 import type { RaftServerState, RaftState } from '@holdfast/api/raft-state';
 import { rfc3339, ZERO_TIME } from '../../../../../base/time.ts';
+import { laterFields } from '../../../../../model/logical/later-fields.ts';
 import { type Core, type SystemHandler, systemRoute } from '../../../../kernel/core.ts';
 import { thisNode } from '../this-node.ts';
 
-const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }) => ({
-  data: core.autopilot ? await core.autopilot.state(core.config.apiLevel) : loneState(core),
-});
+const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }) => {
+  const { optimistic_failure_tolerance, ...state } = core.autopilot
+    ? await core.autopilot.state(core.config.apiLevel)
+    : loneState(core);
+  return {
+    data: {
+      ...state,
+      ...laterFields(core.config, { optimistic_failure_tolerance }, 'redundancy_zones' in state),
+    },
+  };
+};
 
 /** A lone node has no Raft log. Its epoch and WAL index stand for term and index. */
 function loneState(core: Core): RaftState {
