@@ -58,7 +58,9 @@ type Move =
   | 'replace-namespace'
   | 'replace-entry'
   | 'restrict-then-add'
-  | 'delete-locked';
+  | 'narrow-then-write'
+  | 'delete-locked'
+  | 'narrow-write-delete';
 
 const WEIGHTS: Readonly<Record<Move, number>> = {
   write: 8,
@@ -81,8 +83,10 @@ const WEIGHTS: Readonly<Record<Move, number>> = {
   'replace-mount': 1,
   'replace-namespace': 1,
   'replace-entry': 1,
-  'restrict-then-add': 6,
+  'restrict-then-add': 4,
+  'narrow-then-write': 2,
   'delete-locked': 0,
+  'narrow-write-delete': 0,
 };
 
 const MOVES = Object.entries(WEIGHTS).flatMap(([move, weight]) => Array<string>(weight).fill(move)) as Move[];
@@ -91,7 +95,7 @@ const DELETIONS: readonly Move[] = [
   'disable',
   'disable',
   'delete-namespace',
-  'delete-namespace',
+  'narrow-write-delete',
   'delete-locked',
 ];
 const RESTRICTIONS: readonly Move[] = [
@@ -110,13 +114,14 @@ export function groupOf(seed: number): number {
 
 export function historyOf(seed: number): History {
   const ofGroup = new Random(groupOf(seed), 'outline');
-  const author = new Author(new Random(seed, 'history'), ofGroup.pick(MOODS));
+  const mood = ofGroup.pick(MOODS);
+  const author = new Author(new Random(seed, 'history'), mood);
   author.populate();
-  for (const part of outlineOf(ofGroup)) author.write(part);
+  for (const part of outlineOf(ofGroup, mood)) author.write(part);
   return { seed, home: seed % GROUP_SIZE === 0 ? '' : `home-${seed}/`, steps: author.steps };
 }
 
-function outlineOf(random: Random): readonly (Step | Gap)[] {
+function outlineOf(random: Random, mood: Mood): readonly (Step | Gap)[] {
   const maybe = <T>(chance: number, ...parts: T[]) => (random.chance(chance) ? parts : []);
   const rotation = () => maybe<Step>(0.2, { kind: 'rotate-barrier' });
   const snapshot = (id: number): Step => ({ kind: 'snapshot', id });
@@ -126,7 +131,7 @@ function outlineOf(random: Random): readonly (Step | Gap)[] {
     return [snapshot(1), 'changes', ...rotation(), snapshot(2), 'changes', 'deletion', ...recoveries];
   const revoke: Step = { kind: 'revoke-revived', isById: false };
   const all: Step = { kind: 'put-back-all' };
-  const repairs = random.pick<readonly (Step | Gap)[]>([
+  const drawn = random.pick<readonly (Step | Gap)[]>([
     [revoke, all],
     [revoke, all],
     [revoke, all, { kind: 'put-back-conflicts' }, all],
@@ -136,7 +141,8 @@ function outlineOf(random: Random): readonly (Step | Gap)[] {
     [...maybe(0.5, revoke), { kind: 'put-back-paths', salt: random.below(1000) }],
     [...maybe(0.5, revoke), 'prefix'],
   ]);
-  const recovers = random.chance(0.25);
+  const repairs = mood === 'calm' ? [revoke, all] : drawn;
+  const recovers = random.chance(0.25) && mood !== 'calm';
   const isRecoveryFirst = random.chance(0.5);
   const ifRecovers = (...parts: (Step | Gap)[]) => (recovers ? parts : []);
   return [
@@ -273,6 +279,12 @@ class Author {
         return this.#add({ kind, namespace });
       case 'delete-locked':
         return this.#add({ kind: 'lock', namespace }) && this.#add({ kind: 'delete-namespace', namespace });
+      case 'narrow-then-write':
+        return this.#narrowThenWrite() !== undefined;
+      case 'narrow-write-delete': {
+        const tenant = this.#narrowThenWrite();
+        return tenant !== undefined && this.#add({ kind: 'delete-namespace', namespace: tenant });
+      }
       case 'restrict-then-add':
         this.#draw(RESTRICTIONS);
         return this.#draw(['write', 'write', 'write', 'write-login', 'write-policy']);
@@ -332,6 +344,17 @@ class Author {
     const isPossible = this.#timeline.change(change);
     if (isPossible) this.steps.push(change);
     return isPossible;
+  }
+
+  /** Takes a secrets engine away from the main policy of its namespace, writes to it, and returns that namespace. */
+  #narrowThenWrite(): string | undefined {
+    const [mount, engine] = [...this.#timeline.state.mounts].find(([, { type }]) => !isAuth(type)) ?? [];
+    if (mount === undefined || engine === undefined) return undefined;
+    const [namespace] = split(mount);
+    const rules = [{ prefix: SPARE_MOUNT, isDeny: false }];
+    this.#add({ kind: 'write-policy', namespace, name: namespace === '' ? 'app' : 'admin', rules });
+    this.#addEntry(mount, engine.type, this.#random.pick(NAMES));
+    return namespace;
   }
 
   #addTenant(namespace: string): boolean {
