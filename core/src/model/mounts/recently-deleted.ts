@@ -18,6 +18,8 @@ type Facts = {
   readonly time: number;
   /** The WAL index at that time, so that of the deletion is higher. Release 0.3.0 did not record it. */
   readonly afterIndex?: number | undefined;
+  /** Of a namespace that was locked: its ID, or the one that it was recovered from, and its `lock`. Since 0.5.0. */
+  readonly locked?: { readonly id: string; readonly lock: string } | undefined;
 };
 
 export type Deleted = Facts & {

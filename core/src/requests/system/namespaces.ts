@@ -151,6 +151,7 @@ async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world
       type: 'namespace',
       time: core.env.clock.now(),
       afterIndex: core.barrier.ledger.head().index,
+      ...(entry.lock && { locked: { id: entry.originId ?? entry.id, lock: entry.lock } }),
       inside: await deletedInside(tx, entry, paceOf(core.env)),
     });
   });

@@ -30,6 +30,8 @@ type Find = (ids: ReadTx, role: Role) => Promise<FoundSecretId | undefined>;
 const SEARCHED_ROLES_MAX = 10_000;
 const ROLES_PER_PAGE = 100;
 
+const OF_OTHER_ROLE = 'the secret ID belongs to another role or auth method, and was not destroyed';
+
 export async function destroySecretId(call: Call, text: string): Promise<Response> {
   const { env, mount, fields } = call;
   const find: Find = (ids, role) => findSecretId(ids, env, role, text);
@@ -41,6 +43,7 @@ export async function destroySecretId(call: Call, text: string): Promise<Respons
     return warned([lostWarning('role')]);
   }
   if (await remove(call, role, find)) return NO_CONTENT;
+  if (await isInUse(call, text, find)) throw badRequest(OF_OTHER_ROLE);
   for (const one of new Set([text, lowerUuid(text)]))
     await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
   // Vault and every release answer 204.
@@ -66,11 +69,16 @@ async function remove(call: Call, role: Role, find: Find): Promise<boolean> {
 }
 
 async function isLost(call: Call, given: string, find: Find): Promise<boolean> {
-  if (!(await mayLackWrites(call, call.mount))) return false;
+  return (
+    (await mayLackWrites(call, call.mount)) && !(await isInUse(call, given, find)) && mayEndUnknown(call)
+  );
+}
+
+async function isInUse(call: Call, given: string, find: Find): Promise<boolean> {
   const mounts = [call.mount];
   // A custom secret ID may be guessable, and the answer must not confirm a guess about another mount.
   if (isUuid(given)) for await (const other of siblingMounts(call)) mounts.push(other);
-  return !(await isInAnyRole(call, mounts, find)) && mayEndUnknown(call);
+  return isInAnyRole(call, mounts, find);
 }
 
 async function isInAnyRole(call: Call, mounts: readonly MountEntry[], find: Find): Promise<boolean> {

@@ -185,6 +185,11 @@ export class LaterWrites {
     return { isKnown, writes, elsewhere, notes };
   }
 
+  /** Whether `of` has read one unbroken history since the snapshot. */
+  get isKnown(): boolean {
+    return this.#isKnown && this.#forked === undefined;
+  }
+
   /** Whether it, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
   hasMoved(mount: MountEntry): boolean {
     const uuids = this.#followed.get(followedAs(mount))?.homes.keys() ?? [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RecoveryWorld } from '../../../testing/recovery.ts';
+import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
 import type { Site } from '../../../testing/sites.ts';
 
 const ON_CALL = { '*': 'recover sudo' };
@@ -117,4 +117,15 @@ test('the policies of a user do not return to a later user of the same name', as
   await world.remove(a, 'sys/auth/people');
   await assert.rejects(onCall.recover('auth/people/'), /403.*auth\/people\/users\/bob/s);
   assert.equal((await past.recover('auth/people/')).counts.create, 1);
+});
+
+test('a namespace also returns locked when the history since the snapshot is gone', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/frozen');
+  const past = await world.snapshot(a);
+  await a.write('sys/namespaces/api-lock/lock/frozen');
+  await world.remove(a, 'sys/namespaces/frozen');
+  await dropWal(a);
+  await past.recover('frozen/');
+  assert.equal((await a.read('sys/namespaces/frozen')).at('data.locked'), true);
 });

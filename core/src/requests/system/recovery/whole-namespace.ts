@@ -16,6 +16,7 @@ import { indexForeignMembers, type Members } from '../../../model/identity/forei
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
+import { recentlyDeleted } from '../../../model/mounts/recently-deleted.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
 import { writingOf } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
@@ -133,6 +134,15 @@ async function successorOf(tx: Tx, past: NamespaceEntry): Promise<NamespaceEntry
   return now && isSameTenant(past, now) ? now : undefined;
 }
 
+/** The lock that it had when it was deleted. The WAL since the snapshot may be incomplete, and the list of deletions is bounded. */
+async function lastLock({ history, live, pace }: Run, past: NamespaceEntry): Promise<string | undefined> {
+  if (history.isKnown) return history.locks.get(past.id);
+  for (const ancestor of [undefined, ...(await descend(live, undefined, past.path)).chain].reverse())
+    for await (const { locked } of recentlyDeleted(inNamespace(live, ancestor), pace))
+      if (locked?.id === (past.originId ?? past.id)) return locked.lock;
+  return undefined;
+}
+
 async function recoverNamespace(
   run: Run,
   pair: Pair<NamespaceEntry>,
@@ -154,7 +164,8 @@ async function recoverNamespace(
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
   const data = await builtinData(run, pair);
-  if (run.history.locks.get(pair.past.id) && !now.lock) run.note(now.path, LOCKED_LATER);
+  const lock = await lastLock(run, pair.past);
+  if (lock && !now.lock) run.note(now.path, LOCKED_LATER);
   const fill = async (write?: StagedWrite) => {
     await data.copy(write);
     await checkRights();
@@ -164,7 +175,6 @@ async function recoverNamespace(
     await check(run, tx, pair, parent);
     for (const feature of FEATURES_OF_DATA)
       if (await past.get(featureKey(feature))) await core.replication.versionGate.use(tx, feature);
-    const lock = run.history.locks.get(pair.past.id);
     await createNamespace(inNamespace(tx, parent), core, lock ? { ...now, lock } : now);
     for (const builtin of builtins) {
       const { config, description } = (await mountAt(past, builtin.table, builtin.path)) ?? builtin;

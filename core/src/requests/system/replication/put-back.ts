@@ -97,16 +97,17 @@ async function compared(
   };
 }
 
-/** The restrictions that a put-back of all writes below `prefix` repeats. */
+/** The restrictions that a put-back of all these writes repeats. */
 async function readyAmong(
   comparison: Comparison,
   restrictions: readonly LostRestriction[],
-  prefix: string,
+  writes: readonly LostWrite[],
 ): Promise<ReadonlySet<LostRestriction>> {
   const ready = new Set<LostRestriction>();
+  const marks = new Set(writes.map(({ mark }) => mark));
   for (const restriction of inWalOrder(restrictions)) {
     const { source } = restriction;
-    if (!('changes' in source) || !source.path.startsWith(prefix)) continue;
+    if (!('changes' in source) || !marks.has(source.mark)) continue;
     const shown = await comparison.core.store.read((tx) =>
       compared(comparison, withoutWrites(tx), source, (one) => ready.has(one)),
     );
@@ -125,9 +126,9 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
       if (ruling.way === 'none' && !owner?.isLost) left.count(ruling.rule, ruling.path);
     },
   });
-  const restrictions = await lostRestrictions(core, kept);
-  const comparison = { core, set: kept.set, admission: new Admission(core, kept, restrictions) };
-  const ready = await readyAmong(comparison, restrictions, fields.prefix);
+  const lacking = await lostRestrictions(core, kept);
+  const comparison = { core, set: kept.set, admission: new Admission(core, kept, lacking) };
+  const ready = await readyAmong(comparison, lacking.restrictions, writes);
   const all = await inBatches(core.env, writes, (write) =>
     core.store.read((tx) => compared(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
   );

@@ -12,16 +12,19 @@ import type { FindRevived, RevivedCredential } from '../../../model/logical/lost
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { backendOf } from '../../../model/mounts/table.ts';
 import type { KeptSet } from '../../../replication/operations/stranded-survey.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
-import { Admission, givesNothing } from './put-back/admission.ts';
+import { Admission, givesNothing, type Lacking } from './put-back/admission.ts';
 import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
+import { movedTo } from './put-back/of-mounts.ts';
 import { type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
 import type { LostRestriction } from './put-back/revived-access.ts';
 import { Rules } from './put-back/rules.ts';
+import { underlyingSets } from './put-back/underlying-sets.ts';
 import { Endings } from './revived/endings.ts';
 import { LOST_LEASE, lostSecret } from './revived/lost-secrets.ts';
 import {
@@ -60,7 +63,12 @@ type Noted = LostRestriction &
   Pick<Revived, 'findIn' | 'item'> & { readonly id: string; readonly found: Found };
 
 /** What one set has, and why there may be more. */
-type OfSet = { readonly noted: Map<string, Noted>; readonly gaps: string[] };
+type OfSet = {
+  readonly noted: Map<string, Noted>;
+  /** In mounts that the set moves. They are not listed, because they take no access away. */
+  readonly overwrites: LostRestriction[];
+  readonly gaps: string[];
+};
 
 /** By id, and why there may be more. */
 type Findings = { readonly revived: Map<string, Revived>; readonly gaps: string[] };
@@ -80,15 +88,23 @@ export async function findRevived(core: Core): Promise<Findings> {
     );
   const findings: Findings = { revived: new Map(), gaps };
   for (const kept of sets) {
-    const ofSet: OfSet = { noted: new Map(), gaps };
-    for (const search of [findCredentials, findRestrictions, findOpaque]) {
-      await search(core, kept, ofSet).catch((error: unknown) => {
-        if (!(error instanceof Refusal)) throw error;
-        const gap = `A set was left out, or a part of it: ${error.message}.`;
-        if (!gaps.includes(gap)) gaps.push(gap);
-      });
-    }
-    await addFindings(core, kept, ofSet, findings);
+    const ofSet: OfSet = { noted: new Map(), overwrites: [], gaps };
+    let isKnown = true;
+    const leaveOut = (error: unknown): undefined => {
+      if (!(error instanceof Refusal)) throw error;
+      const gap = `A set was left out, or a part of it: ${error.message}.`;
+      if (!gaps.includes(gap)) gaps.push(gap);
+      isKnown = false;
+    };
+    for (const search of [findCredentials, findRestrictions, findOpaque])
+      await search(core, kept, ofSet).catch(leaveOut);
+    const lacking = await withUnderlying(core, kept, ofSet).catch(leaveOut);
+    const admission = new Admission(
+      core,
+      kept,
+      lacking && isKnown ? lacking : { restrictions: [], isKnown: false },
+    );
+    await addFindings(core, kept, ofSet, admission, findings);
     const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
     if (!kept.set.complete && kept.set.cause !== 'damage')
       gaps.push(`The log of the set ${kept.set.id} does not go back to ${start}.`);
@@ -96,11 +112,26 @@ export async function findRevived(core: Core): Promise<Findings> {
   return findings;
 }
 
-/** The restrictions of a set that this cluster lacks. Refusal when some may be missing, because the set cannot be read. */
-export async function lostRestrictions(core: Core, kept: KeptSet): Promise<readonly LostRestriction[]> {
-  const ofSet: OfSet = { noted: new Map(), gaps: [] };
+/** What the writes of a set may have to wait for. Refusal when a set cannot be read. */
+export async function lostRestrictions(core: Core, kept: KeptSet): Promise<Lacking> {
+  return withUnderlying(core, kept, await restrictionsIn(core, kept));
+}
+
+async function restrictionsIn(core: Core, kept: KeptSet): Promise<OfSet> {
+  const ofSet: OfSet = { noted: new Map(), overwrites: [], gaps: [] };
   for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet);
-  return [...ofSet.noted.values()];
+  return ofSet;
+}
+
+async function withUnderlying(core: Core, { set }: KeptSet, own: OfSet): Promise<Lacking> {
+  const all = ({ noted, overwrites }: OfSet) => [...noted.values(), ...overwrites];
+  const underlying = await underlyingSets(core, set);
+  let restrictions: readonly LostRestriction[] = all(own);
+  for (const other of underlying ?? [])
+    restrictions = restrictions.concat(
+      all(await restrictionsIn(core, other)).map((one) => ({ ...one, firstIndex: 0 })),
+    );
+  return { restrictions, isKnown: underlying !== undefined };
 }
 
 export function completeness({ gaps }: Findings): Json {
@@ -177,6 +208,7 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Pro
     carriesRows: false,
   });
   const pace = paceOf(core.env);
+  const moved = new Set(writes.map(({ item }) => movedTo(item)?.uuid));
   // A lost mount comes back with its restrictions, and a lost disable stands for all that it deleted.
   for (const write of writes.filter(({ owner, isCollateral }) => !owner.isLost && !isCollateral)) {
     for (const { kind } of await core.store.read((tx) =>
@@ -186,8 +218,25 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Pro
         (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
       await note(core, findings, `${write.id} ${kind}`, write, findIn);
     }
+    if (moved.has(write.owner.mount.uuid) && isOverwrite(write))
+      findings.overwrites.push(asRestriction(core, write));
     await pace();
   }
+}
+
+function isOverwrite({ owner, changes }: LostWrite): boolean {
+  return (
+    backendOf(owner.mount) === 'kv-v1' && changes.some(({ was, value }) => was !== '' && value !== undefined)
+  );
+}
+
+function asRestriction(core: Core, write: LostWrite): LostRestriction {
+  const { path, owner, firstIndex = 0 } = write;
+  const findIn = async (tx: Tx) => {
+    const plan = await planOf(core, tx, write);
+    return plan?.state === 'ready' || plan?.state === 'conflict' ? plan : undefined;
+  };
+  return { kind: 'overwrite', path, owner, source: write, changedSince: false, firstIndex, findIn };
 }
 
 /** Only a plugin can read its entries, so any lost one may be a restriction. */
@@ -266,17 +315,28 @@ async function note(
   const { owner } = source;
   const { path = mountRequestPath(owner.mount), changedSince = false } = found;
   const item = 'item' in source ? source.item : undefined;
-  noted.set(id, { ...found, id, path, changedSince, owner, source, item, found, findIn });
+  noted.set(id, {
+    ...found,
+    id,
+    path,
+    changedSince,
+    firstIndex: source.firstIndex ?? 0,
+    owner,
+    source,
+    item,
+    found,
+    findIn,
+  });
 }
 
 async function addFindings(
   core: Core,
   kept: KeptSet,
   { noted }: OfSet,
+  admission: Admission,
   { revived }: Findings,
 ): Promise<void> {
   const { set } = kept;
-  const admission = new Admission(core, kept, [...noted.values()]);
   const certain = new Set<LostRestriction>(
     [...noted.values()].filter(({ found }) => found.doubt === undefined),
   );

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Json } from '../../../../model/logical/request.ts';
+import { snapshotOf } from '../../../../replication/testing/snapshot.ts';
+import { restore } from '../../../../testing/performance/steps.ts';
 import { RecoveryWorld } from '../../../../testing/recovery.ts';
 import { DR, type Site, Sites } from '../../../../testing/sites.ts';
 
@@ -22,6 +24,9 @@ const holder = async (site: Site, ...policies: string[]) =>
   (await site.write('auth/token/create', { policies })).text('auth.client_token');
 const reads = async (site: Site, path: string, token?: string) =>
   (await site.send('read', path, {}, token)).at('data.v');
+
+const policyStates = (rows: readonly string[]) =>
+  rows.filter((row) => row.startsWith('sys/policies/')).map((row) => row.split('/').at(-1));
 
 /** A crash failover between sites with the tenants shop and payroll, and a KV mount in shop. */
 async function failover(story: { readonly before?: Act; readonly lost: Act; readonly since?: Act }) {
@@ -291,12 +296,101 @@ test('a policy gets no new right while a token or a login that had lost it still
       for (const name of ['of-token', 'of-login', 'of-nobody']) await policy(a, name, 'old/*', 'new/*');
     },
   });
-  assert.deepEqual(
-    (await list('state'))
-      .filter((row) => row.startsWith('sys/policies/'))
-      .map((row) => row.split('/').at(-1)),
-    ['of-token conflict', 'of-login conflict', 'of-nobody ready'],
-  );
+  assert.deepEqual(policyStates(await list('state')), [
+    'of-token conflict',
+    'of-login conflict',
+    'of-nobody ready',
+  ]);
+});
+
+test('a grant waits for the lost deletion of the key or the secret that it would open', async () => {
+  const { list } = await failover({
+    async before(a) {
+      await a.write('sys/mounts/transit', { type: 'transit' });
+      await a.write('transit/keys/old');
+      await a.write('transit/keys/old/config', { deletion_allowed: true });
+      await a.write('shop/secret/gone', { v: 1 });
+    },
+    async lost(a) {
+      for (const path of ['transit/keys/old', 'shop/secret/gone']) await a.send('delete', path);
+      await policy(a, 'key', 'transit/*');
+      await policy(a, 'secret', 'shop/secret/g*');
+      await policy(a, 'other', 'shop/secret/other');
+    },
+    since: (b) => b.write('shop/secret/gone', { v: 2 }),
+  });
+  assert.deepEqual(policyStates(await list('state')), ['key conflict', 'secret conflict', 'other ready']);
+});
+
+test('a role or a group gets no new policy while a credential that had lost it still works', async () => {
+  let [token, entity] = ['', ''];
+  const { putBack } = await failover({
+    async before(a) {
+      await a.write('sys/auth/apps', { type: 'approle' });
+      await a.write('auth/apps/role/ci', { role_id: 'ci' });
+      await a.write('auth/apps/role/ci/custom-secret-id', { secret_id: 'leaked' });
+      const login = await a.write('auth/apps/login', { role_id: 'ci', secret_id: 'leaked' });
+      [token, entity] = [login.text('auth.client_token'), login.text('auth.entity_id')];
+    },
+    async lost(a) {
+      await a.write('auth/apps/role/ci/secret-id/destroy', { secret_id: 'leaked' });
+      await a.write('auth/token/revoke', { token });
+      await a.write('auth/apps/role/ci', { token_policies: ['admin'] });
+      await a.write('identity/group', { policies: ['admin'], member_entity_ids: [entity] });
+    },
+  });
+  assert.deepEqual(await putBack({ paths: ['auth/apps/role/ci'] }), ['auth/apps/role/ci conflict']);
+  assert.match(String(await putBack({ all: true, prefix: 'identity/group' })), /^identity\S+ conflict$/);
+});
+
+test('a move takes along nothing that was deleted or overwritten before it', async () => {
+  const erasures: Act[] = [
+    (a) => a.send('delete', 'shop/secret/own'),
+    (a) => a.write('shop/secret/own', { v: '' }),
+  ];
+  for (const erase of erasures) {
+    for (const isWrittenAgain of [false, true]) {
+      const { putBack, withCas } = await failover({
+        before: (a) => a.write('shop/secret/own', { v: 'shop' }),
+        async lost(a, world) {
+          await erase(a, world);
+          await move(a, 'shop/secret', 'payroll/secret');
+          if (isWrittenAgain) await a.write('payroll/secret/own', { v: 'payroll' });
+        },
+      });
+      assert.deepEqual(await withCas('sys/remount'), ['sys/remount conflict']);
+      await putBack({ all: true });
+      assert.deepEqual(await withCas('sys/remount'), [
+        `sys/remount ${isWrittenAgain ? 'conflict' : 'put-back'}`,
+      ]);
+    }
+  }
+});
+
+test('a write waits for what a later restore has undone before it, also once that set is dropped', async () => {
+  const changes: Act[] = [(a) => move(a, 'old', 'new'), (a) => policy(a, 'dev', 'other/*')];
+  for (const [at, change] of changes.entries()) {
+    const { world, a } = await RecoveryWorld.with({ old: 'kv', unrelated: 'kv' });
+    await policy(a, 'dev', 'old/*');
+    const onCall = await world.token(a, ON_CALL);
+    const early = await world.settle(snapshotOf(a.vault.core));
+    await change(a, world);
+    const late = await world.settle(snapshotOf(a.vault.core));
+    for (const mount of [at === 0 ? 'new' : 'old', 'unrelated']) await a.write(`${mount}/bank`, { v: 1 });
+    const sets = async () => (await a.read(`${DR}/put-back`)).rows('data.sets', 'id');
+    const ids: string[] = [];
+    for (const snapshot of [late, early]) {
+      await restore(world, a, snapshot);
+      await world.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+      ids.push(...(await sets()).filter((id) => !ids.includes(id)));
+    }
+    const putBack = () => a.send('update', `${DR}/put-back/${ids[0]}`, { all: true }, onCall);
+    await putBack();
+    assert.deepEqual([await reads(a, 'old/bank'), await reads(a, 'unrelated/bank')], [undefined, 1]);
+    assert.equal((await a.send('delete', `${DR}/stranded/${ids[1]}`)).status, 204);
+    await putBack();
+    assert.equal(await reads(a, 'old/bank'), undefined);
+  }
 });
 
 test('a grant on a path waits until the mount that had left that path is gone', async () => {

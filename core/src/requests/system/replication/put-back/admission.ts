@@ -26,14 +26,25 @@ export type Choice = {
 /** Whether the same command also repeats a restriction, so that a list need not hold it against a write. */
 type IsPlanned = (restriction: LostRestriction) => boolean;
 
+/** The restrictions that preceded the writes of a set, or are among them, and that this cluster lacks. */
+export type Lacking = {
+  readonly restrictions: readonly LostRestriction[];
+  /** False when some are in a set that was dropped, or cannot be read. */
+  readonly isKnown: boolean;
+};
+
+const UNKNOWN =
+  'the restrictions before it are unknown, because a stranded set was dropped or cannot be read';
+
 export class Admission {
   readonly #prerequisites: Prerequisites;
   readonly #core: Core;
+  readonly #isKnown: boolean;
   readonly #writesSince: WritesSince;
 
-  /** `restrictions` are those of the set that this cluster lacks. */
-  constructor(core: Core, kept: KeptSet, restrictions: readonly LostRestriction[]) {
+  constructor(core: Core, kept: KeptSet, { restrictions, isKnown }: Lacking) {
     this.#core = core;
+    this.#isKnown = isKnown;
     // What a repair has replaced is no history.
     this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions);
     this.#writesSince = new WritesSince(core, kept);
@@ -79,6 +90,7 @@ export class Admission {
     const origins = moved && (await this.#writesSince.mayInclude(mount)) ? [mount] : write.origins;
     const data = { origins: origins ?? [destination], destination, below: write.below };
     if (isDisplaced(data) || givesNothing(write, plan)) return data;
+    if (!this.#isKnown) return { ...data, lacks: UNKNOWN };
     for await (const restriction of this.#prerequisites.missing(tx, write, destination)) {
       if (isPlanned(restriction)) continue;
       const { kind, path } = restriction;

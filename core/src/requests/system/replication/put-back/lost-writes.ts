@@ -14,6 +14,7 @@ import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
 import {
+  type Fold,
   keyOfOwner,
   type LostChange,
   type LostOp,
@@ -37,6 +38,7 @@ import {
 import { Origins, pathAsWritten } from './origins.ts';
 import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
 import { apiPath, Rules, type Ruling } from './rules.ts';
+import { underlyingSets } from './underlying-sets.ts';
 
 export type Choice = {
   readonly path?: (path: string) => boolean;
@@ -200,13 +202,18 @@ export async function mountWrites(
           'items' in rule && isOfMounts(rule) && rule.collectionOf(key) !== undefined,
       );
   const collected = new Collected();
-  const origins = new Origins(core, kept.set);
+  const wants: Fold['wants'] = ({ owner, key }) =>
+    owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0;
+  const underlying = await underlyingSets(core, kept.set);
+  const origins = new Origins(core, kept.set, underlying !== undefined);
+  for (const other of underlying ?? [])
+    await lostChanges(core, other, { wants, each: (change) => origins.seeUnderlying(change) });
   const filledAt = new Map<string, number>();
   await lostChanges(core, kept, {
     sees({ ops, index }) {
       for (const uuid of ordersEndedBy(ops)) filledAt.set(uuid, index);
     },
-    wants: ({ owner, key }) => owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0,
+    wants,
     each(change, record) {
       collected.add(tables(change.owner, change.key), change, record);
       origins.see(change);

@@ -25,20 +25,29 @@ export class Origins {
   readonly #core: Core;
   readonly #set: StrandedSet;
   readonly #history = new LocationHistory();
+  readonly #underlying = new LocationHistory();
+  /** False when an underlying set has been dropped. */
+  readonly #isStartKnown: boolean;
   /** By the UUID that the mount has on this cluster. */
   readonly #starts = new Map<string, Start>();
 
   /** By the path of the namespace. */
   readonly #migrations = new Map<string, readonly Migration[]>();
 
-  constructor(core: Core, set: StrandedSet) {
+  constructor(core: Core, set: StrandedSet, isStartKnown: boolean) {
     this.#core = core;
+    this.#isStartKnown = isStartKnown;
     this.#set = set;
   }
 
   /** Takes each lost change of a mount table, in the order of the set. An entry without a WAL entry has its last state. */
   see({ key, value, index = this.#set.to + 1 }: LostChange): void {
     for (const mount of value ? mountsIn(key, value) : []) this.#history.see(index, mount);
+  }
+
+  /** Takes each change of a mount table in an underlying set. */
+  seeUnderlying({ key, value }: LostChange): void {
+    for (const mount of value ? mountsIn(key, value) : []) this.#underlying.see(0, mount);
   }
 
   /** Reads what the other methods need for a mount of this cluster. */
@@ -72,7 +81,12 @@ export class Origins {
   of(mount: MountEntry, uuid: string, index = 0): readonly MountLocation[] {
     const start = this.#starts.get(mount.uuid);
     // An incomplete set may lack a move, but then it has a later state of the table.
-    const isKnown = this.#set.complete || !this.#history.has(uuid);
+    const isKnown =
+      this.#isStartKnown &&
+      (this.#set.complete || !this.#history.has(uuid)) &&
+      this.#underlying
+        .during(uuid, undefined, -1)
+        .every((one) => start?.location && sameLocation(one, start.location));
     return this.#history.during(uuid, isKnown ? start?.location : undefined, index).map((origin) => {
       const isRecovered = start?.originId !== undefined && start.originId === origin.namespace?.id;
       return isRecovered && origin.namespace?.path === mount.namespace?.path

@@ -2,18 +2,19 @@
  * Which lost restrictions a lost write has to wait for. The former primary made the write under all of its earlier restrictions.
  * While one of them is not in force here, the write could give somebody what they never had.
  *
- * | The write              | Waits for an earlier                                                                     |
- * |------------------------|------------------------------------------------------------------------------------------|
- * | is in a secrets engine | restriction of a policy, a token or a login that has access to its path                  |
- * | is a key or an issuer  | also: restriction of a role or a setting in its mount                                    |
- * | is a role there        | also: removal of a key or an issuer in its mount                                         |
- * | moves a mount          | the same as a write at the destination, and every restriction in the mount               |
- * | grants access          | change of a policy that it names; move, disable or lock of what it would grant access to |
- * | widens a policy        | also: restriction of a token or a login that has it, or of another policy on its paths   |
- * | is in an auth method   | also: MFA enforcement, and restriction of its role or of the method's settings           |
+ * | The write                | Waits for an earlier                                                                   |
+ * |--------------------------|----------------------------------------------------------------------------------------|
+ * | is in a secrets engine   | restriction of a policy, a token or a login that has access to its path                |
+ * | is a key or an issuer    | also: restriction of a role or a setting in its mount                                  |
+ * | is a role there          | also: removal of a key or an issuer in its mount                                       |
+ * | moves a mount            | the same as a write at the destination, and each restriction or overwrite in the mount |
+ * | grants access            | change of a policy that it names; move, lock, deletion or restriction of what it opens |
+ * | widens a policy          | also: restriction of a token or a login that has it, or of another policy on its paths |
+ * | gives an identity rights | also: restriction of a token or a login that has an entity                             |
+ * | is in an auth method     | also: MFA enforcement, and restriction of its role, its secret IDs or the settings     |
  */
 
-import { isWithin, sameNamespace } from '../../../../base/namespace.ts';
+import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
 import { type Pace, paceOf } from '../../../../base/pace.ts';
 import { SINGLETON_TYPES } from '../../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
@@ -29,6 +30,7 @@ import { movedTo } from './of-mounts.ts';
 import type { LostWrite } from './plan.ts';
 import {
   type Covers,
+  cached,
   excessOf,
   folder,
   groupsOf,
@@ -42,6 +44,14 @@ import {
 
 type Restrictions = AsyncGenerator<LostRestriction>;
 
+/** The restrictions of tokens and logins, by what they have in one namespace. */
+type Holders = {
+  readonly byPolicy: Map<string, LostRestriction[]>;
+  readonly ofAny: LostRestriction[];
+  readonly withEntity: LostRestriction[];
+};
+
+const CLOSING = ['mount', 'namespace', 'namespace-lock'];
 const KEYS = ['key', 'issuer'];
 const RULES = ['role', 'config'];
 /** These record that something was revoked, spent or issued, and give nobody access. */
@@ -53,38 +63,47 @@ export class Prerequisites {
   readonly #pace: Pace;
   readonly #access: RevivedAccess;
   /** All lists are in the order of the WAL. */
-  readonly #byKind: ReadonlyMap<string, readonly LostRestriction[]>;
-  readonly #byMount: ReadonlyMap<string, readonly LostRestriction[]>;
+  readonly #all: readonly LostRestriction[];
   readonly #ofAccess: readonly LostRestriction[];
+  readonly #byKind: ReadonlyMap<string, readonly LostRestriction[]>;
+  /** By the UUID of the mount, then by kind. */
+  readonly #byMount: ReadonlyMap<string, ReadonlyMap<string, readonly LostRestriction[]>>;
+  /** The secrets engines that have any. */
+  readonly #engines: readonly MountEntry[];
   /** By the path of a secrets engine. */
   readonly #governing = new Map<string, Promise<Map<LostRestriction, Covers>>>();
+  /** By the path of a namespace. */
+  readonly #holders = new Map<string, Promise<Holders>>();
   readonly #inForce = new Set<LostRestriction>();
 
   constructor(core: Core, restrictions: readonly LostRestriction[]) {
     this.#pace = paceOf(core.env);
     this.#access = new RevivedAccess(core, this.#pace);
-    const sorted = inWalOrder(restrictions);
-    this.#byKind = Map.groupBy(sorted, ({ kind }) => kind);
-    this.#byMount = Map.groupBy(sorted, ({ owner }) => owner.mount.uuid);
-    this.#ofAccess = sorted.filter(isOfAccess);
+    this.#all = inWalOrder(restrictions);
+    this.#ofAccess = this.#all.filter(isOfAccess);
+    const byKind = (some: readonly LostRestriction[]) => Map.groupBy(some, ({ kind }) => kind);
+    const byMount = [...Map.groupBy(this.#all, ({ owner }) => owner.mount.uuid)];
+    this.#byKind = byKind(this.#all);
+    this.#byMount = new Map(byMount.map(([uuid, some]) => [uuid, byKind(some)]));
+    this.#engines = byMount.flatMap(([, [first]]) =>
+      first && isEngine(first.owner.mount) ? first.owner.mount : [],
+    );
   }
 
   /** The restrictions that `write` waits for, as `tx` sees them. `mount` is where it would take effect. */
   async *missing(tx: Tx, write: LostWrite, mount: MountEntry): Restrictions {
-    if (this.#byKind.size === 0 || (await onlyNarrows(tx, write))) return;
+    if (this.#all.length === 0 || (await onlyNarrows(tx, write))) return;
     for await (const restriction of this.#before(tx, write, mount)) {
       const { source } = restriction;
-      if (this.#inForce.has(restriction) || ('id' in source && source.id === write.id)) continue;
+      if (this.#inForce.has(restriction) || ('mark' in source && source.mark === write.mark)) continue;
       if ((await restriction.findIn(withoutWrites(tx))) === undefined) this.#inForce.add(restriction);
       else yield restriction;
     }
   }
 
   async *#before(tx: Tx, write: LostWrite, mount: MountEntry): Restrictions {
-    // One that went on after the move waits for it.
-    if (movedTo(write.item))
-      yield* this.#inMount(mount).filter(({ source }) => lastIndexOf(source) < write.lastIndex);
-    if (mount.table === 'mounts' && !SINGLETON_TYPES.has(mount.type)) yield* this.#beforeData(write, mount);
+    if (movedTo(write.item)) yield* this.#inMount(write, mount);
+    if (isEngine(mount)) yield* this.#beforeData(write, mount);
     else if (policyOf(write)) yield* this.#beforePolicy(tx, write);
     else if (isOfLogin(mount, write.how.kind)) yield* this.#beforeLogin(tx, write, mount);
   }
@@ -99,22 +118,20 @@ export class Prerequisites {
       if (this.#inForce.has(restriction)) governing.delete(restriction);
       else if (!isByPath || covers(below)) yield restriction;
     }
-    const kinds = KEYS.includes(how.kind) ? RULES : how.kind === 'role' ? KEYS : [];
-    yield* this.#earlier(write, ...kinds).filter(({ owner }) => owner.mount.uuid === mount.uuid);
+    yield* this.#inMount(write, mount, KEYS.includes(how.kind) ? RULES : how.kind === 'role' ? KEYS : []);
   }
 
   async *#beforePolicy(tx: Tx, write: LostWrite): Restrictions {
     const { namespace } = write.owner.mount;
     const ranges = await excessOf(tx, write, 'lost', this.#pace);
     if (ranges.length === 0) return;
-    yield* this.#closing(write, ranges);
-    for (const restriction of this.#ofAccess) {
-      if (!precedes(restriction, write)) break;
+    yield* this.#opened(write, ranges);
+    const { byPolicy, ofAny } = await this.#holdersIn(namespace);
+    yield* earlier(write, byPolicy.get(policyOf(write)?.name ?? ''), ofAny);
+    for (const other of earlier(write, this.#byKind.get('policy'))) {
       await this.#pace();
-      const concerns = policyOf(restriction.source)
-        ? (await this.#access.rangesIn(restriction, namespace)).some((range) => reaches(ranges, range))
-        : await this.#access.holds(restriction, namespace, policyOf(write)?.name ?? '');
-      if (concerns) yield restriction;
+      const excess = policyOf(other.source) ? await this.#access.rangesIn(other, namespace) : [];
+      if (excess.some((range) => reaches(ranges, range))) yield other;
     }
   }
 
@@ -127,49 +144,56 @@ export class Prerequisites {
           ...write.changes.flatMap(({ value }) => policiesIn(value)),
           ...(await policiesOfGroups(home, groupsOf(write))),
         ];
-    for (const restriction of this.#byKind.get('policy') ?? []) {
-      const name = policyOf(restriction.source)?.name;
-      if (name === undefined || !sameNamespace(restriction.owner.mount.namespace, namespace)) continue;
-      // A later one counts too if this cluster has given its name to other rules.
-      if (
-        (names === 'any' || names.includes(name)) &&
-        (precedes(restriction, write) || restriction.changedSince)
-      )
+    if (names.length > 0) {
+      for (const restriction of this.#byKind.get('policy') ?? []) {
+        const name = policyOf(restriction.source)?.name;
+        if (name === undefined || !sameNamespace(restriction.owner.mount.namespace, namespace)) continue;
+        // A later one counts too if this cluster has given its name to other rules.
+        const counts = precedes(restriction, write) || restriction.changedSince;
+        if (counts && (names === 'any' || names.includes(name))) yield restriction;
+      }
+      yield* this.#opened(write, await rangesOf(home, names, this.#pace));
+      if (mount.type === 'identity') yield* earlier(write, (await this.#holdersIn(namespace)).withEntity);
+    }
+    if (mount.table !== 'auth') return;
+    // A role decides what its secret IDs are good for.
+    const kinds = write.how.kind === 'role' ? ['config', 'secret-id'] : RULES;
+    for (const restriction of this.#inMount(write, mount, kinds)) {
+      const { kind, path } = restriction;
+      if (kind === 'config' || write.path.startsWith(`${path}/`) || path.startsWith(`${write.path}/`))
         yield restriction;
     }
-    if (this.#closing(write, [folder('')]).length > 0)
-      yield* this.#closing(write, await rangesOf(home, names, this.#pace));
-    if (mount.table !== 'auth') return;
-    yield* this.#earlier(write, ...RULES).filter(
-      ({ owner, kind, path }) =>
-        owner.mount.uuid === mount.uuid && (kind === 'config' || write.path.startsWith(`${path}/`)),
-    );
-    yield* this.#earlier(write, 'mfa-enforcement').filter(({ owner }) =>
-      isWithin(namespace, owner.mount.namespace),
-    );
+    for (const enforcement of earlier(write, this.#byKind.get('mfa-enforcement')))
+      if (isWithin(namespace, enforcement.owner.mount.namespace)) yield enforcement;
   }
 
-  /** The earlier moves, disables, deletions and locks of what is within `ranges`. */
-  #closing(write: LostWrite, ranges: readonly PathRange[]): readonly LostRestriction[] {
-    return this.#earlier(write, 'mount', 'namespace', 'namespace-lock').filter(
-      ({ closedMount, closedNamespace }) => {
-        const path = closedMount ? mountRequestPath(closedMount) : closedNamespace;
-        return path !== undefined && reaches(ranges, folder(path));
-      },
-    );
+  /** The earlier restrictions of the namespaces, mounts, secrets, keys and roles that are within `ranges`. */
+  *#opened(write: LostWrite, ranges: readonly PathRange[]): Generator<LostRestriction> {
+    for (const restriction of earlier(write, ...CLOSING.map((kind) => this.#byKind.get(kind)))) {
+      const { closedMount, closedNamespace } = restriction;
+      const path = closedMount ? mountRequestPath(closedMount) : closedNamespace;
+      if (path !== undefined && reaches(ranges, folder(path))) yield restriction;
+    }
+    for (const mount of this.#engines) {
+      if (!reaches(ranges, folder(mountRequestPath(mount)))) continue;
+      yield* this.#inMount(write, mount, [...KEYS, 'role']);
+      let compared = 0;
+      for (const secret of this.#inMount(write, mount, ['secret'])) {
+        const stem = mountRequestPath(mount) + (('below' in secret.source && secret.source.below) || '');
+        if (++compared > COMPARED_BY_PATH_MAX || reaches(ranges, { stem, matches: 'stem' })) yield secret;
+      }
+    }
   }
 
-  #earlier(write: LostWrite, ...kinds: readonly string[]): readonly LostRestriction[] {
-    return kinds.flatMap((kind) => this.#byKind.get(kind) ?? []).filter((one) => precedes(one, write));
-  }
-
-  #inMount({ uuid }: MountEntry): readonly LostRestriction[] {
-    return this.#byMount.get(uuid) ?? [];
+  /** The earlier ones in a mount, of all kinds by default. */
+  #inMount(write: LostWrite, { uuid }: MountEntry, kinds?: readonly string[]): Generator<LostRestriction> {
+    const byKind = this.#byMount.get(uuid);
+    return earlier(write, ...(kinds?.map((kind) => byKind?.get(kind)) ?? byKind?.values() ?? []));
   }
 
   /** The restrictions on who may use a secrets engine at its location. */
   #governingOf(mount: MountEntry): Promise<Map<LostRestriction, Covers>> {
-    const find = async () => {
+    return cached(this.#governing, mountRequestPath(mount), async () => {
       const found = new Map<LostRestriction, Covers>();
       for (const restriction of this.#ofAccess) {
         const covers = await this.#access.to(restriction, mount);
@@ -177,25 +201,47 @@ export class Prerequisites {
         await this.#pace();
       }
       return found;
-    };
-    const path = mountRequestPath(mount);
-    const known = this.#governing.get(path) ?? find();
-    this.#governing.set(path, known);
-    return known;
+    });
+  }
+
+  #holdersIn(namespace: Namespace | undefined): Promise<Holders> {
+    return cached(this.#holders, namespacePath(namespace), async () => {
+      const holders: Holders = { byPolicy: new Map(), ofAny: [], withEntity: [] };
+      for (const restriction of this.#ofAccess) {
+        const names = await this.#access.policiesIn(restriction, namespace);
+        if (names === 'any') holders.ofAny.push(restriction);
+        else for (const name of new Set(names)) cached(holders.byPolicy, name, () => []).push(restriction);
+        if (await this.#access.hasEntity(restriction, namespace)) holders.withEntity.push(restriction);
+        await this.#pace();
+      }
+      return holders;
+    });
   }
 }
 
 export function inWalOrder<T extends LostRestriction>(restrictions: readonly T[]): readonly T[] {
-  return restrictions.toSorted((a, b) => (a.source.firstIndex ?? 0) - (b.source.firstIndex ?? 0));
+  return restrictions.toSorted((a, b) => a.firstIndex - b.firstIndex);
 }
 
 /** Whether it began before the last change of the write. */
-function precedes({ source }: LostRestriction, write: LostWrite): boolean {
-  return (source.firstIndex ?? 0) < write.lastIndex;
+function precedes({ firstIndex }: LostRestriction, write: LostWrite): boolean {
+  return firstIndex < write.lastIndex;
 }
 
-function lastIndexOf(source: LostRestriction['source']): number {
-  return 'lastIndex' in source ? source.lastIndex : (source.index ?? 0);
+function* earlier(
+  write: LostWrite,
+  ...lists: readonly (readonly LostRestriction[] | undefined)[]
+): Generator<LostRestriction> {
+  for (const list of lists) {
+    for (const restriction of list ?? []) {
+      if (!precedes(restriction, write)) break;
+      yield restriction;
+    }
+  }
+}
+
+function isEngine({ table, type }: MountEntry): boolean {
+  return table === 'mounts' && !SINGLETON_TYPES.has(type);
 }
 
 /** Whether it is a role or a user that certainly allows nothing new. */

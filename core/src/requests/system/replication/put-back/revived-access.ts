@@ -3,7 +3,7 @@
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
 import type { Pace } from '../../../../base/pace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
-import { OPEN_GROUPS } from '../../../../model/identity/keys.ts';
+import { factorKey, localKey, OPEN_GROUPS } from '../../../../model/identity/keys.ts';
 import { callerOf } from '../../../../model/logical/caller.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { inAncestors } from '../../../../model/namespaces/lineage.ts';
@@ -35,6 +35,8 @@ export type LostRestriction = {
   /** The path of the namespace that it deletes or locks. */
   readonly closedNamespace?: string | undefined;
   readonly changedSince: boolean;
+  /** The WAL entry in which it began. 0 when it precedes all entries of the set. */
+  readonly firstIndex: number;
   /** Undefined once it is in force. */
   readonly findIn: (tx: Tx) => Promise<unknown>;
 };
@@ -80,24 +82,35 @@ export class RevivedAccess {
     return (below) => reaches(ranges, { stem: path + below, matches: 'stem' });
   }
 
-  /** Whether the token or the login that it restricts may have this policy. */
-  async holds(
-    restriction: LostRestriction,
-    namespace: Namespace | undefined,
-    name: string,
-  ): Promise<boolean> {
+  /** The policies of `namespace` that the token or the login which it restricts may have. */
+  async policiesIn(restriction: LostRestriction, namespace: Namespace | undefined): Promise<PolicyNames> {
     if (TOKENS.includes(restriction.kind)) {
       const caller = await this.#callerOf(restriction, namespace);
-      const own = caller && { namespace: caller.token.namespace, policies: caller.policies };
-      return [...(own ? [own] : []), ...(caller?.memberships ?? [])].some(
-        (held) => sameNamespace(held.namespace, namespace) && held.policies.includes(name),
-      );
+      const own = caller ? [{ namespace: caller.token.namespace, policies: caller.policies }] : [];
+      return [...own, ...(caller?.memberships ?? [])]
+        .filter((held) => sameNamespace(held.namespace, namespace))
+        .flatMap(({ policies }) => policies);
     }
     const login = loginOf(restriction);
-    if (login === undefined) return false;
-    if (!sameNamespace(login.namespace, namespace)) return this.#mayBeMember(login, namespace);
-    const names = await this.#policiesOf(restriction, login);
-    return names === 'any' || names.includes(name);
+    if (login === undefined) return [];
+    if (sameNamespace(login.namespace, namespace)) return this.#policiesOf(restriction, login);
+    return (await this.#mayBeMember(login, namespace)) ? 'any' : [];
+  }
+
+  /** Whether the token or the login that it restricts may have an entity, which the identities of `namespace` can give policies. */
+  async hasEntity(restriction: LostRestriction, namespace: Namespace | undefined): Promise<boolean> {
+    if (TOKENS.includes(restriction.kind)) {
+      const token = (await this.#callerOf(restriction, namespace))?.token;
+      return Boolean(token?.entityId) && isWithin(namespace, token?.namespace);
+    }
+    const login = loginOf(restriction);
+    if (login === undefined || !isWithin(namespace, login.namespace)) return false;
+    if (login.table !== 'auth') return true;
+    const aliases = factorKey(login.accessor, '');
+    return this.#core.store.read(async (whole) => {
+      const tx = inNamespace(whole, login.namespace);
+      return (await tx.scan(aliases, 1)).length + (await tx.scan(localKey(aliases), 1)).length > 0;
+    });
   }
 
   /** Of a policy or a login: the paths from the root namespace, as far as they concern `namespace`. */
@@ -217,7 +230,8 @@ function callerAt({ store, memory, env }: Core, token: TokenEntry, namespace: Na
     });
 }
 
-function cached<T>(known: Map<string, T>, name: string, create: () => T): T {
+/** The value that `known` has for `name`, which is created on first use. */
+export function cached<T>(known: Map<string, T>, name: string, create: () => T): T {
   const value = known.get(name) ?? create();
   known.set(name, value);
   return value;

@@ -1,0 +1,31 @@
+/**
+ * A stranded set continues a state of the data. A later restore or failover may go back behind that state, and then the set's
+ * earlier moves and restrictions are in the stranded set of that later event.
+ */
+
+import { restoreLinksAfter } from '../../../../replication/dr/restores.ts';
+import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import { kindOf, type StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
+import type { Core } from '../../../kernel/core.ts';
+
+/** The sets that may hold writes which preceded those of `set`; undefined when one of them has been dropped. */
+export async function underlyingSets(core: Core, set: StrandedSet): Promise<readonly KeptSet[] | undefined> {
+  if (kindOf(set) !== 'dr' || set.cause === 'damage') return [];
+  const later = (await core.replication.surveyStranded()).sets.filter(
+    ({ set: other }) => kindOf(other) === 'dr' && other.cause !== 'damage' && isLater(other, set),
+  );
+  const links = await core.store.read((tx) => restoreLinksAfter(tx, set.from - 1));
+  const undoing = links.filter(
+    ({ restored }, at) =>
+      restored.index < set.from - 1 &&
+      // The links are newest first, so this leaves out the restores up to the one that stranded the set.
+      !links.slice(0, at + 1).some(({ ended }) => ended.hash === set.head.hash),
+  );
+  const ofLinks = undoing.map(({ ended }) => later.find((other) => other.set.head.hash === ended.hash));
+  if (ofLinks.includes(undefined)) return undefined;
+  return later.filter((other) => other.set.from < set.from || ofLinks.includes(other));
+}
+
+function isLater({ head }: StrandedSet, than: StrandedSet): boolean {
+  return (head.epoch.counter - than.head.epoch.counter || head.index - than.head.index) > 0;
+}
