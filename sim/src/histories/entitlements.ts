@@ -5,7 +5,7 @@
 
 import { allows, type Binding, type Place, samePlace, type View, viewOf } from './access.ts';
 import { policyKey, type State } from './state.ts';
-import { split, type Target } from './steps.ts';
+import { type Repair, split, type Target } from './steps.ts';
 import type { Moment, Timeline } from './timeline.ts';
 
 export function isEntitled(views: readonly View[], principal: number, id: number): boolean {
@@ -23,9 +23,14 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     if (previous) views.push({ ...view, places: former, except: { ...previous, places: former } });
   }
   const mergedEnd = merged.at(-1);
+  const overridden =
+    mergedEnd && timeline.repairs.some(overridesConflicts)
+      ? withLostPolicies(mergedEnd, timeline.lostEnd)
+      : [];
+  views.push(...overridden);
   let present: readonly View[] = [
     { ...viewOf(state), places: placesIn([...common, ...since]) },
-    ...(mergedEnd ? [{ ...mergedEnd, places: placesIn(moments) }] : []),
+    ...[...merged.slice(-1), ...overridden].map((view) => ({ ...view, places: placesIn(moments) })),
   ];
   for (const repair of timeline.repairs) {
     const then = repair.kind === 'recover' ? timeline.snapshots.get(repair.snapshot) : undefined;
@@ -84,6 +89,24 @@ function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly
     before = after;
   }
   return views;
+}
+
+function overridesConflicts(repair: Repair): boolean {
+  return repair.kind === 'put-back-conflicts' || (repair.kind === 'revoke-revived' && repair.isById);
+}
+
+/** Whoever resolves the conflict of a policy in favor of its lost version writes that version again. Any of them may be chosen. */
+function withLostPolicies(merged: View, lostEnd: State): readonly View[] {
+  let views = [merged];
+  for (const key of new Set([...merged.policies.keys(), ...lostEnd.policies.keys()])) {
+    const lost = lostEnd.policies.get(key);
+    if (lost === merged.policies.get(key)) continue;
+    views = views.flatMap((view) => [
+      view,
+      { ...view, policies: new Map(view.policies).set(key, lost ?? []) },
+    ]);
+  }
+  return views.slice(1);
 }
 
 /** To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. */

@@ -6,6 +6,7 @@
 import { Random } from '../world/random.ts';
 import { ENGINES } from './backends.ts';
 import { ADDITIONS, targetOf } from './owed.ts';
+import type { State } from './state.ts';
 import {
   type Change,
   type EngineType,
@@ -118,7 +119,18 @@ export function historyOf(seed: number): History {
   const author = new Author(new Random(seed, 'history'), mood);
   author.populate();
   for (const part of outlineOf(ofGroup, mood)) author.write(part);
-  return { seed, home: seed % GROUP_SIZE === 0 ? '' : `home-${seed}/`, steps: author.steps };
+  if (seed % GROUP_SIZE === 0) return { seed, home: '', steps: author.steps.map(confined) };
+  return { seed, home: `home-${seed}/`, steps: author.steps };
+}
+
+/** In the root namespace, a rule on everything would also reach the homes of the other histories. */
+function confined(step: Step): Step {
+  if (step.kind !== 'write-policy' || step.namespace !== '') return step;
+  const all = [...MOUNTS, SPARE_MOUNT, ...NAMESPACES.filter((path) => split(path)[0] === ''), 'sys/'];
+  const rules = step.rules.flatMap((rule) =>
+    rule.prefix === '' ? all.map((prefix) => ({ ...rule, prefix })) : rule,
+  );
+  return { ...step, rules };
 }
 
 function outlineOf(random: Random, mood: Mood): readonly (Step | Gap)[] {
@@ -256,7 +268,16 @@ class Author {
     const target = random.pick(
       deleted.length > 0 && (this.#isCalm || random.chance(0.5)) ? deleted : existing,
     );
-    this.steps.push({ kind: 'recover', snapshot, target });
+    this.steps.push({ kind: 'recover', snapshot, target: this.#followed(target, state) });
+  }
+
+  /** An item whose mount has left its path is asked for where that mount is now. */
+  #followed(target: Target, then: State): Target {
+    const { mounts } = this.#timeline.state;
+    if (target.kind !== 'item' || mounts.has(target.mount)) return target;
+    const [mount = target.mount] =
+      [...mounts].find(([, { id }]) => id === then.mounts.get(target.mount)?.id) ?? [];
+    return { ...target, mount };
   }
 
   #draw(moves: readonly Move[]): void {
