@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { UNEXPECTED_EXIT } from '../../tools/cluster/exit-watch.ts';
 import { TimeoutError } from '../../tools/retryable.ts';
 
-test('this build keeps the statuses, exit codes, fields and labels of the last release', (t) => {
+test('this build keeps the statuses, exit codes, fields, labels, values and defaults of the last release', (t) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts')], {
     encoding: 'utf8',
   });

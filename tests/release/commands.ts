@@ -91,10 +91,13 @@ read: sys/storage/raft/snapshot-auto/status/nightly`;
 const NOT_SWEPT =
   /^(?:server|ssh.*|events subscribe|.* doctor|operator (?:seal|step-down|diagnose|rotate-root|raft join|raft snapshot save))$/;
 
+export function sweptCommands({ commands }: Program): readonly string[] {
+  return commands.filter(({ name, group }) => !group && !NOT_SWEPT.test(name)).map(({ name }) => name);
+}
+
 export async function compareCommands(comparison: Comparison<Side>, release: Program): Promise<void> {
   const stage = (name: string) => new Client(comparison, 'a', name);
-  for (const { name, group } of release.commands) {
-    if (group || NOT_SWEPT.test(name)) continue;
+  for (const name of sweptCommands(release)) {
     for (const args of ['', ' absent', ' absent absent absent']) await stage('arguments').run(name + args);
   }
   await stage('arguments').mustRun('namespace delete absent');

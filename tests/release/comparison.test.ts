@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Comparison, type Correction } from './comparison.ts';
+import { Comparison, type Correction, confirmed } from './comparison.ts';
 import { metricsIn, type Observation, observeCommand, observeResponse } from './observation.ts';
 
 const json = (body: unknown, status = 200) => observeResponse(status, JSON.stringify(body));
@@ -19,20 +19,38 @@ for (const [released, now, change] of [
   [EMPTY, json({ warnings: ['new'] }), 'status 204 became status 200'],
   [table(), observeCommand(2, '', ''), 'exit code 0 became exit code 2'],
   [json({ rows: [{ id: null }] }), json({ rows: [{ ID: null }] }), 'lost field .rows[].id'],
-  [json({ ttl: 1 }), json({ ttl: '1s' }), 'lost field .ttl as number'],
+  [json({ ttl: 1 }), json({ ttl: '1' }), 'lost field .ttl as number'],
+  [json({ ttl: 3600 }), json({ ttl: 7200 }), 'value of .ttl: 3600 became 7200'],
+  [json({ max_bytes: 1 }), json({ max_bytes: 2 }), 'value of .max_bytes: 1 became 2'],
+  [json({ policies: ['a'] }), json({ policies: ['a', 'b'] }), 'value of .policies: ["a"] became ["a","b"]'],
+  [json({ rows: [{ on: true }] }), json({ rows: [{ on: false }] }), 'value of .rows[].on: true became false'],
+  [json({ id: 'a2dc491f' }), json({ id: '' }), 'value of .id: "…" became ""'],
+  [
+    keys('token_type    batch'),
+    keys('token_type    service'),
+    'value of .token_type: "batch" became "service"',
+  ],
+  [json({ a: 1 }), { ...json({ a: 1, b: 2 }), isExact: true }, 'gained field .b'],
   [keys('Last proof    never'), keys('Last restore test    never'), 'lost label Last proof'],
   [table('Name  Root', '----  ----'), table('Name  Checksum', '----  --------'), 'lost column Root'],
   [metrics('up 1'), metrics('is_up 1'), 'lost metric up{}'],
   [metrics('up{a="b=\\"c"} 1'), metrics('up{a="b",cluster="c"} 1'), 'lost metric up{a}'],
 ] as const) {
   test(`the check fails with "${change}"`, async () => {
-    assert.deepEqual(await failuresOf(released, now), [`step: ${change}`]);
+    assert.equal((await failuresOf(released, now))[0], `step: ${change}`);
   });
 }
 
-test('additions and other values pass', async () => {
+test('additions, and values that differ by nature, pass', async () => {
   for (const [released, now] of [
     [json({ a: null, key_info: { x: 1 } }), json({ a: 1, b: 2, key_info: { y: 2 } })],
+    [
+      json({ ttl: 3600, last_wal: 9, reason: 'It is too old.' }),
+      json({ ttl: 3599, last_wal: 8, reason: 'It has now expired.' }),
+    ],
+    [json({ token: 'hvs.MIY2NQU47bAo1yiKoUXidHg1' }), json({ token: 'hvs.EDwIy0oML4UhBUNgPLcn91Ik' })],
+    [json({ time: '2026-03-01T09:00:00Z' }), json({ time: '2026-03-01T09:00:01Z' })],
+    [json({ rows: [{ id: 'a' }] }), json({ rows: [{ id: 'b' }, { id: 'a' }] })],
     [json({ errors: ['unsupported path'] }, 404), EMPTY],
     [keys('Sealed    true'), keys('Sealed    false', 'Window    1h')],
     [metrics('up 1'), metrics('up 0\ndown 1')],
@@ -62,4 +80,10 @@ test('a required step is a failed set-up if the release refuses it, and a change
   );
   await built.required('step', async (side) => side);
   assert.deepEqual([old.hasChanges, built.hasChanges], [false, true]);
+});
+
+test('a changed value counts only if a second run repeats it', () => {
+  const [fixed, lost] = ['step: value of .a: 1 became 2', 'step: lost field .c'];
+  const [first, second] = ['step: value of .b: 3 became 4', 'step: value of .b: 5 became 4'];
+  assert.deepEqual(confirmed([fixed, first], [fixed, second, lost]), [fixed, lost]);
 });

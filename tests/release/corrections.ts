@@ -1,13 +1,44 @@
 /** By release, the results that were wrong, and that this build therefore changes. Every other change fails the check. */
 import type { Correction } from './comparison.ts';
 
-export const LAST_RELEASE = '6d6508ce';
+export const LAST_RELEASE = '03d203d9';
 
 const WAS_204 =
   'Version 0.3.0 turned the 204 of 0.2.0 into a 200 by adding a warning, which is now in a header.';
 
 export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
+  '03d203d9': [
+    {
+      change:
+        /(?:here-document|loop over hosts|no input) on a terminal, .*: (?:exit code 1|waiting for input) became exit code 0/,
+      reason:
+        "The confirmation took the script's next line as its answer, or outlasted it. Version 0.3.0 succeeded.",
+    },
+    {
+      change:
+        /after a restore, (?:POST auth\/token\/revoke-orphan|\w+ auth\/approle\/role\/\w+\/secret-id(?:-accessor)?\/destroy|DELETE (?:transit\/keys|auth\/cert\/crls)\/\w+): status 204 became status 40[04]/,
+      reason:
+        'The restore had lost nothing, so the name was a mistake, and the item that was meant still worked.',
+    },
+    {
+      change:
+        /after a failover, POST auth\/approle\/role\/\w+\/secret-id(?:-accessor)?\/destroy: status 204 became status 40[04]/,
+      reason: 'A mistyped role or accessor reported success, while the secret ID still logged in.',
+    },
+    {
+      change: /after a failover, GET sys\/features: lost field \.data\.in_use\.local-ended-items.*/,
+      reason: 'A mistyped name after a restore that lost nothing started the feature, which ends downgrades.',
+    },
+    {
+      change: /after a failover, DELETE ssh(?:-gone\/config\/ca|\/issuer\/\S+): status 200 became status 204/,
+      reason: 'It deleted nothing. The 200 came from a false warning about new key material.',
+    },
+  ],
   '6d6508ce': [
+    {
+      change: /.* GET sys\/config\/state\/sanitized: gained field \.data\.vault_api_level/,
+      reason: 'The check itself has set it.',
+    },
     ...[
       'warning, POST auth/ldap-moved/config',
       'warning, POST ldap-moved/config',

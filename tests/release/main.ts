@@ -11,16 +11,19 @@ import { must, needPrograms, needRoot } from '../../tools/need.ts';
 import { isRetryable } from '../../tools/retryable.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import { compareCommands } from './commands.ts';
-import { Comparison } from './comparison.ts';
+import { Comparison, confirmed } from './comparison.ts';
 import { CORRECTIONS, LAST_RELEASE } from './corrections.ts';
-import { bundle, declarationsOf, loadProgram } from './program.ts';
+import { isValueChange } from './observation.ts';
+import { bundle, declarationsOf, loadProgram, type Program } from './program.ts';
 import { compareReplication } from './replication.ts';
 import { compareRequests } from './requests.ts';
 import { Side } from './side.ts';
+import { compareTerminal } from './terminal.ts';
+import { valuesOf } from './values.ts';
 
 const usage = `Usage: npm run release-check -- [options]
 
-Sends the same requests and commands to a release and to this build, and fails on a changed status, exit code, field or label.
+Sends the same requests and commands to a release and to this build, and fails on a changed status, exit code, field, label, value or default.
 
   --release COMMIT   the release to compare with (default: ${LAST_RELEASE})
   --build COMMIT     a commit or the absolute path of a checkout, in place of this one
@@ -41,7 +44,7 @@ process.exitCode = values.isolated ? await check() : isolate();
 
 function isolate(): number {
   needRoot('the check runs in a network namespace');
-  needPrograms('git', 'ip', 'unshare', 'redis-server', '/usr/sbin/slapd');
+  needPrograms('git', 'ip', 'script', 'unshare', 'redis-server', '/usr/sbin/slapd');
   if (must('git', ['-C', ROOT, 'rev-parse', '--is-shallow-repository']).trim() === 'true')
     must('git', ['-C', ROOT, 'fetch', '--quiet', '--unshallow']);
   return spawnSync('unshare', ['--net', ...process.argv, '--isolated'], { stdio: 'inherit' }).status ?? 1;
@@ -49,43 +52,62 @@ function isolate(): number {
 
 async function check(): Promise<number> {
   must('ip', ['link', 'set', 'lo', 'up']);
-  await using cleanup = new AsyncDisposableStack();
+  using cleanup = new DisposableStack();
   const root = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
   cleanup.defer(() => rmSync(root, { recursive: true, force: true }));
-  const world = {
-    after: (end: () => Promise<void>) => cleanup.defer(end),
-    folder: (name: string) => mkdtempSync(join(root, name)),
-  };
-  const start = async (revision: string) => {
-    const build = buildOf(world, revision);
+  const folder = (name: string) => mkdtempSync(join(root, name));
+  const load = (revision: string) => {
+    const build = buildOf({ folder }, revision);
     if (build.root !== revision) bundle(build);
-    return Side.start(world, await loadProgram(build), world.folder('side'));
+    return loadProgram(build);
   };
-  const [released, built] = [await start(values.release), await start(values.build)];
-  const { program } = released;
-  const corrections = Object.entries(CORRECTIONS).find(([commit]) => program.name.startsWith(commit))?.[1];
+  const [release, build] = [await load(values.release), await load(values.build)];
+  let comparison = await compare(release, build, folder);
+  if (comparison === undefined) return 3;
+  let failures = comparison.failures();
+  if (failures.length > 0 && failures.every(isValueChange)) {
+    console.log(`These values differ. A second run shows whether by chance.\n  ${failures.join('\n  ')}`);
+    comparison = await compare(release, build, folder);
+    if (comparison === undefined) return 3;
+    failures = confirmed(failures, comparison.failures());
+  }
+  for (const failure of failures) console.log(`FAILED ${failure}`);
+  console.log(
+    `Compared ${comparison.steps} steps and ${comparison.facts} facts with ${release.name}: ${failures.length} failures.`,
+  );
+  if (failures.length > 0)
+    console.log('Undo each change, or list a corrected wrong result in tests/release/corrections.ts.');
+  return failures.length === 0 ? 0 : 1;
+}
+
+/** One run on new servers. Undefined if it ran into a time limit before it had found any change. */
+async function compare(
+  release: Program,
+  build: Program,
+  folder: (name: string) => string,
+): Promise<Comparison<Side> | undefined> {
+  await using cleanup = new AsyncDisposableStack();
+  const world = { after: (end: () => Promise<void>) => cleanup.defer(end) };
+  const start = (program: Program) => Side.start(world, program, folder('side'), release.apiLevel);
+  const corrections = Object.entries(CORRECTIONS).find(([commit]) => release.name.startsWith(commit))?.[1];
   const trace = (line: string) => values.verbose && console.log(`${process.uptime().toFixed(2)} ${line}`);
-  const comparison = new Comparison(released, built, corrections ?? [], trace);
+  const comparison = new Comparison(await start(release), await start(build), corrections ?? [], trace);
   try {
-    await comparison.step('declarations', async (side) => ({
+    await comparison.step('declarations', async ({ program }) => ({
       outcome: 'loaded',
-      facts: declarationsOf(side.program),
+      facts: declarationsOf(program),
+      values: valuesOf(program.defaults, true),
     }));
-    await Promise.all([compareRequests(comparison, program), compareCommands(comparison, program)]);
-    await compareReplication(comparison, program);
+    await Promise.all(
+      [compareRequests, compareCommands, compareTerminal].map((part) => part(comparison, release)),
+    );
+    await compareReplication(comparison, release);
+    return comparison;
   } catch (error) {
-    if (!isRetryable(error) || comparison.hasChanges) throw error;
-    console.error(error);
-    return 3;
-  } finally {
     // A change often makes a later step throw.
     for (const failure of comparison.failures()) console.log(`FAILED ${failure}`);
+    if (!isRetryable(error) || comparison.hasChanges) throw error;
+    console.error(error);
+    return undefined;
   }
-  const failures = comparison.failures().length;
-  console.log(
-    `Compared ${comparison.steps} steps and ${comparison.facts} facts with ${program.name}: ${failures} failures.`,
-  );
-  if (failures > 0)
-    console.log('Undo each change, or list a corrected wrong result in tests/release/corrections.ts.');
-  return failures === 0 ? 0 : 1;
 }

@@ -1,11 +1,15 @@
-/** What a program can rely on in a response or in a command's output. Values differ between runs, and are left out. */
+/** What a program can rely on in a response or in a command's output. */
 import { isObject } from '@holdfast/api/values';
+import { changedValues, type Values, valuesOf } from './values.ts';
 
 export type Observation = {
   /** Such as `status 204` or `exit code 2`. */
   readonly outcome: string;
   /** Such as `field data.keys` or `label Sealed`. */
   readonly facts: readonly string[];
+  readonly values?: Values;
+  /** Even a further field is a change. */
+  readonly isExact?: boolean;
   /** The program does not know the request, so whatever a later one does with it is an addition. */
   readonly isUnknown?: boolean;
   /** The beginning of the output, for the report. */
@@ -25,6 +29,7 @@ export function observeResponse(status: number, text: string): Observation {
   return {
     outcome: `status ${status}`,
     facts: fieldsIn(text) ?? [],
+    values: valuesOf(jsonIn(text)),
     isUnknown: [404, 405].includes(status) && /unsupported (?:path|operation)|not in Holdfast/.test(text),
     excerpt: text.slice(0, EXCERPT_LENGTH),
   };
@@ -34,6 +39,7 @@ export function observeCommand(code: number, stdout: string, stderr: string): Ob
   return {
     outcome: `exit code ${code}`,
     facts: fieldsIn(stdout) ?? labelsIn(stdout),
+    values: valuesOf(jsonIn(stdout) ?? keyValuesIn(stdout)),
     isUnknown: code === 127 || /flag provided but not defined/.test(stderr),
     excerpt: (stderr || stdout).slice(0, EXCERPT_LENGTH),
   };
@@ -55,18 +61,38 @@ export function changesBetween(released: Observation, now: Observation): readonl
   // Whether an array has items is a matter of its value.
   const isInEmptyArray = (fact: string) =>
     fact.includes('[]') && !kept.has(fact.slice(0, fact.lastIndexOf('[]') + 2));
-  return [...new Set(released.facts)]
-    .filter((fact) => !kept.has(fact) && !isInEmptyArray(fact))
-    .map((fact) => `lost ${fact}`);
+  const known = new Set(released.facts);
+  const lost = [...known].filter((fact) => !kept.has(fact) && !isInEmptyArray(fact));
+  const gained = [...kept].filter((fact) => now.isExact && !known.has(fact) && !/ as |\[\]/.test(fact));
+  return [
+    ...lost.map((fact) => `lost ${fact}`),
+    ...gained.map((fact) => `gained ${fact}`),
+    ...changedValues(released.values, now.values),
+  ];
+}
+
+export function isValueChange(change: string): boolean {
+  return /(?:^|: )value of /.test(change);
 }
 
 /** Undefined unless `text` is JSON. */
-function fieldsIn(text: string): readonly string[] | undefined {
+function jsonIn(text: string): unknown {
   try {
-    return fieldsOf(JSON.parse(text), '');
+    return JSON.parse(text);
   } catch {
     return undefined;
   }
+}
+
+function fieldsIn(text: string): readonly string[] | undefined {
+  const json = jsonIn(text);
+  return json === undefined ? undefined : fieldsOf(json, '');
+}
+
+/** The rows of key-value tables whose keys are API fields. */
+function keyValuesIn(text: string): Readonly<Record<string, string>> {
+  const rows = /^Key +Value$/m.test(text) ? [...text.matchAll(/^([a-z_]+) {2,}(.+)$/gm)] : [];
+  return Object.fromEntries(rows.map(([, key, value]) => [key, value]));
 }
 
 function fieldsOf(value: unknown, path: string): readonly string[] {

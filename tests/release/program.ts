@@ -11,10 +11,23 @@ import type { Build } from '../chaos/other-build.ts';
 export type Program = Build & {
   readonly endpoints: readonly Endpoint[];
   readonly commands: readonly (Command & { readonly flagNames: readonly string[] })[];
+  /** The default of each flag, of each parameter and of each setting. */
+  readonly defaults: Readonly<Record<string, unknown>>;
+  readonly apiLevel: string;
   readonly writes: typeof import('../../core/src/requests/system/replication/testing/every-write.ts');
   readonly pretendedHost: typeof import('../../cli/src/testing/pretended-host.ts').pretendedHost;
   readonly run: typeof import('../../cli/src/run.ts').run;
 };
+
+const LEAST_CONFIG = `
+api_addr = "http://127.0.0.1:8200"
+cluster_addr = "https://127.0.0.1:8201"
+storage "raft" {
+  path = "/data"
+}
+listener "tcp" {
+  tls_disable = true
+}`;
 
 /** A server starts much faster from a bundle than from its sources. */
 export function bundle({ root }: Build): void {
@@ -34,10 +47,22 @@ export async function loadProgram(build: Build): Promise<Program> {
     'cli/src/commands/registry.ts',
   );
   const { flagGroups }: typeof import('../../cli/src/command.ts') = await load('cli/src/command.ts');
+  const { parseConfig }: typeof import('../../server/src/config/load.ts') =
+    await load('server/src/config/load.ts');
+  const { release }: typeof import('../../server/src/release.ts') = await load('server/src/release.ts');
+  const defaults: Record<string, unknown> = {
+    settings: parseConfig([{ file: 'least.hcl', text: LEAST_CONFIG }], {}),
+  };
+  const endpoints = (await declared()).map(({ endpoint }) => endpoint);
+  for (const { backend, path, fields } of endpoints)
+    for (const [name, field] of Object.entries(fields))
+      defaults[`parameter ${name} of ${backend}/${path}`] = field.default;
   const commands = [];
   for (const name of registry.commandNames()) {
     const command = await registry.load(name);
     const flags = flagGroups(command).flatMap(([, group]) => Object.entries(group));
+    for (const [flag, declared] of flags)
+      defaults[`flag -${flag} of ${name}`] = { default: declared.default || 'none', env: declared.env };
     commands.push({
       ...command,
       name,
@@ -46,7 +71,9 @@ export async function loadProgram(build: Build): Promise<Program> {
   }
   return {
     ...build,
-    endpoints: (await declared()).map(({ endpoint }) => endpoint),
+    endpoints,
+    defaults,
+    apiLevel: release({}).apiLevel,
     commands,
     writes: await load('core/src/**/every-write.ts'),
     pretendedHost: (await load('cli/src/testing/pretended-host.ts')).pretendedHost,

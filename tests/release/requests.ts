@@ -1,8 +1,13 @@
-/** The API of one cluster: the release's own `every-write.ts`, writes with warnings, and each operation that the release declares. */
+/**
+ * The API of one cluster: the release's own `every-write.ts`, writes with warnings, and each operation that the release declares.
+ * A restore and a failover change how a server treats what it does not know, so requests are repeated after each.
+ */
+import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { certify, revocationList } from '../../core/src/base/x509/testing/authority.ts';
 import { PASSWORD } from '../acceptance/ldap/servers.ts';
+import { follow, promote } from '../acceptance/site.ts';
 import { Client } from './client.ts';
 import type { Comparison } from './comparison.ts';
 import type { Program } from './program.ts';
@@ -35,8 +40,10 @@ const NOT_SWEPT: readonly RegExp[] = [
   /^(?:GET transit\/wrapping_key|POST ssh\/issuers\/import)/,
 ];
 
+const TAKES_A_NAME = /\/(?:destroy|revoke|lookup|renew|delete|undelete)[\w-]*(?:\/|$)/;
+
 export async function compareRequests(comparison: Comparison<Side>, release: Program): Promise<void> {
-  const stage = (name: string) => new Client(comparison, 'c', name);
+  const stage = (name: string) => new Client(comparison, 'd', name);
   const ca = await certify('ca', { authority: {} });
   const crl = await revocationList(ca, [ca]);
   const publicKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({
@@ -76,6 +83,50 @@ export async function compareRequests(comparison: Comparison<Side>, release: Pro
       } else if (hasName) await stage('absent').send({ line });
       if (operation !== 'delete' || hasName) await stage('no token').send({ line, token: '' });
     }
+  }
+  // The empty bodies have created items with nothing but defaults.
+  for (const [line, { path }] of linesOf(release, 'read', 'absent'))
+    if (path.includes('{')) await stage('defaults').send({ line });
+  await mistyped(stage('mistyped'), release);
+
+  await comparison.onBoth(async (side) => {
+    for (const command of ['save', 'restore']) {
+      const { outcome, excerpt } = await side.run(
+        'd',
+        `operator raft snapshot ${command} $folder/requests.snap`,
+      );
+      assert.equal(outcome, 'exit code 0', excerpt);
+    }
+  });
+  await again(stage('after a restore'), release);
+
+  await comparison.onBoth(async ({ sites: { d, e } }) => {
+    await follow(d, e);
+    await d.stop();
+    await promote(e);
+  });
+  await again(new Client(comparison, 'e', 'after a failover'), release);
+  await comparison.onBoth(({ sites }) => sites.e.stop());
+}
+
+async function again(client: Client, release: Program): Promise<void> {
+  for (const [line] of [...linesOf(release, 'read', 'narrow'), ...linesOf(release, 'list', '')])
+    if (!line.includes(' sys/replication/')) await client.send({ line });
+  for (const step of release.writes.LOST)
+    if (step.fate === 'ends' || step.fate === 'tightens') await client.send({ ...step, keep: {} });
+  await mistyped(client, release);
+}
+
+/** Each deletion of an unknown name, and each revocation or lookup of one, under an unknown parent and under one that exists. */
+async function mistyped(client: Client, release: Program): Promise<void> {
+  for (const [line, { path }] of linesOf(release, 'delete', 'mistyped'))
+    if (path.includes('{')) await client.send({ line });
+  const updates = new Map([...linesOf(release, 'update', 'mistyped'), ...linesOf(release, 'update', 'ids')]);
+  for (const [line, { fields }] of updates) {
+    if (!TAKES_A_NAME.test(line) || line.endsWith('-self')) continue;
+    for (const [name, field] of Object.entries(fields))
+      if (field.type === 'string' && field.in !== 'path')
+        await client.send({ line, body: { [name]: 'mistyped' } });
   }
 }
 

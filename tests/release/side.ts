@@ -8,9 +8,12 @@ import { type Observation, observeCommand, observeResponse } from './observation
 import { type Services, startServices } from './outside.ts';
 import type { Program } from './program.ts';
 
-export type SiteName = 'a' | 'b' | 'c';
+/** a, b and c replicate. d takes the requests, and fails over to e. t takes the commands on a terminal. */
+export type SiteName = 'a' | 'b' | 'c' | 'd' | 'e' | 't';
 export type Keep = Request['keep'];
 
+/** Holdfast's own endpoints gain fields at every API level. */
+const OWN_API = /^sys\/(?:replication|recovery|features|import)\b/;
 const CONFIG = 'telemetry {\n  disable_hostname = true\n}';
 const LISTENER = 'telemetry {\n  unauthenticated_metrics_access = true\n}';
 
@@ -25,8 +28,10 @@ export class Side {
   readonly kept = new Map<string, string>();
   readonly #services: Services;
   readonly #agent: Agent;
+  readonly #isPinned: boolean;
 
-  private constructor(program: Program, sites: Side['sites'], services: Services) {
+  private constructor(program: Program, sites: Side['sites'], services: Services, isPinned: boolean) {
+    this.#isPinned = isPinned;
     this.program = program;
     this.sites = sites;
     this.#services = services;
@@ -36,9 +41,12 @@ export class Side {
     });
   }
 
-  static async start(t: Cleanup, program: Program, folder: string): Promise<Side> {
+  /** `apiLevel` is the release's. A program that is pinned to it must answer with the release's fields alone. */
+  static async start(t: Cleanup, program: Program, folder: string, apiLevel: string): Promise<Side> {
     const services = await startServices(t, folder);
-    const launch = { program: program.program, env: { AWS_ENDPOINT_URL: services.url } };
+    const isPinned = apiLevel !== program.apiLevel;
+    const env = { AWS_ENDPOINT_URL: services.url, ...(isPinned && { HOLDFAST_VAULT_API_LEVEL: apiLevel }) };
+    const launch = { program: program.program, env };
     const start = (name: SiteName) =>
       startSite(t, name, {
         launch,
@@ -49,7 +57,8 @@ export class Side {
         listenerConfig: LISTENER,
       });
     const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
-    const side = new Side(program, { a, b, c }, services);
+    const [d, e, terminal] = await Promise.all([start('d'), start('e'), start('t')]);
+    const side = new Side(program, { a, b, c, d, e, t: terminal }, services, isPinned);
     t.after(async () => side.#agent.destroy());
     side.kept
       .set('folder', folder)
@@ -81,7 +90,7 @@ export class Side {
       },
     );
     this.#keep(json, keep);
-    return observeResponse(status, text);
+    return { ...observeResponse(status, text), isExact: this.#isPinned && !OWN_API.test(path) };
   }
 
   /** With `keep`, the command must print JSON. */
@@ -95,6 +104,33 @@ export class Side {
     );
     if (keep !== undefined && code === 0) this.#keep(JSON.parse(host.out()), keep);
     return observeCommand(code, host.out(), host.err());
+  }
+
+  /** As from a script file that somebody has started at a terminal. */
+  async runAtTerminal(site: SiteName, line: string): Promise<Observation> {
+    const { node, rootToken } = this.sites[site];
+    const env = { ...node.clientEnv(rootToken), NO_COLOR: '1' };
+    const host = this.program.pretendedHost({
+      env,
+      homeDirectory: node.folder,
+      person: true,
+      typed: '',
+      caller: 'script',
+    });
+    let questions = 0;
+    const readLine: typeof host.stdin.readLine = (...args) => {
+      questions += 1;
+      return host.stdin.readLine(...args);
+    };
+    const code = await this.program.run(
+      { ...host, stdin: { ...host.stdin, readLine } },
+      'holdfast',
+      line.split(' '),
+    );
+    return {
+      ...observeCommand(code, '', host.err()),
+      outcome: `exit code ${code} after ${questions} questions`,
+    };
   }
 
   #filled(text: string, encode = (value: string) => value): string {
