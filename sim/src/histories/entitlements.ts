@@ -27,7 +27,7 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     mergedEnd && timeline.repairs.some(overridesConflicts)
       ? withLostPolicies(mergedEnd, timeline.lostEnd)
       : [];
-  views.push(...overridden);
+  views.push(...overridden.map((view) => ({ ...view, places: [...view.places, ...viewOf(state).places] })));
   let present: readonly View[] = [
     { ...viewOf(state), places: placesIn([...common, ...since]) },
     ...[...merged.slice(-1), ...overridden].map((view) => ({ ...view, places: placesIn(moments) })),
