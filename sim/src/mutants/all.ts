@@ -10,6 +10,7 @@ import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
 import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
 import { PERFORMANCE_MUTANTS } from '../../mutants/performance.ts';
+import { PROVENANCE_MUTANTS } from '../../mutants/provenance.ts';
 import { RAFT_MUTANTS } from '../../mutants/raft.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
 import { SAFETY_MUTANTS } from '../../mutants/safety.ts';
@@ -36,5 +37,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...KEY_MUTANTS,
   ...SEAL_MUTANTS,
   ...PERFORMANCE_MUTANTS,
+  ...PROVENANCE_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];

@@ -5,9 +5,10 @@ import { fileURLToPath } from 'node:url';
 import { PROFILES } from '../profiles.ts';
 import { inParallel } from '../workers.ts';
 import { MUTANTS } from './all.ts';
-import type { Mutant } from './mutant.ts';
+import { HISTORIES, type Mutant } from './mutant.ts';
 
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
+const HISTORIES_MAIN = fileURLToPath(new URL('../histories/main.ts', import.meta.url));
 const APPLY = new URL('./apply.ts', import.meta.url).href;
 const KILLS = fileURLToPath(new URL('../../mutants/kills.json', import.meta.url));
 
@@ -36,8 +37,11 @@ export async function killBetween(
   to: number,
   profile: string = mutant.profile ?? 'swarm',
 ): Promise<Kill | undefined> {
-  const seeds = ['--seeds', `${from}..${to}`, '--profile', profile, '--setup', mutant.setup ?? 'rows'];
-  const args = ['--import', APPLY, MAIN, '--fail-fast', '--jobs', '1', ...seeds];
+  const command =
+    profile === HISTORIES
+      ? [HISTORIES_MAIN, '--shrink', '0']
+      : [MAIN, '--jobs', '1', '--profile', profile, '--setup', mutant.setup ?? 'rows'];
+  const args = ['--import', APPLY, ...command, '--fail-fast', '--seeds', `${from}..${to}`];
   const { code, output } = await run(args, { HOLDFAST_SIM_MUTANT: mutant.name });
   const found = /^seed (\d+) \([^)]*\): (\w+) /m.exec(output);
   if (found !== null) return { seed: Number(found[1]), invariant: String(found[2]) };

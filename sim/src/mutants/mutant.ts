@@ -1,5 +1,8 @@
 import type { Setup } from '../world/scenario.ts';
 
+/** In place of a profile: the generated histories of `npm run histories`. */
+export const HISTORIES = 'histories';
+
 /** One place of the source that is changed. */
 export type Edit = {
   /** Below core/src, or from `server/src` on. */
