@@ -82,7 +82,7 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
     config,
     backends: BACKENDS,
     routes,
-    barrier: { cipher: PLAIN_CIPHER, ledger: { head: () => ({ index: 0 }) } },
+    barrier: { cipher: PLAIN_CIPHER, ledger: { head: () => ({ index: 0, epoch: { counter: 0 } }) } },
     replication: { drMode: () => 'disabled' },
   } as unknown as Core;
 
