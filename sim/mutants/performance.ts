@@ -95,7 +95,7 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'promoted-in-the-same-epoch',
     file: 'replication/performance/commands/promote.ts',
-    find: 'openEpoch(tx, env, epochs, { memberId: row.memberId, from: { epoch, index, hash } }, above);',
+    find: 'openEpoch(tx, env, epochs, isLossless ? { ...facts, isLossless } : facts, above);',
     replace: '',
     breaks: 'two performance primaries write in one epoch',
     profile: 'performance-promotions',
