@@ -144,13 +144,17 @@ const CONSTRAINTS: Readonly<Record<string, string>> = {
   [`${DR}/backup/restore`]: 'denied_parameters = { force = [true] }',
   [`${DR}/secondary/update-primary`]: 'denied_parameters = { force = [true] }',
   [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',
+  // Only the smaller policy has this rule. The rows that need an ID move or disable mounts, and delete keys.
+  [`${DR}/revived/revoke`]:
+    'required_parameters = ["all"]\n  allowed_parameters = { all = [true], "*" = [] }',
 };
 
 /** The part of the runbook that moves the primary role. Lost writes can be listed, but neither put back nor dropped. */
 const FAILOVER_TASKS: Tasks = {
   ...Object.fromEntries(Object.entries(TASKS).filter(([task]) => task === FAIL_OVER || task === REJOIN)),
   'list lost writes, and revoke revived credentials': {
-    [`${DR}/revived*`]: ['read', 'update', 'sudo'],
+    [`${DR}/revived`]: ['read', 'sudo'],
+    [`${DR}/revived/revoke`]: ['update', 'sudo'],
     [`${DR}/put-back*`]: ['read', 'sudo'],
     [`${DR}/stranded`]: ['read', 'sudo'],
     [`${DR}/secondary/stranded`]: ['read', 'sudo'],

@@ -61,7 +61,7 @@ the paths that cannot be put back, why, and what to do instead. A deletion that 
 path overwrites. "complete" is false when the set may lack writes, and "reason" then says what to do.
 
 A write returns only at the path where it was written, and only after the lost restrictions that governed it. Until then it is a
-conflict. A token that may read and update the path in both places can override that with "to".`,
+conflict with "waits", which no "cas" overrides. A token that may read and update the path in both places can override that with "to".`,
   fields: {
     id: { type: 'string', in: 'path', description: 'ID of the stranded set, or a unique prefix of it.' },
     prefix: { type: 'string', default: '', description: 'Only paths that begin with this.' },

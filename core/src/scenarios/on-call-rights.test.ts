@@ -145,3 +145,13 @@ test('of all declared operations, the tokens may write only what the manual list
     assert.equal((await a.send('update', 'sys/audit/x', { type: 'file' }, token)).status, 403);
   }
 });
+
+test('the smaller token revokes all revived credentials, but no row that needs an ID', async () => {
+  const { a, full, small } = await deployment();
+  const status = async (token: string, body: Record<string, unknown>) =>
+    (await a.send('update', `${DR}/revived/revoke`, body, token)).status;
+  const ids = ['0123456789ab'];
+  assert.equal(await status(small, { all: true, ids: [] }), 200);
+  assert.deepEqual([await status(small, { ids }), await status(small, { ids, all: false })], [403, 403]);
+  assert.deepEqual([await status(small, { ids, all: true }), await status(full, { ids })], [400, 400]);
+});

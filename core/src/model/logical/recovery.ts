@@ -7,6 +7,7 @@ import type { LeftOut } from '@holdfast/api/recovery';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { isIdentifier } from '../../base/identifier.ts';
+import { sameJson } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';
 import {
   type DocumentFormat,
@@ -75,6 +76,8 @@ export type RecoveryPlan = Pick<PutBackPlan, 'apply'> & {
   /** The state that it replaces; undefined when the item does not exist now. */
   readonly here: Bytes | undefined;
   readonly isSame: boolean;
+  /** The document of the snapshot, if it gets a later credential. */
+  readonly withLaterCredential?: Bytes | undefined;
   readonly remarks?: readonly Remark[];
 };
 
@@ -215,7 +218,8 @@ export function documents<T extends object>(
       // It was parsed, so this version knows its format.
       const format = formatOfEntry(value) as DocumentFormat;
       const plan = await planByRule(at, rules, new Map([[stored + to, jsonEntry(document, format)]]));
-      return plan && { ...plan, remarks };
+      const isAsThen = isCopy || sameJson(document, parseJsonEntry(original));
+      return plan && { ...plan, remarks, withLaterCredential: isAsThen ? undefined : original };
     },
   };
 }

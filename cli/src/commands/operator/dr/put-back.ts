@@ -145,12 +145,17 @@ async function list(
         leftText(row, `"${call.program} operator dr stranded ${id}" on ${keeper}`),
       ),
       incompleteText(data),
-      count('conflict') > 0 && OVERWRITE,
+      writes.some((write) => write.get('state') === 'conflict' && canOverwrite(write)) && OVERWRITE,
       count('ready') + count('conflict') > 0 &&
         `This is only a list: it has put nothing back.${count('ready') > 0 ? ' Specify the paths to put back, or use -all.' : ''}`,
     ];
   });
   return 0;
+}
+
+/** The reason of a write that waits has its own advice. */
+function canOverwrite(conflict: TreeMap): boolean {
+  return conflict.get('waits') !== true;
 }
 
 function incompleteText(data: TreeMap): string | false {
@@ -194,7 +199,7 @@ async function putBack(
   const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
     `Writes put back: ${numberOf(data.get('put_back'))}.`,
-    results(data, 'conflict').length > 0 && OVERWRITE,
+    results(data, 'conflict').some(canOverwrite) && OVERWRITE,
     incompleteText(data),
   ]);
   if (call.terminal.format === 'table')

@@ -15,6 +15,7 @@ import { cubbyholePrefix, tokenKey } from '../../../model/tokens/keys.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import type { SystemContext } from '../../kernel/core.ts';
 import { counterpart, tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
@@ -118,10 +119,10 @@ export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
       const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };
       const history = new LaterWrites(run, [past]);
       const later = await history.of(order.rule.needsLater && past, now);
-      await checkItemRights(run, new Permits(core, caller), order, async (tx) =>
-        planItem(await recoveringOf(run, tx, order.mounts, later), order),
-      );
-      await admitLaterWrites({ ...run, history }, order.mounts, later, order.rule.folder + order.from);
+      const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, order.mounts, later), order);
+      await checkItemRights(run, new Permits(core, caller), order, planIn);
+      const below = order.rule.folder + order.from;
+      await admitLaterWrites({ ...run, history }, order.mounts, later, { below, planIn });
       return { id, order, later };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),

@@ -209,7 +209,7 @@ export function itemTask(order: ItemOrder, isDifferent = false): Task {
       const later = await run.history.of(follows, mounts.now);
       const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, mounts, later), order);
       await checkItemRights(run, permits, order, planIn);
-      await admitLaterWrites(run, mounts, later, rule.folder + from);
+      await admitLaterWrites(run, mounts, later, { below: rule.folder + from, planIn });
       let remarks: readonly Required<Remark>[] = [];
       const work = async (tx: Tx): Promise<Outcome> => {
         const at = await recoveringOf(run, tx, mounts, later);

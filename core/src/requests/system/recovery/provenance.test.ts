@@ -114,6 +114,13 @@ test('the policies of a user do not return to a later user of the same name', as
   for (const name of ['ann', 'bob']) await write(name, 'second', 'app');
   await assert.rejects(onCall.recover('auth/people/users/bob'), /403.*deleted and created again/s);
   assert.equal((await onCall.recover('auth/people/users/ann')).counts.update, 1);
+  const other = await RecoveryWorld.with({ 'auth/apps': 'approle' });
+  await other.a.write('auth/apps/role/ci', { token_policies: 'admin' });
+  const early = (await other.world.snapshot(other.a)).as(await other.world.token(other.a, ON_CALL));
+  await other.world.remove(other.a, 'auth/apps/role/ci');
+  await other.a.write('auth/apps/role/ci', { token_policies: 'app' });
+  await dropWal(other.a);
+  await assert.rejects(early.recover('auth/apps/role/ci'), /403.*may be somebody else's/s);
   await world.remove(a, 'sys/auth/people');
   await assert.rejects(onCall.recover('auth/people/'), /403.*auth\/people\/users\/bob/s);
   assert.equal((await past.recover('auth/people/')).counts.create, 1);

@@ -1,8 +1,8 @@
 /** Presents what a recovery brings back to the rule of kernel/provenance.ts. */
 
-import { sameValue } from '../../../base/bytes.ts';
+import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { familyOf } from '../../../model/logical/key-table.ts';
-import type { Later } from '../../../model/logical/recovery.ts';
+import type { Later, RecoveryPlan } from '../../../model/logical/recovery.ts';
 import { sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { mayAllowMore } from '../../../model/policy/grants.ts';
@@ -10,16 +10,20 @@ import { POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.
 import { roleOnlyWidens } from '../../../model/policy/widening.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import { AFTER_MOVE, admitReturn, type Requester, type Return } from '../../kernel/provenance.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { policiesIn } from '../replication/put-back/login-policies.ts';
 import { Rules } from '../replication/put-back/rules.ts';
-import { type Comparison, ownerFor, viewFor } from './comparison.ts';
+import { type Comparison, ownerFor, rolledBack, viewFor } from './comparison.ts';
 import type { RuleChange } from './later-writes.ts';
 import type { Run } from './task.ts';
 
 type Asking = Comparison & Pick<Run, 'caller'>;
 type Following = Asking & Pick<Run, 'history'>;
+
+/** Its path below the mount, and its recovery. */
+type Item = { readonly below: string; readonly planIn: (tx: Tx) => Promise<RecoveryPlan> };
 
 const LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
@@ -42,14 +46,16 @@ export function admitRecovery(
   });
 }
 
-/** For what a recovery takes from the writes that followed the snapshot. `below` is the path of an item, and absent for the whole mount. */
+/** For what a recovery takes from the writes that followed the snapshot. `item` is absent for the whole mount. */
 export async function admitLaterWrites(
   run: Following,
   mounts: Pair<MountEntry>,
   later: Later,
-  below?: string,
+  item?: Item,
 ): Promise<void> {
+  const below = item?.below;
   await admitLaterLocations(run, mounts, later);
+  if (item && !later.isKnown) await admitUnknownHolder(run, mounts, item);
   await admitLaterHolders(run, mounts, later, below);
   if (below === undefined) await admitLaterKeys(run, mounts, later);
 }
@@ -97,14 +103,31 @@ async function admitLaterHolders(
     const deletion = writes.findIndex(({ value }) => value === undefined);
     const successor = deletion < 0 ? undefined : writes.slice(deletion).findLast(({ value }) => value)?.value;
     if (successor === undefined || !familyOf(owner.backend?.keys, key)?.isFollowed) continue;
-    const held = policiesIn(successor);
-    if (policiesIn(await view.get(key)).every((policy) => held.includes(policy))) continue;
+    if (!hasMorePolicies(await view.get(key), successor)) continue;
     const { path } = rules.ruling({ owner, key, value: () => successor });
     if (below !== undefined && path !== mountRequestPath(now) + below) continue;
     const lacks = `${path} was deleted and created again, and its new credential would get the former policies`;
     const data = { origins: [now], destination: now, below: path.slice(mountRequestPath(now).length), lacks };
     await admitRecovery(run, data, { remedy: AFTER_CHANGE });
   }
+}
+
+/** Without the history, a new credential may be that of another holder. */
+async function admitUnknownHolder(
+  run: Asking,
+  { now }: Pair<MountEntry>,
+  { below, planIn }: Item,
+): Promise<void> {
+  if (now.table !== 'auth') return;
+  const { here, withLaterCredential } = await rolledBack(run.core, planIn);
+  if (here === undefined || !hasMorePolicies(withLaterCredential, here)) return;
+  const lacks = `${mountRequestPath(now)}${below} has a new credential, which may be somebody else's, and would get the former policies`;
+  await admitRecovery(run, { origins: [now], destination: now, below, lacks }, { remedy: AFTER_CHANGE });
+}
+
+function hasMorePolicies(document: Bytes | undefined, than: Bytes): boolean {
+  const held = policiesIn(than);
+  return policiesIn(document).some((policy) => !held.includes(policy));
 }
 
 /** A whole mount gets its later keys, but the roles of the snapshot. With its namespace it also gets the policies of the snapshot. */

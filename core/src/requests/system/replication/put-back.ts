@@ -82,9 +82,8 @@ async function compared(
   const { action, state, name = '' } = plan;
   const cas = await casOf(core, tx, write, plan);
   const isOpen = state === 'ready' || state === 'conflict';
-  const obstacle =
-    (isOpen ? await admission.reason(tx, write, plan, isReady) : undefined) ??
-    ((await isUndoneDeletion(set, write, plan)) ? UNDONE : undefined);
+  const waitsFor = isOpen ? await admission.reason(tx, write, plan, isReady) : undefined;
+  const obstacle = waitsFor ?? ((await isUndoneDeletion(set, write, plan)) ? UNDONE : undefined);
   return {
     path,
     name,
@@ -94,6 +93,7 @@ async function compared(
     state: obstacle === undefined ? state : 'conflict',
     reason: obstacle ?? reasonOf(plan),
     cas,
+    ...(waitsFor !== undefined && { waits: true }),
   };
 }
 

@@ -65,7 +65,7 @@ type Noted = LostRestriction &
 /** What one set has, and why there may be more. */
 type OfSet = {
   readonly noted: Map<string, Noted>;
-  /** In mounts that the set moves. They are not listed, because they take no access away. */
+  /** They are not listed, because they take no access away. */
   readonly overwrites: LostRestriction[];
   readonly gaps: string[];
 };
@@ -218,15 +218,18 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Pro
         (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
       await note(core, findings, `${write.id} ${kind}`, write, findIn);
     }
-    if (moved.has(write.owner.mount.uuid) && isOverwrite(write))
+    if (isOverwrite(write, moved.has(write.owner.mount.uuid)))
       findings.overwrites.push(asRestriction(core, write));
     await pace();
   }
 }
 
-function isOverwrite({ owner, changes }: LostWrite): boolean {
+/** Whether it replaces an item by another of the same name. That every write of KV version 1 does so matters only to a move. */
+function isOverwrite({ owner, changes }: LostWrite, isMoved: boolean): boolean {
+  const isAny = isMoved && backendOf(owner.mount) === 'kv-v1';
   return (
-    backendOf(owner.mount) === 'kv-v1' && changes.some(({ was, value }) => was !== '' && value !== undefined)
+    owner.prefix !== '' &&
+    changes.some(({ was, value, wasDeleted }) => was !== '' && value !== undefined && (isAny || wasDeleted))
   );
 }
 

@@ -88,7 +88,7 @@ test('a write to a mount that this cluster has moved needs rights over both plac
     lost: (a) => a.write('shop/secret/own', { v: 'shop' }),
     since: (b) => move(b, 'shop/secret', 'payroll/secret'),
   });
-  assert.match(String(await list('reason')), /^shop\/secret\/own .* pass to=payroll\/secret\/$/);
+  assert.match(String(await list('reason')), /^shop\/secret\/own .* pass -to=payroll\/secret\/$/);
   const admin = (...paths: string[]) =>
     world.token(b, { ...ON_CALL, ...Object.fromEntries(paths.map((path) => [path, ALL])) });
   const both = await admin('shop/*', 'payroll/*');
@@ -180,6 +180,19 @@ test('only an administrator repeats a move that would take along what was writte
     [['sys/remount conflict'], ['mount skipped']],
   );
   assert.deepEqual(await withCas('sys/remount', root), ['sys/remount put-back']);
+});
+
+test('a move that this cluster has made since is no lost move, and only an administrator undoes one', async () => {
+  const { list, withCas } = await failover({
+    before: (a) => a.write('shop/sys/mounts/other', { type: 'kv' }),
+    lost: (a) => move(a, 'shop/secret', 'payroll/secret'),
+    async since(b) {
+      await move(b, 'shop/other', 'payroll/other');
+      await move(b, 'shop/secret', 'secret');
+    },
+  });
+  assert.deepEqual(await list('name'), ['sys/remount secret/ to payroll/secret/']);
+  assert.deepEqual(await withCas('sys/remount'), ['sys/remount conflict']);
 });
 
 test('a secret waits for the lost change of a policy that concerns it, and for no other', async () => {

@@ -115,8 +115,8 @@ function remedyFor(write: LostWrite, data: Return): string {
   if (!isDisplaced(data))
     return `repeat that first with "holdfast operator dr revived -revoke", or have an administrator name this path`;
   if (movedTo(write.item))
-    return 'clients may have written to the mount since, so an administrator must confirm this move';
-  return `put back the lost move first, move the mount back, or have an administrator pass to=${to}`;
+    return 'the mount may have been written to or moved since, so an administrator must confirm this move';
+  return `put back the lost move first, move the mount back, or have an administrator pass -to=${to}`;
 }
 
 function withoutListing({ message }: Refusal): string {

@@ -5,6 +5,7 @@ import { mapInTurns, paceOf } from '../../../../base/pace.ts';
 import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
 import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
+import { sameLocation } from '../../../../model/mounts/location.ts';
 import { firstUuid, type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { mountByUuid } from '../../../../model/mounts/table.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
@@ -30,6 +31,7 @@ import {
   asTune,
   comesWithNamespace,
   disables,
+  movedTo,
   newMountOf,
   newMountPutBack,
   sameMountHere,
@@ -224,6 +226,7 @@ export async function mountWrites(
   const recovered: Recovered[] = [];
   const items = await collected.items(core, kept);
   for (const item of items) {
+    if (await isMoveOfThisCluster(core, origins, item)) continue;
     const mount = newMountOf(item);
     const here = mount && (await core.store.read((tx) => sameMountHere(tx, mount, items)));
     if (here !== undefined) {
@@ -247,6 +250,26 @@ export async function mountWrites(
   }
   const isUndone = ({ item }: Draft) => item && recovered.some(({ here }) => disables(item, here));
   return { drafts: drafts.filter((draft) => !isUndone(draft)), recovered, origins };
+}
+
+/** Where both clusters have changed a table, a mount that only this one has moved also differs from the lost table. */
+async function isMoveOfThisCluster(core: Core, origins: Origins, item: LostItem): Promise<boolean> {
+  const lost = item.was === null ? movedTo(item) : undefined;
+  const here = lost && (await mountHere(core, origins, lost));
+  const start = here && origins.startOf(here);
+  return lost !== undefined && start !== undefined && sameLocation(start, lost);
+}
+
+/** This cluster's entry for a mount of the set, or the one with the UUID `id`. It is loaded into `origins`. */
+async function mountHere(
+  core: Core,
+  origins: Origins,
+  lost: MountEntry,
+  id = lost.uuid,
+): Promise<MountEntry | undefined> {
+  const here = await core.store.read((tx) => mountByUuid(tx, lost, id));
+  if (here !== undefined) await origins.load(here);
+  return here;
 }
 
 /** `uuids` are those of mounts whose recovery began before the set. A namespace goes by its built-in mounts. */
@@ -296,10 +319,15 @@ async function placeOf(
   const { owner, item, changes, lastIndex } = write;
   const tuned = tunedTo(item);
   if (item && tuned) {
-    const here = await core.store.read((tx) => mountByUuid(tx, tuned, item.id));
-    await origins.load(here ?? tuned);
+    const here = await mountHere(core, origins, tuned, item.id);
     return { path: write.path, below: undefined, origins: origins.of(here ?? tuned, tuned.uuid, lastIndex) };
   }
+  const moved = movedTo(item);
+  const here = moved && (await mountHere(core, origins, moved));
+  const start = here && origins.startOf(here);
+  // It would also undo what an administrator has decided since.
+  if (here && !(start && sameLocation(start, here)))
+    return { path: write.path, below: undefined, origins: [here] };
   const path = write.how.locate === undefined ? write.path : await located(core, write);
   const base = mountRequestPath(owner.mount);
   const isInMount = path.startsWith(base) && !(item && isOfMounts(item.rule));

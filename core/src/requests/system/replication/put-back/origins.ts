@@ -95,6 +95,11 @@ export class Origins {
     });
   }
 
+  /** Where a mount of this cluster was when the histories diverged; undefined when that is unknown. */
+  startOf({ uuid }: MountEntry): MountLocation | undefined {
+    return this.#isStartKnown ? this.#starts.get(uuid)?.location : undefined;
+  }
+
   /** Whether either history has had it at another location. */
   hasMoved(mount: MountEntry, uuid: string): boolean {
     return this.of(mount, uuid).some((origin) => !sameLocation(origin, mount));

@@ -178,9 +178,12 @@ export class Prerequisites {
       if (!reaches(ranges, folder(mountRequestPath(mount)))) continue;
       yield* this.#inMount(write, mount, [...KEYS, 'role']);
       let compared = 0;
-      for (const secret of this.#inMount(write, mount, ['secret'])) {
-        const stem = mountRequestPath(mount) + (('below' in secret.source && secret.source.below) || '');
-        if (++compared > COMPARED_BY_PATH_MAX || reaches(ranges, { stem, matches: 'stem' })) yield secret;
+      for (const restriction of this.#inMount(write, mount, ['secret', 'overwrite'])) {
+        const { source } = restriction;
+        const below = 'how' in source && source.how.kind === 'secret' ? source.below : undefined;
+        const isByPath = below !== undefined && ++compared <= COMPARED_BY_PATH_MAX;
+        if (!isByPath || reaches(ranges, { stem: mountRequestPath(mount) + below, matches: 'stem' }))
+          yield restriction;
       }
     }
   }

@@ -44,6 +44,8 @@ export type LostChange = {
   readonly value: Bytes | undefined;
   /** What the first lost write left, when that is small. */
   readonly first: Bytes | undefined;
+  /** A lost write has deleted it, even if a later one wrote it again. */
+  readonly wasDeleted: boolean;
   readonly time: number | undefined;
   /** The WAL entries of its first and its last change; undefined when the set has none. */
   readonly firstIndex: number | undefined;
@@ -210,6 +212,7 @@ async function folded(
       value,
       first,
       firstIndex,
+      wasDeleted: value === undefined || before?.wasDeleted === true,
       index: record?.index,
       time: record?.time,
     };

@@ -13,7 +13,7 @@ import type { Owner } from './lost-changes.ts';
 export type Outcome = {
   readonly result: string;
   readonly reason: string;
-  /** Another change of the same request may remove the cause. */
+  /** It waits for another change, which the same request may make. No `cas` overrides that. */
   readonly waits?: true;
 };
 
@@ -69,7 +69,7 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
   }
   const durability = await guard.confirm(demands);
   return {
-    outcomes: [...outcomes.values()].map(({ waits: _tried, ...outcome }) => outcome),
+    outcomes: [...outcomes.values()],
     headers: durability === undefined ? {} : { [DURABILITY_HEADER]: durability },
   };
 }
