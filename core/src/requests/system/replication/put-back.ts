@@ -103,15 +103,21 @@ async function readyAmong(
   restrictions: readonly LostRestriction[],
   writes: readonly LostWrite[],
 ): Promise<ReadonlySet<LostRestriction>> {
-  const ready = new Set<LostRestriction>();
   const marks = new Set(writes.map(({ mark }) => mark));
-  for (const restriction of inWalOrder(restrictions)) {
-    const { source } = restriction;
-    if (!('changes' in source) || !marks.has(source.mark)) continue;
-    const shown = await comparison.core.store.read((tx) =>
-      compared(comparison, withoutWrites(tx), source, (one) => ready.has(one)),
-    );
-    if (shown?.['state'] === 'ready') ready.add(restriction);
+  const ready = new Set(
+    inWalOrder(restrictions).filter(({ source }) => 'mark' in source && marks.has(source.mark)),
+  );
+  // Those that wait only for each other are put back together.
+  for (let size = -1; size !== ready.size; ) {
+    size = ready.size;
+    for (const restriction of ready) {
+      const { source } = restriction;
+      if (!('mark' in source)) continue;
+      const shown = await comparison.core.store.read((tx) =>
+        compared(comparison, withoutWrites(tx), source, (one) => ready.has(one)),
+      );
+      if (shown?.['state'] !== 'ready') ready.delete(restriction);
+    }
   }
   return ready;
 }
@@ -208,20 +214,24 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
       `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
   await keepLostFilters(core, kept);
-  const admission = new Admission(core, kept, await lostRestrictions(core, kept));
+  const lacking = await lostRestrictions(core, kept);
+  const admission = new Admission(core, kept, lacking);
+  const awaited = new Set(lacking.restrictions.map(({ source }) => 'mark' in source && source.mark));
   const to = fields.to ? mountPath(fields.to) : undefined;
   const { outcomes, headers } = await mendEach(
     core,
     writes,
-    async (tx, write) =>
+    async (tx, write, together) =>
       deniedTo(caller, write.path) ??
       checkAndSet({ core, set: kept.set, admission }, tx, write, {
         caller,
         to,
+        together,
         given: cas.get(write.path),
         isShared: counts.get(write.path) !== 1,
         isNamed: paths.has(write.path),
       }),
+    ({ mark }) => (awaited.has(mark) ? mark : undefined),
   );
   const count = outcomes.filter(({ result }) => result === 'put-back').length;
   const { history } =

@@ -56,6 +56,8 @@ export type Revived = {
   /** Undefined once it has ended here too. */
   readonly findIn: (tx: Tx) => Promise<Found | undefined>;
   readonly admission: Admission;
+  /** Of the write that it repeats. */
+  readonly mark: string | undefined;
 };
 
 /** A revived credential or a lost restriction, as it was found when the request began. */
@@ -367,7 +369,7 @@ async function addFindings(
       needs_id: doubt !== undefined,
       reason: doubt ?? '',
     };
-    revived.set(id, { owner, item, shown, findIn, admission });
+    revived.set(id, { owner, item, shown, findIn, admission, mark: repeats?.write.mark });
   }
 }
 

@@ -248,6 +248,27 @@ test('one request puts back a restriction and then what it governs, but a prefix
   assert.equal((await putBack({ all: true })).at(-1), 'shop/secret/two put-back');
 });
 
+test('a key and a policy that were changed in turn return together, or not at all', async () => {
+  const key = (site: Site, secret: string) => site.write('totp/keys/a', { key: secret });
+  const story = {
+    async before(a: Site) {
+      await a.write('sys/mounts/totp', { type: 'totp' });
+      await key(a, 'AAAAAAAAAAAAAAAA');
+      await policy(a, 'dev', 'totp/*');
+    },
+    async lost(a: Site) {
+      await key(a, 'BBBBBBBBBBBBBBBB');
+      await policy(a, 'dev', 'totp/code/b');
+      await key(a, 'CCCCCCCCCCCCCCCC');
+    },
+  };
+  const { list, putBack } = await failover(story);
+  assert.deepEqual(await list('state'), ['totp/keys/a ready', 'sys/policies/acl/dev ready']);
+  assert.deepEqual(await putBack({ paths: ['totp/keys/a'] }), ['totp/keys/a conflict']);
+  assert.deepEqual(await putBack({ all: true }), ['totp/keys/a put-back', 'sys/policies/acl/dev put-back']);
+  assert.deepEqual(await (await failover(story)).revoke(), ['key revoked', 'policy revoked']);
+});
+
 test('a secret waits for the lost revocation of a token that could read it', async () => {
   let token = '';
   const { putBack, revoke } = await failover({

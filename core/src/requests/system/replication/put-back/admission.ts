@@ -7,7 +7,7 @@ import type { KeptSet } from '../../../../replication/operations/stranded-survey
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { admitReturn, isDisplaced, objectionTo, type Return } from '../../../kernel/provenance.ts';
-import { deniedTo, type Outcome } from '../stranded/mend.ts';
+import { deniedTo, type Outcome, type Together } from '../stranded/mend.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite, Plan } from './plan.ts';
 import { Prerequisites } from './prerequisites.ts';
@@ -21,6 +21,7 @@ export type Choice = {
   readonly isNamed: boolean;
   /** The path of the mount that the request names as the destination. */
   readonly to?: string | undefined;
+  readonly together: Together;
 };
 
 /** Whether the same command also repeats a restriction, so that a list need not hold it against a write. */
@@ -62,9 +63,9 @@ export class Admission {
     tx: Tx,
     write: LostWrite,
     plan: Plan,
-    { caller, isNamed, to }: Choice,
+    { caller, isNamed, to, together }: Choice,
   ): Promise<Outcome | undefined> {
-    const data = await this.#returnOf(tx, write, plan, () => false);
+    const data = await this.#returnOf(tx, write, plan, () => false, together);
     const destination = mountRequestPath(data.destination);
     // A path may also be that of a write which was made there, so it never names another location.
     const isInPlace = !isDisplaced(data) || movedTo(write.item) !== undefined;
@@ -82,7 +83,13 @@ export class Admission {
     return data.below === undefined ? undefined : deniedTo(caller, destination + data.below);
   }
 
-  async #returnOf(tx: Tx, write: LostWrite, plan: Plan, isPlanned: IsPlanned): Promise<Return> {
+  async #returnOf(
+    tx: Tx,
+    write: LostWrite,
+    plan: Plan,
+    isPlanned: IsPlanned,
+    together?: Together,
+  ): Promise<Return> {
     const { mount } = plan;
     const moved = movedTo(write.item);
     const destination = moved ?? mount;
@@ -91,7 +98,7 @@ export class Admission {
     const data = { origins: origins ?? [destination], destination, below: write.below };
     if (isDisplaced(data) || givesNothing(write, plan)) return data;
     if (!this.#isKnown) return { ...data, lacks: UNKNOWN };
-    for await (const restriction of this.#prerequisites.missing(tx, write, destination)) {
+    for await (const restriction of this.#prerequisites.missing(tx, write, destination, together)) {
       if (isPlanned(restriction)) continue;
       const { kind, path } = restriction;
       return {

@@ -25,6 +25,7 @@ import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
+import type { Together } from '../stranded/mend.ts';
 import { policiesIn, policiesOfGroups, rangesOf } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite } from './plan.ts';
@@ -91,11 +92,12 @@ export class Prerequisites {
   }
 
   /** The restrictions that `write` waits for, as `tx` sees them. `mount` is where it would take effect. */
-  async *missing(tx: Tx, write: LostWrite, mount: MountEntry): Restrictions {
+  async *missing(tx: Tx, write: LostWrite, mount: MountEntry, together?: Together): Restrictions {
     if (this.#all.length === 0 || (await onlyNarrows(tx, write))) return;
     for await (const restriction of this.#before(tx, write, mount)) {
       const { source } = restriction;
-      if (this.#inForce.has(restriction) || ('mark' in source && source.mark === write.mark)) continue;
+      if (this.#inForce.has(restriction)) continue;
+      if ('mark' in source && (source.mark === write.mark || together?.has(source.mark))) continue;
       if ((await restriction.findIn(withoutWrites(tx))) === undefined) this.#inForce.add(restriction);
       else yield restriction;
     }

@@ -3,9 +3,10 @@ import { sysReplicationDrRevivedRevoke } from '@holdfast/api/endpoints/sys-repli
 import { mapInTurns, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import type { Response } from '../../../../model/logical/request.ts';
+import type { Tx } from '../../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoutes } from '../../../kernel/core.ts';
-import { completeness, findRevived } from '../revived.ts';
-import { deniedTo, mendEach, mustChoose } from '../stranded/mend.ts';
+import { completeness, findRevived, type Revived } from '../revived.ts';
+import { deniedTo, mendEach, mustChoose, type Outcome, type Together } from '../stranded/mend.ts';
 
 type Call = Pick<SystemContext<typeof sysReplicationDrRevivedRevoke>, 'core' | 'fields' | 'caller'>;
 
@@ -17,7 +18,7 @@ async function revokeRevived({ core, fields, caller }: Call): Promise<Response> 
   if ([...ids].some((id) => !findings.revived.has(id)))
     throw badRequest('one of the ids is not in the list of revived credentials; nothing was revoked');
   const chosen = [...findings.revived].filter(([id]) => fields.all || ids.has(id)).map(([, one]) => one);
-  const { outcomes, headers } = await mendEach(core, chosen, async (tx, { findIn, admission }) => {
+  const revoke = async (tx: Tx, { findIn, admission }: Revived, together: Together): Promise<Outcome> => {
     const found = await findIn(tx);
     const denied = found?.writes && deniedTo(caller, found.writes);
     if (denied) return denied;
@@ -25,11 +26,12 @@ async function revokeRevived({ core, fields, caller }: Call): Promise<Response> 
       return { result: 'skipped', reason: `${found.doubt}: name its id to revoke it` };
     const { write, plan } = found?.repeats ?? {};
     const refusal =
-      write && plan && (await admission.refusal(tx, write, plan, { caller, isNamed: !fields.all }));
+      write && plan && (await admission.refusal(tx, write, plan, { caller, isNamed: !fields.all, together }));
     if (refusal) return refusal.waits ? { ...refusal, result: 'skipped' } : refusal;
     await found?.revoke();
     return { result: 'revoked', reason: '' };
-  });
+  };
+  const { outcomes, headers } = await mendEach(core, chosen, revoke, ({ mark }) => mark);
   const revoked = outcomes.filter(({ result }) => result === 'revoked').length;
   const { replication } = core;
   const { history } =

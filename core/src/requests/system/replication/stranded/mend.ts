@@ -17,9 +17,18 @@ export type Outcome = {
   readonly waits?: true;
 };
 
+/** The marks of the writes that are applied in the same transaction. */
+export type Together = ReadonlySet<string | undefined>;
+
+/** An empty reason means success. */
+type Mend<T> = (tx: Tx, item: T, together: Together) => Promise<Outcome>;
+
 /** Transactions that share a commit, or a turn of the disk. */
 const TOGETHER = 16;
-const ROUNDS_MAX = 8;
+const ROUNDS_MAX = 32;
+const CYCLE_MAX = 64;
+const ALONE: Together = new Set();
+const ROLLBACK = new Error('rolled back');
 
 /** Refusal 400 unless a request names some things or asks for all. */
 export function mustChoose(field: string, named: number, all: boolean): void {
@@ -33,10 +42,12 @@ export function deniedTo(caller: Caller | undefined, path: string): Outcome | un
     : undefined;
 }
 
+/** `markOf` gives the mark of an item that others may wait for. */
 export async function mendEach<T extends { readonly owner: Owner; readonly item?: unknown }>(
   core: Core,
   items: readonly T[],
-  mend: (tx: Tx, item: T) => Promise<Outcome>,
+  mend: Mend<T>,
+  markOf: (item: T) => string | undefined,
 ): Promise<{
   readonly outcomes: readonly (Outcome & { readonly item: T })[];
   readonly headers: NonNullable<Response['headers']>;
@@ -52,7 +63,7 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
   for (let open = items, round = 0; open.length > 0 && round < ROUNDS_MAX; round++) {
     const attempt = async (item: T) => ({
       item,
-      ...(await store.transact((tx) => mend(tx, item)).catch(failed)),
+      ...(await store.transact((tx) => mend(tx, item, ALONE)).catch(failed)),
     });
     const tried: (Outcome & { readonly item: T })[] = [];
     // Items of a collection share their entry, and others depend on them: they go first, one by one.
@@ -65,13 +76,49 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
       tried.push(outcome);
     for (const outcome of tried) outcomes.set(outcome.item, outcome);
     const left = tried.filter(({ result, waits }) => result === 'failed' || waits).map(({ item }) => item);
-    open = left.length < open.length ? left : [];
+    if (left.length < open.length) {
+      open = left;
+      continue;
+    }
+    const waiting = left.filter((one) => outcomes.get(one)?.waits && !one.item && markOf(one) !== undefined);
+    const together = await mendTogether(core, waiting.slice(0, CYCLE_MAX), mend, markOf);
+    for (const outcome of together) outcomes.set(outcome.item, outcome);
+    open = together.length > 0 ? left.filter((one) => outcomes.get(one)?.reason !== '') : [];
   }
   const durability = await guard.confirm(demands);
   return {
     outcomes: [...outcomes.values()],
     headers: durability === undefined ? {} : { [DURABILITY_HEADER]: durability },
   };
+}
+
+/**
+ * Two items that were changed in turn wait for each other, and are safe only in one commit. Applies the largest such group among
+ * `waiting`.
+ */
+async function mendTogether<T>(
+  { store }: Core,
+  waiting: readonly T[],
+  mend: Mend<T>,
+  markOf: (item: T) => string | undefined,
+): Promise<readonly (Outcome & { readonly item: T })[]> {
+  for (let group = waiting; group.length > 1; ) {
+    const marks = new Set(group.map(markOf));
+    const members = group;
+    try {
+      return await store.transact(async (tx) => {
+        const tried: (Outcome & { readonly item: T })[] = [];
+        for (const item of members) tried.push({ item, ...(await mend(tx, item, marks).catch(failed)) });
+        group = tried.filter(({ reason }) => reason === '').map(({ item }) => item);
+        if (group.length < members.length) throw ROLLBACK;
+        return tried;
+      });
+    } catch (error) {
+      if (error instanceof Refusal) break;
+      if (error !== ROLLBACK) throw error;
+    }
+  }
+  return [];
 }
 
 export async function inBatches<T, U>(
