@@ -10,6 +10,7 @@ import { isAhead } from '../../base/steady-clock.ts';
 import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../../storage/archive/archive.ts';
 import { readMessages, type StateRead } from '../../storage/archive/read.ts';
 import type { Write } from '../../storage/engine/engine.ts';
+import type { Position } from '../../storage/ledger/ledger.ts';
 import { Divergence, type Head, type Ledger, type LedgerTransaction } from '../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { EntryTest } from './before-deletion.ts';
@@ -26,7 +27,7 @@ export class Intake {
   /** What a barrier needs to read the rows. */
   readonly ledger: Ledger;
   /** Of the last WAL entry that counts. */
-  position = { index: 0, hash: '' };
+  position: Position = { epoch: { counter: 0, id: '' }, index: 0, hash: '' };
   readonly #env: Env;
   readonly #rows: Rows;
   readonly #signal: Signal;
@@ -66,7 +67,7 @@ export class Intake {
         },
         end: (head) => {
           this.#head = head;
-          this.position = { index: head.index, hash: head.hash };
+          this.position = { epoch: head.epoch, index: head.index, hash: head.hash };
           return rows.flush();
         },
       },
@@ -90,7 +91,7 @@ export class Intake {
       entries: () => Promise.reject(new Divergence('an incremental backup contains a storage entry')),
       records: async (records) => {
         for (const { bytes, hash } of records) {
-          const { index, time, previousHash, ops } = decodeRecord(bytes);
+          const { epoch, index, time, previousHash, ops } = decodeRecord(bytes);
           mustFollow(previousHash);
           last = hash;
           isPast ||= (time > moment && !isAhead(time, storedAt)) || isEnd(ops);
@@ -98,7 +99,7 @@ export class Intake {
           postdated.push(ops);
           if (time > moment) continue;
           for (const writes of postdated.splice(0)) await this.#rows.change(writes);
-          this.position = { index, hash };
+          this.position = { epoch, index, hash };
         }
         await this.#spend(records.reduce((sum, { bytes }) => sum + DECODING_BYTES + bytes.length, 0));
       },

@@ -14,6 +14,7 @@ import { createScope, orAborted, type Scope } from '../../base/scope.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import type { Store } from '../../storage/barrier/store.ts';
+import type { Position } from '../../storage/ledger/ledger.ts';
 import { type BackupDeps, edgeOf } from '../deps.ts';
 import { shownMoment } from '../moment.ts';
 import { Intake } from './intake.ts';
@@ -26,6 +27,7 @@ export type LoadedSnapshot = {
   readonly time: number;
   readonly index: number;
   readonly hash: string;
+  readonly epoch: Position['epoch'];
   /** Aborted when it is unloaded. Reads then fail with Refusal 400. */
   readonly signal: Signal;
   /** In the root namespace. It never changes, so a read may take any time. */

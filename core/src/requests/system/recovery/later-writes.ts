@@ -40,6 +40,7 @@ import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
 import { GUARDING } from './later-changes.ts';
 import { readStranded, type Taker, undoneKeys } from './stranded-writes.ts';
+import { restrictionLacking } from './undone-snapshot.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
 /** With `isStaged` a recovery wrote it, before the mount served. */
@@ -130,6 +131,7 @@ export class LaterWrites {
   /** Later WAL entries may be those of this recovery. */
   readonly #startIndex: number;
   #readingUndone: Promise<void> | undefined;
+  #lacks: Promise<string | undefined> | undefined;
   #isKnown = true;
   #bytes = 0;
 
@@ -183,6 +185,12 @@ export class LaterWrites {
       ...(hasAllStranded ? [] : [STRANDED_UNKNOWN]),
     ];
     return { isKnown, writes, elsewhere, notes };
+  }
+
+  /** What the data of the snapshot would lack here. */
+  lacks(): Promise<string | undefined> {
+    this.#lacks ??= restrictionLacking(this.#comparison);
+    return this.#lacks;
   }
 
   /** Whether `of` has read one unbroken history since the snapshot. */

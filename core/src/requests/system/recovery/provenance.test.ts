@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { snapshotOf } from '../../../replication/testing/snapshot.ts';
+import { restore } from '../../../testing/performance/steps.ts';
 import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
 import type { Site } from '../../../testing/sites.ts';
 
@@ -135,4 +137,20 @@ test('a namespace also returns locked when the history since the snapshot is gon
   await dropWal(a);
   await past.recover('frozen/');
   assert.equal((await a.read('sys/namespaces/frozen')).at('data.locked'), true);
+});
+
+test('a secret of a time that a restore has undone returns after the restrictions of that time', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv' });
+  await a.write('sys/policies/acl/dev', { policy: 'path "kv/*" { capabilities = ["read"] }' });
+  const onCall = await world.token(a, ON_CALL);
+  const early = await world.settle(snapshotOf(a.vault.core));
+  await a.write('sys/policies/acl/dev', { policy: 'path "other/*" { capabilities = ["read"] }' });
+  await a.write('kv/late', { v: 1 });
+  const late = await world.snapshot(a);
+  await restore(world, a, early);
+  await world.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  const undone = (await late.on(a)).as(onCall);
+  await assert.rejects(undone.recover('kv/late'), /403.*policy at sys\/policies\/acl\/dev/s);
+  await a.write('sys/replication/dr/revived/revoke', { all: true });
+  assert.equal((await undone.recover('kv/late')).counts.create, 1);
 });

@@ -27,6 +27,8 @@ type Item = { readonly below: string; readonly planIn: (tx: Tx) => Promise<Recov
 
 const LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
+const REPEAT =
+  'repeat the lost restrictions with "holdfast operator dr revived -revoke", or ask an administrator';
 const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
 
 /** The path of a recovery is its destination, unless it is the path that the snapshot has. */
@@ -54,6 +56,13 @@ export async function admitLaterWrites(
   item?: Item,
 ): Promise<void> {
   const below = item?.below;
+  const { now } = mounts;
+  if (!run.caller.acl.root)
+    await admitRecovery(
+      run,
+      { origins: [now], destination: now, below, lacks: await run.history.lacks() },
+      { remedy: REPEAT },
+    );
   await admitLaterLocations(run, mounts, later);
   if (item && !later.isKnown) await admitUnknownHolder(run, mounts, item);
   await admitLaterHolders(run, mounts, later, below);

@@ -21,8 +21,9 @@ import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
 import { Admission, givesNothing, type Lacking } from './put-back/admission.ts';
 import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { movedTo } from './put-back/of-mounts.ts';
+import { isNameTaken } from './put-back/of-namespaces.ts';
 import { type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
-import type { LostRestriction } from './put-back/revived-access.ts';
+import { isOfLogin, type LostRestriction, policyOf } from './put-back/revived-access.ts';
 import { Rules } from './put-back/rules.ts';
 import { underlyingSets } from './put-back/underlying-sets.ts';
 import { Endings } from './revived/endings.ts';
@@ -69,6 +70,8 @@ type OfSet = {
   readonly noted: Map<string, Noted>;
   /** They are not listed, because they take no access away. */
   readonly overwrites: LostRestriction[];
+  /** The writes of policies, logins and identities, which may also widen them. */
+  readonly grants: LostWrite[];
   readonly gaps: string[];
 };
 
@@ -90,7 +93,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     );
   const findings: Findings = { revived: new Map(), gaps };
   for (const kept of sets) {
-    const ofSet: OfSet = { noted: new Map(), overwrites: [], gaps };
+    const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], gaps };
     let isKnown = true;
     const leaveOut = (error: unknown): undefined => {
       if (!(error instanceof Refusal)) throw error;
@@ -104,7 +107,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     const admission = new Admission(
       core,
       kept,
-      lacking && isKnown ? lacking : { restrictions: [], isKnown: false },
+      lacking && isKnown ? lacking : { restrictions: [], grants: [], isKnown: false },
     );
     await addFindings(core, kept, ofSet, admission, findings);
     const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
@@ -120,7 +123,7 @@ export async function lostRestrictions(core: Core, kept: KeptSet): Promise<Lacki
 }
 
 async function restrictionsIn(core: Core, kept: KeptSet): Promise<OfSet> {
-  const ofSet: OfSet = { noted: new Map(), overwrites: [], gaps: [] };
+  const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], gaps: [] };
   for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet);
   return ofSet;
 }
@@ -133,7 +136,7 @@ async function withUnderlying(core: Core, { set }: KeptSet, own: OfSet): Promise
     restrictions = restrictions.concat(
       all(await restrictionsIn(core, other)).map((one) => ({ ...one, firstIndex: 0 })),
     );
-  return { restrictions, isKnown: underlying !== undefined };
+  return { restrictions, grants: own.grants, isKnown: underlying !== undefined };
 }
 
 export function completeness({ gaps }: Findings): Json {
@@ -220,6 +223,16 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Pro
         (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
       await note(core, findings, `${write.id} ${kind}`, write, findIn);
     }
+    if (policyOf(write) || isOfLogin(write.owner.mount, write.how.kind)) findings.grants.push(write);
+    const plan =
+      write.how.kind === 'namespace' &&
+      (await core.store.read((tx) => planOf(core, withoutWrites(tx), write)));
+    if (plan && isNameTaken(plan))
+      findings.overwrites.push({
+        ...asRestriction(core, write),
+        kind: 'namespace',
+        closedNamespace: plan.name,
+      });
     if (isOverwrite(write, moved.has(write.owner.mount.uuid)))
       findings.overwrites.push(asRestriction(core, write));
     await pace();

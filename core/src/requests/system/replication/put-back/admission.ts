@@ -30,6 +30,8 @@ type IsPlanned = (restriction: LostRestriction) => boolean;
 /** The restrictions that preceded the writes of a set, or are among them, and that this cluster lacks. */
 export type Lacking = {
   readonly restrictions: readonly LostRestriction[];
+  /** The set's writes of policies, logins and identities. */
+  readonly grants: readonly LostWrite[];
   /** False when some are in a set that was dropped, or cannot be read. */
   readonly isKnown: boolean;
 };
@@ -43,11 +45,11 @@ export class Admission {
   readonly #isKnown: boolean;
   readonly #writesSince: WritesSince;
 
-  constructor(core: Core, kept: KeptSet, { restrictions, isKnown }: Lacking) {
+  constructor(core: Core, kept: KeptSet, { restrictions, grants, isKnown }: Lacking) {
     this.#core = core;
     this.#isKnown = isKnown;
     // What a repair has replaced is no history.
-    this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions);
+    this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions, grants);
     this.#writesSince = new WritesSince(core, kept);
   }
 
@@ -103,7 +105,7 @@ export class Admission {
       const { kind, path } = restriction;
       return {
         ...data,
-        lacks: `it follows a lost restriction that is not in force here (${kind} at ${path})`,
+        lacks: `a lost restriction that governed it is not in force here (${kind} at ${path})`,
       };
     }
     return data;

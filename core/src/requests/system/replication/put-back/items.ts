@@ -24,6 +24,8 @@ export type LostItem = Noted & {
   readonly lost: unknown;
   /** As in the last `LostChange` of its collection. */
   readonly uuid: string;
+  /** The earliest WAL entry that may have changed it. */
+  readonly firstIndex: number | undefined;
   /** The records that changed it, as far as they can be told. */
   readonly records: readonly Moment[];
   /** Call it in each transaction that puts the item back. */
@@ -52,6 +54,8 @@ export class ItemChanges {
   #first: (Moment & { readonly keys: readonly string[] }) | undefined;
   #last: Moment | undefined;
   #uuid = '';
+  /** False once a change was too large to tell its items. */
+  #isFollowed = true;
 
   constructor(owner: Owner, rule: Collection, name: string) {
     this.#owner = owner;
@@ -69,8 +73,9 @@ export class ItemChanges {
     const moment = { index: record.index, time: record.time };
     this.#last = moment;
     this.#first ??= { ...moment, keys: record.ops.map(({ key }) => key.slice(this.#owner.prefix.length)) };
-    if (entry === undefined || Math.max(before?.length ?? 0, change.value?.length ?? 0) > FOLLOWED_BYTES_MAX)
-      return;
+    const isLarge = Math.max(before?.length ?? 0, change.value?.length ?? 0) > FOLLOWED_BYTES_MAX;
+    this.#isFollowed &&= !isLarge;
+    if (entry === undefined || isLarge) return;
     const [old, now] = [this.#rule.items(before, change.key), this.#rule.items(change.value, change.key)];
     for (const id of new Set([...old.keys(), ...now.keys()])) {
       if (!this.#same(old.get(id), now.get(id)))
@@ -96,8 +101,10 @@ export class ItemChanges {
       const moments = [isFirst ? this.#first : undefined, ...(this.#changedIn.get(one.id) ?? [])];
       const known = moments.filter((moment) => moment !== undefined);
       const records = known.length > 0 || this.#last === undefined ? known : [this.#last];
+      const firstIndex = ((this.#isFollowed ? known[0] : undefined) ?? this.#first)?.index;
       return {
         ...one,
+        firstIndex,
         owner: this.#owner,
         rule: this.#rule,
         lost: late.get(one.id),

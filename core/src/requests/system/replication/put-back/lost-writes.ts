@@ -157,9 +157,9 @@ export async function lostWrites(
     const { uuid } = draft.owner.mount;
     const moments = draft.item?.records ?? draft.changes;
     const time = moments.reduce((last, one) => Math.max(last, one.time ?? 0), 0);
-    const firstIndex = (
-      draft.item?.records.map(({ index }) => index) ?? draft.changes.map((one) => one.firstIndex)
-    ).reduce<number>((first, index) => Math.min(first, index ?? 0), kept.set.to);
+    const firstIndex = (draft.item ? [draft.item] : draft.changes)
+      .map((one) => one.firstIndex)
+      .reduce<number>((first, index) => Math.min(first, index ?? 0), kept.set.to);
     return {
       ...draft,
       how: isHalfRecovered(draft, halfRecovered)

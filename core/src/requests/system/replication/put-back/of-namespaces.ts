@@ -10,6 +10,7 @@ import {
   namedRows,
   onlyRow,
   type PutBack,
+  type PutBackPlan,
 } from '../../../../model/logical/lost-writes.ts';
 import {
   CHILDREN,
@@ -28,6 +29,11 @@ const DELETES =
   'it deletes the namespace with all its data and revokes its tokens and leases, also what clients have made here since';
 const OTHER =
   'this cluster has created another namespace of that name: move its mounts away, also the local ones of other clusters, and delete it first';
+
+/** Whether the plan is that of a lost namespace whose name another one has here. */
+export function isNameTaken({ danger }: Pick<PutBackPlan, 'danger'>): boolean {
+  return danger === OTHER;
+}
 
 /** The API path that creates it, from the root namespace. */
 export function pathOfNamespace(namespace: Namespace): string {

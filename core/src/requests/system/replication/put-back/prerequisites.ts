@@ -12,6 +12,8 @@
  * | widens a policy          | also: restriction of a token or a login that has it, or of another policy on its paths |
  * | gives an identity rights | also: restriction of a token or a login that has an entity                             |
  * | is in an auth method     | also: MFA enforcement, and restriction of its role, its secret IDs or the settings     |
+ *
+ * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -77,9 +79,9 @@ export class Prerequisites {
   readonly #holders = new Map<string, Promise<Holders>>();
   readonly #inForce = new Set<LostRestriction>();
 
-  constructor(core: Core, restrictions: readonly LostRestriction[]) {
+  constructor(core: Core, restrictions: readonly LostRestriction[], grants: readonly LostWrite[]) {
     this.#pace = paceOf(core.env);
-    this.#access = new RevivedAccess(core, this.#pace);
+    this.#access = new RevivedAccess(core, this.#pace, grants);
     this.#all = inWalOrder(restrictions);
     this.#ofAccess = this.#all.filter(isOfAccess);
     const byKind = (some: readonly LostRestriction[]) => Map.groupBy(some, ({ kind }) => kind);
@@ -113,6 +115,7 @@ export class Prerequisites {
   async *#beforeData(write: LostWrite, mount: MountEntry): Restrictions {
     const { how, below } = write;
     if (RECORDS.includes(how.kind)) return;
+    yield* this.#enclosing(mount);
     const governing = await this.#governingOf(mount);
     const isByPath = how.kind === 'secret' && below !== undefined && governing.size <= COMPARED_BY_PATH_MAX;
     for (const [restriction, covers] of governing) {
@@ -127,6 +130,7 @@ export class Prerequisites {
     const { namespace } = write.owner.mount;
     const ranges = await excessOf(tx, write, 'lost', this.#pace);
     if (ranges.length === 0) return;
+    yield* this.#enclosing(write.owner.mount);
     yield* this.#opened(write, ranges);
     const { byPolicy, ofAny } = await this.#holdersIn(namespace);
     yield* earlier(write, byPolicy.get(policyOf(write)?.name ?? ''), ofAny);
@@ -140,6 +144,7 @@ export class Prerequisites {
   async *#beforeLogin(tx: Tx, write: LostWrite, mount: MountEntry): Restrictions {
     const { namespace } = mount;
     const home = inNamespace(tx, namespace);
+    yield* this.#enclosing(mount);
     const names = movedTo(write.item)
       ? 'any'
       : [
@@ -167,6 +172,16 @@ export class Prerequisites {
     }
     for (const enforcement of earlier(write, this.#byKind.get('mfa-enforcement')))
       if (isWithin(namespace, enforcement.owner.mount.namespace)) yield enforcement;
+  }
+
+  /** The disable of a mount, and the deletion or the lock of its namespaces. They also govern what was written before them. */
+  *#enclosing(mount: MountEntry): Generator<LostRestriction> {
+    for (const restriction of CLOSING.flatMap((kind) => this.#byKind.get(kind) ?? [])) {
+      const { source, closedMount, closedNamespace } = restriction;
+      const isDisabled = closedMount?.uuid === mount.uuid && !('item' in source && movedTo(source.item));
+      if (isDisabled || (closedNamespace && namespacePath(mount.namespace).startsWith(closedNamespace)))
+        yield restriction;
+    }
   }
 
   /** The earlier restrictions of the namespaces, mounts, secrets, keys and roles that are within `ranges`. */

@@ -20,7 +20,13 @@ import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import type { LostChange, Owner } from '../stranded/lost-changes.ts';
-import { type PolicyNames, policiesOfGroups, policiesOfMethod, rangesOf } from './login-policies.ts';
+import {
+  type PolicyNames,
+  policiesIn,
+  policiesOfGroups,
+  policiesOfMethod,
+  rangesOf,
+} from './login-policies.ts';
 import type { LostWrite } from './plan.ts';
 
 /** A restriction of a stranded set that this cluster lacked when the request began. */
@@ -44,6 +50,16 @@ export type LostRestriction = {
 /** Says of a path below a mount whether the secret there can be read. */
 export type Covers = (below: string) => boolean;
 
+/** What the lost writes of one namespace grant. */
+type LostGrants = {
+  readonly namespace: Namespace | undefined;
+  /** By name, where a lost policy allows more than this cluster's. */
+  readonly policies: Map<string, readonly PathRange[]>;
+  /** The policies of its lost users and roles, by the UUID of their auth method. */
+  readonly byMount: Map<string, Set<string>>;
+  readonly ofIdentity: Set<string>;
+};
+
 const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
 const TOKENS = ['token', 'token-uses'];
 
@@ -58,18 +74,83 @@ export function isOfAccess(restriction: LostRestriction): boolean {
 export class RevivedAccess {
   readonly #core: Core;
   readonly #pace: Pace;
+  readonly #grants: readonly LostWrite[];
   readonly #policies = new Map<string, Promise<PolicyNames>>();
   readonly #ranges = new Map<string, Promise<readonly PathRange[]>>();
   readonly #foreign = new Map<string, Promise<boolean>>();
   readonly #callers = new Map<string, ReturnType<typeof callerAt>>();
+  #byNamespace: Promise<readonly LostGrants[]> | undefined;
 
-  constructor(core: Core, pace: Pace) {
+  /** `grants` are the lost writes that may give the same tokens and logins more, if they are put back. */
+  constructor(core: Core, pace: Pace, grants: readonly LostWrite[]) {
+    this.#grants = grants;
     this.#core = core;
     this.#pace = pace;
   }
 
   /** Undefined when it gives no access to this secrets engine. */
   async to(restriction: LostRestriction, mount: MountEntry): Promise<Covers | undefined> {
+    const path = mountRequestPath(mount);
+    const present = await this.#presentTo(restriction, mount);
+    const ranges = policyOf(restriction.source) ? [] : await this.#grantedIn(restriction, mount.namespace);
+    if (!reaches(ranges, folder(path))) return present;
+    return (below) => reaches(ranges, { stem: path + below, matches: 'stem' }) || present?.(below) === true;
+  }
+
+  /** What the lost grants would add to a token or a login, in `namespace` and its ancestors. */
+  async #grantedIn(
+    restriction: LostRestriction,
+    namespace: Namespace | undefined,
+  ): Promise<readonly PathRange[]> {
+    const found: (readonly PathRange[])[] = [];
+    for (const home of await this.#grantsByNamespace()) {
+      if (!isWithin(namespace, home.namespace)) continue;
+      const held = await this.policiesIn(restriction, home.namespace);
+      const added = [...(home.byMount.get(loginOf(restriction)?.uuid ?? '') ?? [])];
+      if (home.ofIdentity.size > 0 && (await this.hasEntity(restriction, home.namespace)))
+        added.push(...home.ofIdentity);
+      for (const name of added) found.push(await this.#rangesOfPolicy(home.namespace, name));
+      for (const name of held === 'any' ? home.policies.keys() : [...held, ...added])
+        found.push(home.policies.get(name) ?? []);
+    }
+    return found.flat();
+  }
+
+  #rangesOfPolicy(namespace: Namespace | undefined, name: string): Promise<readonly PathRange[]> {
+    return cached(this.#ranges, JSON.stringify([namespace?.id, name]), () =>
+      this.#core.store.read((tx) => rangesOf(inNamespace(tx, namespace), [name], this.#pace)),
+    );
+  }
+
+  #grantsByNamespace(): Promise<readonly LostGrants[]> {
+    const collect = async () => {
+      const all = new Map<string, LostGrants>();
+      for (const write of this.#grants) {
+        const { namespace, type, uuid } = write.owner.mount;
+        const home = cached(all, namespacePath(namespace), () => ({
+          namespace,
+          policies: new Map(),
+          byMount: new Map(),
+          ofIdentity: new Set<string>(),
+        }));
+        const policy = policyOf(write);
+        const names =
+          type === 'identity' ? home.ofIdentity : cached(home.byMount, uuid, () => new Set<string>());
+        if (policy)
+          home.policies.set(
+            policy.name,
+            await this.#core.store.read((tx) => excessOf(tx, write, 'lost', this.#pace)),
+          );
+        else for (const name of write.changes.flatMap(({ value }) => policiesIn(value))) names.add(name);
+        await this.#pace();
+      }
+      return [...all.values()];
+    };
+    this.#byNamespace ??= collect();
+    return this.#byNamespace;
+  }
+
+  async #presentTo(restriction: LostRestriction, mount: MountEntry): Promise<Covers | undefined> {
     if (TOKENS.includes(restriction.kind)) {
       const acl = (await this.#callerOf(restriction, mount.namespace))?.acl;
       if (acl?.root) return () => true;

@@ -1,0 +1,40 @@
+/** A snapshot from after the point where a failover or a restore cut the history holds lost writes, as a stranded set does. */
+
+import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
+import { lostRestrictions } from '../replication/revived.ts';
+import type { Comparison } from './comparison.ts';
+
+const UNDONE = 'a failover or a restore has undone the chosen time';
+/** These concern only their own item, which a recovery sets back anyway. */
+const OF_ITEMS = ['secret', 'metadata', 'overwrite', 'lease', 'certificate', 'revocation'];
+
+/** See `Return.lacks`. Undefined for a snapshot of this cluster's history, and once the lost restrictions are in force. */
+export async function restrictionLacking(comparison: Comparison): Promise<string | undefined> {
+  const { core, snapshot } = comparison;
+  if (!(await isUndone(comparison))) return undefined;
+  const { sets } = await core.replication.surveyStranded();
+  const covering = sets.filter(({ set }) => set.from <= snapshot.index && snapshot.index <= set.to);
+  if (covering.length === 0) return `${UNDONE}, and no stranded set tells which restrictions were lost`;
+  for (const kept of covering) {
+    const { restrictions, isKnown } = await lostRestrictions(core, kept);
+    if (!isKnown) return `${UNDONE}, and some of the lost restrictions are unknown`;
+    const lost = restrictions.find(({ kind }) => !OF_ITEMS.includes(kind));
+    if (lost) return `${UNDONE}, and a lost restriction is not in force (${lost.kind} at ${lost.path})`;
+  }
+  return undefined;
+}
+
+async function isUndone({ core, snapshot: { epoch, index } }: Comparison): Promise<boolean> {
+  const epochs = core.barrier.ledger.epochs();
+  const next = epochs.find(({ counter }) => counter > epoch.counter);
+  if (next !== undefined && next.fromIndex <= index) return true;
+  if (epochs.some(({ counter, id }) => counter === epoch.counter && id !== epoch.id)) return true;
+  // Newest first. A restore that a later one has undone is passed over.
+  let end = Number.POSITIVE_INFINITY;
+  for (const { restored, resumed } of await core.store.read((tx) => restoreLinksAfter(tx, index))) {
+    if (resumed.index > end) continue;
+    if (restored.index < index) return true;
+    end = restored.index;
+  }
+  return false;
+}
