@@ -16,7 +16,13 @@ import { keyOfOwner, type LostChange, type Owner, storedHash } from '../stranded
 import { markKey } from '../stranded/marks.ts';
 
 /** `was` is the digest of the item before the lost writes: '' when there was none, null when that is unknown. */
-type Noted = { readonly id: string; readonly path: string; readonly was: string | null };
+type Noted = {
+  readonly id: string;
+  readonly path: string;
+  readonly was: string | null;
+  /** This cluster had the entry from before the set. Otherwise the first lost change may have changed the item too. */
+  readonly isExact?: boolean;
+};
 
 export type LostItem = Noted & {
   readonly owner: Owner;
@@ -101,7 +107,7 @@ export class ItemChanges {
       const moments = [isFirst ? this.#first : undefined, ...(this.#changedIn.get(one.id) ?? [])];
       const known = moments.filter((moment) => moment !== undefined);
       const records = known.length > 0 || this.#last === undefined ? known : [this.#last];
-      const firstIndex = ((this.#isFollowed ? known[0] : undefined) ?? this.#first)?.index;
+      const firstIndex = ((this.#isFollowed && one.isExact ? known[0] : undefined) ?? this.#first)?.index;
       return {
         ...one,
         firstIndex,
@@ -152,7 +158,8 @@ export class ItemChanges {
         [before, isKnown] = [undefined, false];
       }
       const path = rule.itemPath(id, lost, before);
-      if (path !== undefined) found.push({ id, path, was: isKnown ? digestOf(core, rule, before) : null });
+      const was = isKnown ? digestOf(core, rule, before) : null;
+      if (path !== undefined) found.push({ id, path, was, isExact: base !== undefined });
     }
     return found;
   }
