@@ -107,3 +107,37 @@ test('so are the restrictions that a restore undid', async (t) => {
   await snapshot('restore');
   await assertTightensAgain(site, log);
 });
+
+test('a secret that followed a lost move returns after the move, or where an administrator says', async (t) => {
+  const { a, b } = await startPair(t);
+  for (const name of ['shop', 'payroll']) await a.must('POST', `sys/namespaces/${name}`, {});
+  await a.must('POST', 'shop/sys/mounts/secret', { type: 'kv' });
+  await inSync(a, b);
+  await b.node.stop('SIGKILL');
+  await a.must('POST', 'sys/remount', { from: 'shop/secret', to: 'payroll/secret' });
+  for (const name of ['bank', 'tax']) await a.must('POST', `payroll/secret/${name}`, { v: name });
+  await a.node.stop('SIGKILL');
+  await b.node.start();
+  await b.unseal();
+  await promote(b);
+  await a.node.start();
+  await a.unseal();
+  await rejoin(a, b, 'back');
+  await until(
+    'the set is known',
+    async () => (await b.must('GET', 'sys/replication/dr/revived')).data.complete,
+  );
+  const status = async (path: string) => (await b.call('GET', path)).status;
+
+  const waiting = await b.cli(['operator', 'dr', 'put-back', 'payroll/secret/bank']);
+  assert.deepEqual([waiting.status, await status('shop/secret/bank')], [2, 404]);
+  assert.match(waiting.stdout, /pass -to=shop\/secret\//);
+  assert.doesNotMatch(waiting.stdout, /-cas/);
+  await dr(b, 'put-back', '-to=shop/secret/', 'payroll/secret/bank');
+  assert.deepEqual([await status('shop/secret/bank'), await status('shop/secret/tax')], [200, 404]);
+
+  const [, cas] = /^sys\/remount .* ([0-9a-f]{16}) /m.exec(await dr(b, 'put-back')) ?? [];
+  await dr(b, 'put-back', `-cas=${cas}`, 'sys/remount');
+  await dr(b, 'put-back', '-all');
+  assert.equal(await status('payroll/secret/tax'), 200);
+});

@@ -21,6 +21,16 @@ export const TUTORIALS: Readonly<Record<string, string>> = {
 /** Only our own flags, the names of npm's scripts and the arguments of benchmarks are checked here. The first row that matches applies. */
 export const ELSEWHERE: readonly Elsewhere[] = [
   {
+    pattern: /^holdfast operator dr put-back (?:-to=|.* sys\/remount$)/,
+    why: 'needs a failover that has lost the move of a mount',
+    runBy: ['tests/acceptance/put-back.test.ts', "'-to=shop/secret/'"],
+  },
+  {
+    pattern: /^holdfast recover -from=staging\/ prod\//,
+    why: 'needs a mount that was moved and then disabled',
+    runBy: ['core/src/requests/system/recovery/provenance.test.ts', "recover('staging/', 'prod/')"],
+  },
+  {
     pattern: /^holdfast server -dev/,
     why: 'takes over its process',
     runBy: ['server/src/main.test.ts', "'-dev-root-token-id=root'"],

@@ -99,8 +99,7 @@ test('a namespace returns with its last lock, and without keys that its former p
   await a.write('team/transit/keys/cards');
   await a.write('sys/namespaces/api-lock/lock/frozen');
   await world.remove(a, 'sys/namespaces/team', 'sys/namespaces/frozen');
-  assert.equal((await past.recover('team/')).counts.refused, 1);
-  assert.equal((await a.read('team/transit/keys/cards')).status, 404);
+  await assert.rejects(past.recover('team/'), /403.*change of team\/sys\/policies\/acl\/dev/s);
   await past.recover('frozen/');
   assert.equal((await a.read('sys/namespaces/frozen')).at('data.locked'), true);
 });

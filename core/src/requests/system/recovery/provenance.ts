@@ -140,7 +140,11 @@ function hasMorePolicies(document: Bytes | undefined, than: Bytes): boolean {
 }
 
 /** A whole mount gets its later keys, but the roles of the snapshot. With its namespace it also gets the policies of the snapshot. */
-async function admitLaterKeys(run: Following, { past, now }: Pair<MountEntry>, later: Later): Promise<void> {
+export async function admitLaterKeys(
+  run: Following,
+  { past, now }: Pair<MountEntry>,
+  later: Later,
+): Promise<void> {
   let newest = 0;
   for (const { index, isKeyMaterial } of run.history.carried(past, later))
     if (isKeyMaterial) newest = Math.max(newest, index);

@@ -41,6 +41,7 @@ import { builtinData } from './builtin-data.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
 import { refuseEscape } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
+import { admitLaterKeys } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Outcome, type Run, type Task } from './task.ts';
@@ -134,6 +135,22 @@ async function successorOf(tx: Tx, past: NamespaceEntry): Promise<NamespaceEntry
   return now && isSameTenant(past, now) ? now : undefined;
 }
 
+/** Once the namespace has returned, its policies are the present ones, and would govern a mount that is recovered by itself. */
+async function admitKeysIn(run: Run, past: NamespaceEntry, path: string): Promise<void> {
+  if (run.caller.acl.root) return;
+  for await (const mount of mountsOfNamespace(run.past, past, run.pace)) {
+    if (SINGLETON_TYPES.has(mount.type)) continue;
+    const now = { ...mount, namespace: { id: past.id, path } };
+    // The mount's own task reports why it does not return.
+    const later = await run.history.of(mount, now).catch((error: unknown) => {
+      if (!(error instanceof Refusal) || error.status !== 400) throw error;
+    });
+    if (later) await admitLaterKeys(run, { past: mount, now }, later);
+  }
+  for await (const child of servedChildren(run.past, past))
+    await admitKeysIn(run, child, `${path}${nameOf(child)}/`);
+}
+
 /** The lock that it had when it was deleted. The WAL since the snapshot may be incomplete, and the list of deletions is bounded. */
 async function lastLock({ history, live, pace }: Run, past: NamespaceEntry): Promise<string | undefined> {
   if (history.isKnown) return history.locks.get(past.id);
@@ -164,6 +181,7 @@ async function recoverNamespace(
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
   const data = await builtinData(run, pair);
+  await admitKeysIn(run, pair.past, now.path);
   const lock = await lastLock(run, pair.past);
   if (lock && !now.lock) run.note(now.path, LOCKED_LATER);
   const fill = async (write?: StagedWrite) => {
