@@ -8,7 +8,13 @@ import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { Slot } from '../../../base/memory.ts';
-import { type Namespace, namespaceId, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import {
+  BUILTIN_TYPES,
+  type Namespace,
+  namespaceId,
+  namespacePath,
+  sameNamespace,
+} from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import { needsStorage } from '../../../model/leases/owned.ts';
@@ -16,6 +22,7 @@ import { familyToRecover } from '../../../model/logical/key-table.ts';
 import { admitPlugins, pluginsOfMount } from '../../../model/logical/plugin-admission.ts';
 import type { Later, Recovering, Recovery, Remark } from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
+import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { accessorType, checkFree } from '../../../model/mounts/lifecycle.ts';
@@ -95,7 +102,7 @@ export function mountTask(
     to: mountRequestPath(target),
     permits,
     target,
-    follows: [past],
+    follows: [past, ...builtinsIfRecovered(past, home)],
     async perform(run) {
       const there = await mountAt(inNamespace(run.live, home), past.table, path);
       if (there && (isSameMount(there, past) || (within && there.accessor === target.accessor)))
@@ -115,6 +122,12 @@ export function mountTask(
       }
     },
   };
+}
+
+/** A namespace that was recovered has the policies of its snapshot, which may never have governed the later keys of the mount. */
+function builtinsIfRecovered({ namespace }: MountEntry, home: Namespace | undefined): readonly MountEntry[] {
+  if (namespace === undefined || sameNamespace(namespace, home)) return [];
+  return BUILTIN_TYPES.map((type) => builtinMount(namespace, type));
 }
 
 function needsLater({ backends }: Core, mount: MountEntry): boolean {
