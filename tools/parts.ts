@@ -132,7 +132,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   packages: { kind: 'proof', places: ['packaging'], realTime: true, alone: 2 },
   worlds: { kind: 'proof', places: ['sim/src/worlds.test.ts'], behind: true, minutesMax: 45 },
   chaos: { kind: 'proof', places: ['tests/chaos'], realTime: true, alone: 1, minutesMax: 45 },
-  lifecycle: { kind: 'proof', places: ['tests/lifecycle'], realTime: true, alone: 1 },
+  lifecycle: { kind: 'proof', places: ['tests/lifecycle'], realTime: true, alone: 1, minutesMax: 30 },
   production: { kind: 'proof', places: ['tests/production'], realTime: true, alone: 1, minutesMax: 45 },
   release: { kind: 'proof', places: ['tests/release'], realTime: true, alone: 1 },
   plugins: { kind: 'proof', places: ['tests/plugins'], realTime: true, alone: 1 },

@@ -33,13 +33,13 @@ export function viewOf(state: State): View {
   return view;
 }
 
-export function allows({ places, bindings, policies, except }: View, principal: number, id: number): boolean {
-  const isAllowed = bindings.some(
-    (binding) =>
-      binding.principal === principal &&
-      places.some((place) => place.id === id && reaches(policies, binding, place)),
+export function allows(view: View, principal: number, id: number): boolean {
+  const allowsAt = ({ bindings, policies }: View, place: Place) =>
+    bindings.some((binding) => binding.principal === principal && reaches(policies, binding, place));
+  const { places, except } = view;
+  return places.some(
+    (place) => place.id === id && allowsAt(view, place) && !(except && allowsAt(except, place)),
   );
-  return isAllowed && !(except && allows(except, principal, id));
 }
 
 export function samePlace(a: Place, b: Place): boolean {

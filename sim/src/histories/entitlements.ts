@@ -32,14 +32,23 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     { ...viewOf(state), places: placesIn([...common, ...since]) },
     ...[...merged.slice(-1), ...overridden].map((view) => ({ ...view, places: placesIn(moments) })),
   ];
+  const namespaces = new Map(state.namespaces);
+  // A login that is put back may have been written before its method moved.
+  const lostBindings = timeline.lost.flatMap((moment) => viewOf(moment.state).bindings);
+  const ofLostLogins: View = { policies: new Map(), bindings: lostBindings, places: placesIn(moments) };
   for (const repair of timeline.repairs) {
     const then = repair.kind === 'recover' ? timeline.snapshots.get(repair.snapshot) : undefined;
     if (repair.kind !== 'recover' || then === undefined) continue;
-    present = present.flatMap((view) => [view, ...recovered(view, state, then.state, repair.target)]);
-    views.push(...present, {
-      ...viewOf(then.state),
-      places: placesIn(moments.slice(0, moments.indexOf(then) + 1)),
-    });
+    const { target } = repair;
+    const asThen = { ...viewOf(then.state), places: placesIn(moments.slice(0, moments.indexOf(then) + 1)) };
+    present = present.flatMap((view) => [view, ...recovered(view, namespaces, then.state, target)]);
+    views.push(...present, ...recovered(ofLostLogins, namespaces, then.state, target), asThen);
+    // A namespace that has returned exists for the later repairs.
+    const returned = [...then.state.namespaces].filter(
+      ([path]) => target.kind === 'namespace' && path.startsWith(target.namespace) && !namespaces.has(path),
+    );
+    for (const [path, namespace] of returned) namespaces.set(path, namespace);
+    if (returned.length > 0) present = [...present, asThen];
   }
   return views;
 }
@@ -110,12 +119,12 @@ function withLostPolicies(merged: View, lostEnd: State): readonly View[] {
 }
 
 /** To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. */
-function recovered(view: View, now: State, then: State, target: Target): readonly View[] {
+function recovered(view: View, existing: State['namespaces'], then: State, target: Target): readonly View[] {
   const path = 'mount' in target ? split(target.mount)[0] : target.namespace;
   const covered = [...then.namespaces.values()].filter(
     (one) =>
       (target.kind === 'namespace' ? one.path.startsWith(path) : one.path === path) &&
-      now.namespaces.get(one.path)?.id === one.id,
+      existing.get(one.path)?.id === one.id,
   );
   const isRecovered = (key: string) =>
     covered.some(({ id }) =>

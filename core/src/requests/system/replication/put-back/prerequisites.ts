@@ -5,6 +5,7 @@
  * | The write                | Waits for an earlier                                                                   |
  * |--------------------------|----------------------------------------------------------------------------------------|
  * | is in a secrets engine   | restriction of a policy, a token or a login that has access to its path                |
+ * | creates a namespace      | the same                                                                               |
  * | is a key or an issuer    | also: restriction of a role or a setting in its mount                                  |
  * | is a role there          | also: removal of a key or an issuer in its mount                                       |
  * | moves a mount            | the same as a write at the destination, and each restriction or overwrite in the mount |
@@ -20,6 +21,7 @@ import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../..
 import { type Pace, paceOf } from '../../../../base/pace.ts';
 import { SINGLETON_TYPES } from '../../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { type NamespaceEntry, nameOf } from '../../../../model/namespaces/registry.ts';
 import type { PathRange } from '../../../../model/policy/grants.ts';
 import { roleOnlyWidens } from '../../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
@@ -107,7 +109,8 @@ export class Prerequisites {
 
   async *#before(tx: Tx, write: LostWrite, mount: MountEntry): Restrictions {
     if (movedTo(write.item)) yield* this.#inMount(write, mount);
-    if (isEngine(mount)) yield* this.#beforeData(write, mount);
+    const engine = isEngine(mount) ? mount : newNamespaceAsEngine(write);
+    if (engine) yield* this.#beforeData(write, engine);
     else if (policyOf(write)) yield* this.#beforePolicy(tx, write);
     else if (isOfLogin(mount, write.how.kind)) yield* this.#beforeLogin(tx, write, mount);
   }
@@ -258,6 +261,15 @@ function* earlier(
       yield restriction;
     }
   }
+}
+
+/** The policies of its ancestors govern a new namespace as they would a secrets engine of its name. */
+function newNamespaceAsEngine({ how, changes: [change], owner }: LostWrite): MountEntry | undefined {
+  if (how.kind !== 'namespace' || change?.value === undefined || change.was) return undefined;
+  const entry = parseJsonEntry<NamespaceEntry>(change.value);
+  const path = `${nameOf(entry)}/`;
+  const parent = { id: entry.parentId, path: entry.path.slice(0, -path.length) };
+  return { ...owner.mount, namespace: parent.path === '' ? undefined : parent, path };
 }
 
 function isEngine({ table, type }: MountEntry): boolean {
