@@ -22,6 +22,12 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     const previous = merged[at - 1];
     if (previous) views.push({ ...view, places: former, except: { ...previous, places: former } });
   }
+  // A policy that is written after the cut also applies to the holders that the lost writes had removed.
+  for (const [at, { state: after, change }] of since.entries()) {
+    const before = (since[at - 1] ?? timeline.fork).state;
+    if (change?.kind === 'write-policy')
+      views.push({ ...viewOf(after), places: former, except: viewOf(before) });
+  }
   const mergedEnd = merged.at(-1);
   const overridden =
     mergedEnd && timeline.repairs.some(overridesConflicts)
