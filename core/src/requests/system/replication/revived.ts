@@ -237,6 +237,21 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Pro
       findings.overwrites.push(asRestriction(core, write));
     await pace();
   }
+  backdateDisables(findings, writes);
+}
+
+/** The disable of an auth method also stands for the earlier restrictions of the users and roles that it deleted. */
+function backdateDisables({ noted }: OfSet, writes: readonly LostWrite[]): void {
+  const earliest = new Map<string, number>();
+  for (const { owner, isCollateral, firstIndex = 0 } of writes) {
+    const { table, uuid } = owner.mount;
+    if (isCollateral && table === 'auth')
+      earliest.set(uuid, Math.min(firstIndex, earliest.get(uuid) ?? firstIndex));
+  }
+  for (const [id, one] of noted) {
+    const index = earliest.get(one.closedMount?.uuid ?? '');
+    if (index !== undefined && index < one.firstIndex) noted.set(id, { ...one, firstIndex: index });
+  }
 }
 
 /** Whether it replaces an item by another of the same name. That every write of KV version 1 does so matters only to a move. */
