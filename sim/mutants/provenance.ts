@@ -123,8 +123,8 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'later-keys-get-old-policies',
     file: `${RECOVERY}/provenance.ts`,
-    find: 'if (below === undefined) await admitLaterKeys(run, mounts, later);',
-    replace: '',
+    find: 'if (newest === 0) return;',
+    replace: 'if (newest >= 0) return;',
     breaks: 'a recovered namespace has later keys under its earlier policies',
   },
   {

@@ -27,7 +27,6 @@ type Mend<T> = (tx: Tx, item: T, together: Together) => Promise<Outcome>;
 const TOGETHER = 16;
 const ROUNDS_MAX = 32;
 const CYCLE_MAX = 64;
-const ALONE: Together = new Set();
 const ROLLBACK = new Error('rolled back');
 
 /** Refusal 400 unless a request names some things or asks for all. */
@@ -63,7 +62,7 @@ export async function mendEach<T extends { readonly owner: Owner; readonly item?
   for (let open = items, round = 0; open.length > 0 && round < ROUNDS_MAX; round++) {
     const attempt = async (item: T) => ({
       item,
-      ...(await store.transact((tx) => mend(tx, item, ALONE)).catch(failed)),
+      ...(await store.transact((tx) => mend(tx, item, new Set())).catch(failed)),
     });
     const tried: (Outcome & { readonly item: T })[] = [];
     // Items of a collection share their entry, and others depend on them: they go first, one by one.
