@@ -26,7 +26,7 @@ export const PUT_BACK_FLAGS = flags({
   to: {
     kind: 'string',
     usage:
-      'Present path of a mount whose writes were made at another path, or under other policies. Needs rights over both paths. Risk: whoever can read this mount gets them.',
+      'Present path of a mount whose writes were made at another path, or under other policies. Needs rights over both paths. Risk: every token that can read this mount gets them.',
   },
   ...yesFlag,
 });
@@ -193,7 +193,7 @@ async function putBack(
   const chosen = all ? `every ready write${prefix && ` under ${prefix}`}` : paths.join(', ');
   const conflicts = cas === '' ? 'Conflicts are skipped.' : 'With -cas it overwrites a newer change.';
   await confirm(call, client, {
-    effect: `This puts back ${chosen} of the stranded set ${id}, replacing the current values. ${conflicts}${to && ` Whoever can read ${to} gets them, wherever they were written.`}`,
+    effect: `This puts back ${chosen} of the stranded set ${id}, replacing the current values. ${conflicts}${to && ` Every token that can read ${to} gets them, wherever they were written.`}`,
   });
   const answer = client.write(`${sets}/${id}`, body);
   const done = await printAnswer(call, 'Error putting writes back', answer, (data) => [
