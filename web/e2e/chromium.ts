@@ -1,7 +1,7 @@
-/** Debian's Chromium under playwright-core, which brings no browser of its own. */
+/** Debian's Chromium under Playwright, which brings no browser of its own. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { type Browser, chromium } from 'playwright-core';
+import { type Browser, chromium } from 'playwright';
 
 /** Long enough for a first start on a machine that is busy with something else. */
 const START_MS_MAX = 180_000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { Browser, Locator } from 'playwright-core';
+import type { Browser, Locator } from 'playwright';
 import { Collector } from '../../server/src/testing/collector.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { ROWS_PER_PAGE } from '../src/components/filter.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { until } from '../../tools/cluster/node.ts';
 import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';

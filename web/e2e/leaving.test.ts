@@ -1,7 +1,7 @@
 /** What was typed, and what is shown once, is not lost: by a link, by going back, by closing, by the end of a session. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';

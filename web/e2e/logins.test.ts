@@ -7,7 +7,7 @@ import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/te
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
-import type { Browser, Route } from 'playwright-core';
+import type { Browser, Route } from 'playwright';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { startSite } from '../../tests/acceptance/site.ts';
 import { violations } from './accessibility.ts';

@@ -1,7 +1,7 @@
 /** Login MFA in a real browser: an administrator sets it up, and users log in with it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { passcodeOf } from '../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';

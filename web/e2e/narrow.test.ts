@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { shareOf } from '../../tools/campaign.ts';
 import { FILTER_FROM } from '../src/components/filter.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';

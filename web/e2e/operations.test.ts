@@ -1,7 +1,7 @@
 /** The four tasks of an operator, from a standalone cluster, with the proposed values and by keyboard alone. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Locator } from 'playwright-core';
+import type { Locator } from 'playwright';
 import type { Site } from '../../tests/acceptance/site.ts';
 import { logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';

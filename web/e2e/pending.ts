@@ -1,5 +1,5 @@
 /** Knows whether a page still waits for a response. */
-import type { BrowserContext, Page } from 'playwright-core';
+import type { BrowserContext, Page } from 'playwright';
 
 const SETTLE_MS_MAX = 60_000;
 

@@ -1,7 +1,7 @@
 /** How the server serves the interface, as a browser sees it: where it is, what its policy stops, what it forgets. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { startUninitialized } from '../../tests/acceptance/site.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';

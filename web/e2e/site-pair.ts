@@ -1,5 +1,5 @@
 /** Two sites and a browser. */
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import {
   type Cleanup,
   follow,

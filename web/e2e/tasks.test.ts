@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { createConnection } from 'mysql2/promise';
-import type { Locator } from 'playwright-core';
+import type { Locator } from 'playwright';
 import { DATABASES } from '../../tests/acceptance/databases/servers.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { violations } from './accessibility.ts';

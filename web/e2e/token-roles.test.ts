@@ -1,7 +1,7 @@
 /** Token roles in a real browser, and what a page does when it is arrived at. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';

@@ -1,6 +1,6 @@
 /** Leads a visitor through every screen, one after the other. */
 import assert from 'node:assert/strict';
-import type { Browser } from 'playwright-core';
+import type { Browser } from 'playwright';
 import { until } from '../../tools/cluster/node.ts';
 import { logIn } from './pair.ts';
 import { settled } from './pending.ts';

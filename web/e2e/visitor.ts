@@ -1,6 +1,6 @@
 /** A person with a browser window of their own: nothing is shared between two of them. */
 
-import type { Browser, BrowserContext, Locator, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Locator, Page } from 'playwright';
 import { isRetryable, TimeoutError } from '../../tools/retryable.ts';
 import { countPending } from './pending.ts';
 
