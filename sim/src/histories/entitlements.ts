@@ -1,6 +1,7 @@
 /**
  * What a principal may have after a repair. That is what it had in some state of the history, and what an administrator gave it
  * while the data was away: a grant on a path covers the data that returns to that path. No move carries data that was away.
+ * A policy that is created while a login is away does not apply to that login, whatever its name.
  */
 
 import { allows, type Binding, type Place, samePlace, type View, viewOf } from './access.ts';
@@ -78,6 +79,13 @@ function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly
   let view: View = { ...end, places: [...end.places, ...deleted] };
   let before = viewOf(fork.state);
   const views = [view];
+  const isLost = (binding: Binding, name: string) =>
+    ![fork, ...since].some(({ state }) =>
+      viewOf(state).bindings.some(
+        ({ principal, namespace, policies }) =>
+          principal === binding.principal && namespace.id === binding.namespace.id && policies.includes(name),
+      ),
+    );
   for (const { state, change } of since) {
     const after = viewOf(state);
     const policies = new Map(view.policies);
@@ -100,10 +108,28 @@ function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly
         ...after.places.filter((place) => !before.places.some((old) => samePlace(old, place))),
       ],
     };
+    for (const key of after.policies.keys())
+      if (!before.policies.has(key)) view = keepingPolicy(view, key, lostEnd, isLost);
     views.push(view);
     before = after;
   }
   return views;
+}
+
+/** The bindings that were away keep the rules which the policy `key` had in `then`, under a name of their own. */
+function keepingPolicy(
+  view: View,
+  key: string,
+  then: State,
+  isAway: (binding: Binding, name: string) => boolean,
+): View {
+  const bindings = view.bindings.map((binding) => ({
+    ...binding,
+    policies: binding.policies.map((name) =>
+      policyKey(binding.namespace.id, name) === key && isAway(binding, name) ? `${name}~` : name,
+    ),
+  }));
+  return { ...view, bindings, policies: new Map(view.policies).set(`${key}~`, then.policies.get(key) ?? []) };
 }
 
 function overridesConflicts(repair: Repair): boolean {

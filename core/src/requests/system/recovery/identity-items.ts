@@ -122,7 +122,13 @@ async function planEntity(at: Recovering, past: Entity, here: Entity | undefined
     // A login writes the metadata of its alias, which is no conflict.
     here:
       here &&
-      jsonEntry([here.name, here.policies, here.metadata, here.disabled, here.aliases.map(settingsOf)]),
+      jsonEntry({
+        policies: here.policies,
+        name: here.name,
+        metadata: here.metadata,
+        disabled: here.disabled,
+        aliases: here.aliases.map(settingsOf),
+      }),
     isSame,
     remarks,
     async apply() {
@@ -315,14 +321,8 @@ async function contentOf(
 ): Promise<unknown> {
   const groupIds = group.memberGroupIds.filter((id) => !ignored.has(id));
   const members = await sortedIds(group.memberEntityIds.concat(groupIds), pace);
-  return [
-    group.name,
-    group.policies,
-    group.metadata,
-    group.alias ?? null,
-    group.ancestorMembers ?? null,
-    members,
-  ];
+  const { name, policies, metadata, alias = null, ancestorMembers = null } = group;
+  return { name, policies, metadata, alias, ancestorMembers, members };
 }
 
 async function groupAliasOf(

@@ -36,6 +36,7 @@ import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Return } from '../../kernel/provenance.ts';
+import { ReusedPolicies } from '../replication/put-back/reused-policies.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
 import { GUARDING } from './later-changes.ts';
@@ -114,6 +115,7 @@ export class LaterWrites {
   readonly quotas: Map<string, Bytes> = new Map();
   /** By the ID of a namespace in the snapshot, the lock that it had last. */
   readonly locks: Map<string, NamespaceEntry['lock']> = new Map();
+  readonly reusedPolicies: ReusedPolicies;
   readonly #locations = new LocationHistory();
   readonly #comparison: Comparison;
   /** By the stem of the UUID. A built-in mount is there by its type and the ID of its namespace, and those of its recoveries. */
@@ -138,6 +140,7 @@ export class LaterWrites {
   constructor(comparison: Comparison, mounts: Iterable<MountEntry>) {
     const { core, snapshot } = comparison;
     this.passcodes = new UsedPasscodes(core.env);
+    this.reusedPolicies = new ReusedPolicies(core, { position: async () => snapshot, time: snapshot.time });
     this.#comparison = comparison;
     this.#startIndex = core.barrier.ledger.head().index;
     this.#reader = {

@@ -153,3 +153,36 @@ test('a secret of a time that a restore has undone returns after the restriction
   await a.write('sys/replication/dr/revived/revoke', { all: true });
   assert.equal((await undone.recover('kv/late')).counts.create, 1);
 });
+
+test('a recovered login does not get a policy that was created under the name that it has', async () => {
+  const targets = [
+    ['auth/people/users/ann', 'auth/people/users/ann'],
+    ['sys/auth/people', 'auth/people/'],
+    ['identity/group/name/team', 'identity/group/name/team'],
+    ['identity/entity/name/ann', 'identity/entity/name/ann'],
+  ] as const;
+  for (const [deleted, path] of targets) {
+    for (const change of ['created', 'replaced', 'edited']) {
+      const { world, a } = await RecoveryWorld.with({});
+      const app = (on: string) =>
+        a.write('sys/policies/acl/app', { policy: `path "${on}" { capabilities = ["read"] }` });
+      await a.write('sys/auth/people', { type: 'userpass' });
+      await a.write('auth/people/users/ann', { password: 'p', token_policies: ['app'] });
+      await a.write('identity/group', { name: 'team', policies: ['app'] });
+      await a.write('identity/entity', { name: 'ann', policies: ['app'] });
+      if (change !== 'created') await app('shop/*');
+      const onCall = await world.token(a, ON_CALL);
+      const past = await world.snapshot(a);
+      await world.remove(a, deleted);
+      if (change === 'replaced') await world.remove(a, 'sys/policies/acl/app');
+      await app('payroll/*');
+      if (change !== 'edited')
+        await assert.rejects(
+          past.as(onCall).recover(path),
+          /403.*policy .*app.* created/s,
+          `${path} ${change}`,
+        );
+      assert.equal((await (change === 'edited' ? past.as(onCall) : past).recover(path)).counts.create, 1);
+    }
+  }
+});

@@ -1,6 +1,7 @@
 /** Presents what a recovery brings back to the rule of kernel/provenance.ts. */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import { Refusal } from '../../../base/refusal.ts';
 import { familyOf } from '../../../model/logical/key-table.ts';
 import type { Later, RecoveryPlan } from '../../../model/logical/recovery.ts';
 import { sameLocation } from '../../../model/mounts/location.ts';
@@ -8,12 +9,12 @@ import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.t
 import { mayAllowMore } from '../../../model/policy/grants.ts';
 import { POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.ts';
 import { roleOnlyWidens } from '../../../model/policy/widening.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AFTER_MOVE, admitReturn, type Requester, type Return } from '../../kernel/provenance.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
-import { policiesIn } from '../replication/put-back/login-policies.ts';
+import { policiesIn, policiesNamedIn } from '../replication/put-back/login-policies.ts';
 import { Rules } from '../replication/put-back/rules.ts';
 import { type Comparison, ownerFor, rolledBack, viewFor } from './comparison.ts';
 import type { RuleChange } from './later-writes.ts';
@@ -29,6 +30,7 @@ const LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
 const REPEAT =
   'repeat the lost restrictions with "holdfast operator dr revived -revoke", or ask an administrator';
+const OF_REUSED = 'give that policy another name, or ask an administrator';
 const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
 
 /** The path of a recovery is its destination, unless it is the path that the snapshot has. */
@@ -66,6 +68,7 @@ export async function admitLaterWrites(
   await admitLaterLocations(run, mounts, later);
   if (item && !later.isKnown) await admitUnknownHolder(run, mounts, item);
   await admitLaterHolders(run, mounts, later, below);
+  if (!run.caller.acl.root) await admitPolicyNames(run, mounts, item);
   if (below === undefined) await admitLaterKeys(run, mounts, later);
 }
 
@@ -132,6 +135,35 @@ async function admitUnknownHolder(
   if (here === undefined || !hasMorePolicies(withLaterCredential, here)) return;
   const lacks = `${mountRequestPath(now)}${below} has a new credential, which may be somebody else's, and would get the former policies`;
   await admitRecovery(run, { origins: [now], destination: now, below, lacks }, { remedy: AFTER_CHANGE });
+}
+
+/** A login gets whichever policy has the name now. */
+async function admitPolicyNames(run: Following, { past, now }: Pair<MountEntry>, item?: Item): Promise<void> {
+  const { core, history, pace } = run;
+  if (now.table !== 'auth' && now.type !== 'identity') return;
+  const names = item
+    ? await policiesGiven(run, item)
+    : await policiesNamedIn(core, await viewFor(core, run.past, past), past, pace);
+  const lacks = await history.reusedPolicies.among(inNamespace(run.live, now.namespace), names, (name) =>
+    getJson<PolicyEntry>(inNamespace(run.past, past.namespace), POLICY_PREFIX + name),
+  );
+  const data = { origins: [now], destination: now, below: item?.below, lacks };
+  await admitRecovery(run, data, { remedy: OF_REUSED });
+}
+
+/** The policies that an item has after its recovery, and lacks now. */
+function policiesGiven({ core }: Comparison, { planIn }: Item): Promise<readonly string[]> {
+  return rolledBack(core, async (tx) => {
+    const { here, isSame, apply } = await planIn(tx);
+    if (isSame) return [];
+    await apply();
+    const held = policiesIn(here);
+    return policiesIn((await planIn(tx)).here).filter((name) => !held.includes(name));
+  }).catch((error: unknown) => {
+    // The recovery itself meets the same refusal, and reports it.
+    if (error instanceof Refusal && error.status === 400) return [];
+    throw error;
+  });
 }
 
 function hasMorePolicies(document: Bytes | undefined, than: Bytes): boolean {

@@ -72,6 +72,8 @@ type OfSet = {
   readonly overwrites: LostRestriction[];
   /** The writes of policies, logins and identities, which may also widen them. */
   readonly grants: LostWrite[];
+  /** See `Lacking`. */
+  readonly policies: LostWrite[];
   readonly gaps: string[];
 };
 
@@ -93,7 +95,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     );
   const findings: Findings = { revived: new Map(), gaps };
   for (const kept of sets) {
-    const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], gaps };
+    const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], policies: [], gaps };
     let isKnown = true;
     const leaveOut = (error: unknown): undefined => {
       if (!(error instanceof Refusal)) throw error;
@@ -107,7 +109,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     const admission = new Admission(
       core,
       kept,
-      lacking && isKnown ? lacking : { restrictions: [], grants: [], isKnown: false },
+      lacking && isKnown ? lacking : { restrictions: [], grants: [], policies: [], isKnown: false },
     );
     await addFindings(core, kept, ofSet, admission, findings);
     const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
@@ -123,7 +125,7 @@ export async function lostRestrictions(core: Core, kept: KeptSet): Promise<Lacki
 }
 
 async function restrictionsIn(core: Core, kept: KeptSet): Promise<OfSet> {
-  const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], gaps: [] };
+  const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], policies: [], gaps: [] };
   for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet);
   return ofSet;
 }
@@ -132,11 +134,13 @@ async function withUnderlying(core: Core, { set }: KeptSet, own: OfSet): Promise
   const all = ({ noted, overwrites }: OfSet) => [...noted.values(), ...overwrites];
   const underlying = await underlyingSets(core, set);
   let restrictions: readonly LostRestriction[] = all(own);
-  for (const other of underlying ?? [])
-    restrictions = restrictions.concat(
-      all(await restrictionsIn(core, other)).map((one) => ({ ...one, firstIndex: 0 })),
-    );
-  return { restrictions, grants: own.grants, isKnown: underlying !== undefined };
+  let { policies } = own;
+  for (const other of underlying ?? []) {
+    const earlier = await restrictionsIn(core, other);
+    restrictions = restrictions.concat(all(earlier).map((one) => ({ ...one, firstIndex: 0 })));
+    policies = earlier.policies.concat(policies);
+  }
+  return { restrictions, grants: own.grants, policies, isKnown: underlying !== undefined };
 }
 
 export function completeness({ gaps }: Findings): Json {
@@ -214,6 +218,7 @@ async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Pro
   });
   const pace = paceOf(core.env);
   const moved = new Set(writes.map(({ item }) => movedTo(item)?.uuid));
+  for (const write of writes) if (policyOf(write)) findings.policies.push(write);
   // A lost mount comes back with its restrictions, and a lost disable stands for all that it deleted.
   for (const write of writes.filter(({ owner, isCollateral }) => !owner.isLost && !isCollateral)) {
     for (const { kind } of await core.store.read((tx) =>

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Json } from '../../../../model/logical/request.ts';
 import { snapshotOf } from '../../../../replication/testing/snapshot.ts';
 import { restore } from '../../../../testing/performance/steps.ts';
-import { RecoveryWorld } from '../../../../testing/recovery.ts';
+import { dropWal, RecoveryWorld } from '../../../../testing/recovery.ts';
 import { DR, type Site, Sites } from '../../../../testing/sites.ts';
 
 type Act = (site: Site, world: RecoveryWorld) => Promise<unknown>;
@@ -471,4 +471,98 @@ test('a user waits for the policy that its name meant, and a CA for the roles of
   const reasons = (await list('reason')).join('\n');
   assert.match(reasons, /^pki\/issuer\/.* \(role at pki\/roles\/web\)/m);
   assert.match(reasons, /^auth\/people\/users\/ann .* \(policy at sys\/policies\/acl\/team\)/m);
+});
+
+const LOGINS: Readonly<Record<string, Act>> = {
+  user: (a) => a.write('auth/people/users/ann', { password: 'p', token_policies: ['app'] }),
+  role: (a) => a.write('auth/token/roles/ci', { allowed_policies: ['app'] }),
+  entity: (a) => a.write('identity/entity', { name: 'ann', policies: ['app'] }),
+  group: (a) => a.write('identity/group', { name: 'team', policies: ['app'] }),
+};
+const people: Act = (a) => a.write('sys/auth/people', { type: 'userpass' });
+const allLogins: Act = async (a, world) => {
+  for (const write of Object.values(LOGINS)) await write(a, world);
+};
+const results = (rows: readonly string[]) => rows.map((row) => row.split(' ')[1]);
+
+test('a login does not get a policy that this cluster has created under the name that it has', async () => {
+  for (const isReplaced of [false, true]) {
+    const { b, root, list, putBack, withCas } = await failover({
+      async before(a, world) {
+        await people(a, world);
+        if (isReplaced) await policy(a, 'app', 'shop/*');
+      },
+      lost: allLogins,
+      async since(b) {
+        await b.send('delete', 'sys/policies/acl/app');
+        for (const path of ['payroll/secret/*', 'payroll/*']) await policy(b, 'app', path);
+      },
+    });
+    for (const row of await list('state', 'reason')) assert.match(row, / conflict .*policy "app".* created/);
+    assert.deepEqual(results(await putBack({ all: true })), Array(4).fill('conflict'));
+    const path = 'auth/people/users/ann';
+    assert.deepEqual(await withCas(path), [`${path} conflict`]);
+    assert.deepEqual(await putBack({ paths: [path] }, root), [`${path} put-back`]);
+    await b.send('delete', 'sys/policies/acl/app');
+    assert.deepEqual(results(await putBack({ all: true, prefix: 'identity/' })), ['put-back', 'put-back']);
+  }
+});
+
+test('a login gets a policy that was edited since, or created with the rules that it had', async () => {
+  for (const isLost of [false, true]) {
+    const { putBack } = await failover({
+      async before(a, world) {
+        await people(a, world);
+        if (!isLost) await policy(a, 'app', 'shop/*');
+      },
+      async lost(a, world) {
+        if (isLost) await policy(a, 'app', 'payroll/*');
+        await allLogins(a, world);
+      },
+      since: (b) => policy(b, 'app', 'payroll/*'),
+    });
+    assert.deepEqual(results(await putBack({ all: true })).slice(-4), Array(4).fill('put-back'));
+  }
+});
+
+test('a login gets a lost policy that was put back and then edited', async () => {
+  const { b, putBack } = await failover({
+    before: people,
+    async lost(a, world) {
+      await policy(a, 'app', 'shop/*');
+      await allLogins(a, world);
+    },
+  });
+  await putBack({ paths: ['sys/policies/acl/app'] });
+  await policy(b, 'app', 'shop/*', 'payroll/*');
+  assert.deepEqual(results(await putBack({ all: true, prefix: 'auth/' })), ['put-back', 'put-back']);
+});
+
+test('without the WAL, a login waits only for a policy that was written since', async () => {
+  const { b, list } = await failover({
+    async before(a, world) {
+      await people(a, world);
+      await policy(a, 'old', 'shop/*');
+      await world.env.clock.advance(2000);
+    },
+    async lost(a) {
+      for (const name of ['old', 'app'])
+        await a.write(`auth/people/users/${name}`, { password: 'p', token_policies: [name] });
+    },
+    since: (b) => policy(b, 'app', 'payroll/*'),
+  });
+  await dropWal(b);
+  assert.deepEqual(await list('state'), ['auth/people/users/old ready', 'auth/people/users/app conflict']);
+});
+
+test('an auth method does not move to a namespace that has since created a policy of its users', async () => {
+  const { withCas } = await failover({
+    async before(a, world) {
+      await people(a, world);
+      await allLogins(a, world);
+    },
+    lost: (a) => move(a, 'auth/people', 'shop/auth/people'),
+    since: (b) => policy(b, 'shop/app', 'secret/*'),
+  });
+  assert.deepEqual(await withCas('sys/remount'), ['sys/remount conflict']);
 });

@@ -1,18 +1,25 @@
 /** Presents each lost write to the rule of kernel/provenance.ts, for `put-back` and for `revived`. */
 
+import { namespaceId, sameNamespace } from '../../../../base/namespace.ts';
+import { paceOf } from '../../../../base/pace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
-import { mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { listPolicies, type PolicyEntry } from '../../../../model/policy/policies.ts';
 import type { KeptSet } from '../../../../replication/operations/stranded-survey.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { admitReturn, isDisplaced, objectionTo, type Return } from '../../../kernel/provenance.ts';
+import { keyOfOwner } from '../stranded/lost-changes.ts';
 import { deniedTo, type Outcome, type Together } from '../stranded/mend.ts';
+import { policiesIn, policiesNamedIn, policiesOfGroups } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite, Plan } from './plan.ts';
 import { Prerequisites } from './prerequisites.ts';
-import type { LostRestriction } from './revived-access.ts';
-import { WritesSince } from './writes-since.ts';
+import { ReusedPolicies } from './reused-policies.ts';
+import { groupsOf, isOfLogin, type LostRestriction, policyOf } from './revived-access.ts';
+import { divergenceOf, WritesSince } from './writes-since.ts';
 
 /** How a request has chosen a write. */
 export type Choice = {
@@ -32,10 +39,16 @@ export type Lacking = {
   readonly restrictions: readonly LostRestriction[];
   /** The set's writes of policies, logins and identities. */
   readonly grants: readonly LostWrite[];
+  /** The writes of ACL policies, also in lost namespaces and underlying sets. The last of a name counts. */
+  readonly policies: readonly LostWrite[];
   /** False when some are in a set that was dropped, or cannot be read. */
   readonly isKnown: boolean;
 };
 
+/** With what an operator can do about `lacks`, unless that is to repeat a restriction. */
+type Examined = Return & { readonly remedy?: string };
+
+const OF_REUSED = 'give that policy another name, or have an administrator name this path';
 const UNKNOWN =
   'the restrictions before it are unknown, because a stranded set was dropped or cannot be read';
 
@@ -44,13 +57,21 @@ export class Admission {
   readonly #core: Core;
   readonly #isKnown: boolean;
   readonly #writesSince: WritesSince;
+  readonly #reused: ReusedPolicies;
+  /** By the ID of the namespace and the name. */
+  readonly #lostPolicies = new Map<string, PolicyEntry | undefined>();
 
-  constructor(core: Core, kept: KeptSet, { restrictions, grants, isKnown }: Lacking) {
+  constructor(core: Core, kept: KeptSet, { restrictions, grants, policies, isKnown }: Lacking) {
     this.#core = core;
     this.#isKnown = isKnown;
     // What a repair has replaced is no history.
     this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions, grants);
     this.#writesSince = new WritesSince(core, kept);
+    this.#reused = new ReusedPolicies(core, divergenceOf(core, kept));
+    for (const write of policies) {
+      const { name, lost } = policyOf(write) ?? {};
+      this.#lostPolicies.set(`${namespaceId(write.owner.mount.namespace)} ${name}`, lost);
+    }
   }
 
   /** Why the write waits, and what to do; undefined when it does not. */
@@ -91,7 +112,7 @@ export class Admission {
     plan: Plan,
     isPlanned: IsPlanned,
     together?: Together,
-  ): Promise<Return> {
+  ): Promise<Examined> {
     const { mount } = plan;
     const moved = movedTo(write.item);
     const destination = moved ?? mount;
@@ -108,7 +129,42 @@ export class Admission {
         lacks: `a lost restriction that governed it is not in force here (${kind} at ${path})`,
       };
     }
-    return data;
+    const { namespace } = destination;
+    const lacks = await this.#reused.among(
+      inNamespace(tx, namespace),
+      await this.#policiesGiven(tx, write, plan, destination),
+      async (name) => this.#lostPolicies.get(`${namespaceId(namespace)} ${name}`),
+    );
+    return lacks === undefined ? data : { ...data, lacks, remedy: OF_REUSED };
+  }
+
+  /** The policies at the destination that a write gives to logins which lack them here. */
+  async #policiesGiven(
+    tx: Tx,
+    write: LostWrite,
+    { mount, isTouched }: Plan,
+    destination: MountEntry,
+  ): Promise<Iterable<string>> {
+    const core = this.#core;
+    const { how, owner, changes, item } = write;
+    if (!isOfLogin(destination, how.kind)) return [];
+    const home = inNamespace(tx, destination.namespace);
+    if (movedTo(item)) {
+      if (sameNamespace(mount.namespace, destination.namespace)) return [];
+      // Only a plugin can read its entries.
+      if (mount.plugin !== undefined) return listPolicies(home);
+      const view = await core.mounts.of(mount).view(inNamespace(tx, mount.namespace));
+      return policiesNamedIn(core, view, mount, paceOf(core.env));
+    }
+    const names = [...(await policiesOfGroups(home, how.kind === 'member' ? groupsOf(write) : []))];
+    for (const { key, value, wasDeleted } of changes) {
+      const named = policiesIn(value);
+      // An entry that either cluster has replaced may have another holder.
+      const mayBeHeld = named.length > 0 && !isTouched && !wasDeleted;
+      const held = mayBeHeld ? policiesIn(await tx.get(keyOfOwner(owner, key))) : [];
+      names.push(...named.filter((name) => !held.includes(name)));
+    }
+    return names;
   }
 }
 
@@ -119,7 +175,8 @@ export function givesNothing({ how, changes, owner }: LostWrite, { action }: Pla
   return !changes.some(({ was, value }) => value !== undefined && !was);
 }
 
-function remedyFor(write: LostWrite, data: Return): string {
+function remedyFor(write: LostWrite, data: Examined): string {
+  if (data.remedy !== undefined) return data.remedy;
   const to = mountRequestPath(data.destination);
   if (!isDisplaced(data))
     return `repeat that first with "holdfast operator dr revived -revoke", or have an administrator name this path`;

@@ -11,6 +11,7 @@ import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import { ALL_PATHS, mayAllowMore, type PathRange } from '../../../../model/policy/grants.ts';
 import { getPolicy } from '../../../../model/policy/policies.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import { eachKey } from '../../../../storage/barrier/listing.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -49,13 +50,11 @@ export async function policiesOfMethod(
   const names = ['default'];
   const aliased = (prefix: string) => [prefix, localKey(prefix)];
   const sources = [
-    ...(keyTableOf(core.backends, mount)?.families ?? [])
-      .filter((family) => !family.revokes && ['grant', 'credential', 'setting'].includes(family.class))
-      .map(({ keys }) => ({
-        from: view,
-        keys,
-        read: async (key: string) => policiesIn(await view.get(key)),
-      })),
+    ...grantingKeys(core, mount).map((keys) => ({
+      from: view,
+      keys,
+      read: async (key: string) => policiesIn(await view.get(key)),
+    })),
     ...aliased(factorKey(mount.accessor, '')).map((keys) => ({
       from: tx,
       keys,
@@ -82,6 +81,23 @@ export async function policiesOfMethod(
   return names;
 }
 
+/** Those that the roles, users and settings of an auth method name, however many they are. `view` is its storage. */
+export async function policiesNamedIn(
+  core: Core,
+  view: ReadTx,
+  mount: MountEntry,
+  pace: Pace,
+): Promise<ReadonlySet<string>> {
+  const names = new Set<string>();
+  for (const keys of grantingKeys(core, mount)) {
+    for await (const key of keys.endsWith('/') ? eachKey(view, keys, ENTRIES_MAX) : [keys]) {
+      for (const name of policiesIn(await view.get(key))) names.add(name);
+      await pace();
+    }
+  }
+  return names;
+}
+
 /** Where these policies may allow something, from the root namespace. `tx` is in their namespace. */
 export async function rangesOf(tx: ReadTx, names: PolicyNames, pace: Pace): Promise<readonly PathRange[]> {
   const base = namespacePath(tx.namespace);
@@ -90,6 +106,13 @@ export async function rangesOf(tx: ReadTx, names: PolicyNames, pace: Pace): Prom
   for (const name of new Set(names))
     ranges.push(...(await mayAllowMore((await getPolicy(tx, name))?.text ?? '', '', pace)));
   return ranges.map((range) => ({ ...range, stem: base + range.stem }));
+}
+
+/** The keys and folders of an auth method whose entries may name policies. */
+function grantingKeys({ backends }: Core, mount: MountEntry): readonly string[] {
+  return (keyTableOf(backends, mount)?.families ?? [])
+    .filter((family) => !family.revokes && ['grant', 'credential', 'setting'].includes(family.class))
+    .map(({ keys }) => keys);
 }
 
 /** A mapping of the GitHub method has them in `value`, separated by commas. */

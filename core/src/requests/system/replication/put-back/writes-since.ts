@@ -11,6 +11,7 @@ import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { keyTableOf } from '../../storage-keys.ts';
 import { MARKS_PREFIX } from '../stranded/marks.ts';
+import type { Divergence } from './reused-policies.ts';
 
 /** The server writes these by itself, or they give nobody anything. */
 const INCIDENTAL: readonly KeyClass[] = ['revocation', 'index', 'ephemeral'];
@@ -41,7 +42,6 @@ export class WritesSince {
   }
 
   async #begin(mount: MountEntry): Promise<Search> {
-    const { set, rows } = this.#kept;
     const table = keyTableOf(this.#core.backends, mount);
     const pace = paceOf(this.#core.env);
     const isWrite = ({ key, value }: LogRecord['ops'][number]) => {
@@ -50,25 +50,35 @@ export class WritesSince {
       const family = familyOf(table, below.join('/'));
       return family === undefined || !INCIDENTAL.includes(family.class);
     };
-    // The first WAL entry of any other set does not continue this cluster's WAL.
-    const first =
-      set.complete && set.cause !== 'performance' ? await walEntriesIn(rows, set).next() : undefined;
+    const divergence = divergenceOf(this.#core, this.#kept);
+    const position = await divergence.position();
     const search: Search = {
       isFound: false,
-      reader:
-        first?.done === false
-          ? {
-              position: { index: first.value.index - 1, hash: first.value.previousHash },
-              async take({ ops }) {
-                await pace();
-                if (!ops.some(({ key }) => key.startsWith(`${MARKS_PREFIX}${set.id}/`)))
-                  search.isFound ||= ops.some(isWrite);
-              },
-              useKeyring: () => undefined,
-              rewind: () => undefined,
-            }
-          : undefined,
+      reader: position && {
+        position,
+        async take(record) {
+          await pace();
+          if (!divergence.isReturn(record)) search.isFound ||= record.ops.some(isWrite);
+        },
+        useKeyring: () => undefined,
+        rewind: () => undefined,
+      },
     };
     return search;
   }
+}
+
+export function divergenceOf({ barrier }: Core, { set, rows }: KeptSet): Required<Divergence> {
+  // The former primary may have made its first lost write after the promotion.
+  const promotion = barrier.ledger.epochs().find(({ counter }) => counter > set.head.epoch.counter);
+  return {
+    async position() {
+      // The first WAL entry of any other set does not continue this cluster's WAL.
+      if (!set.complete || set.cause === 'performance') return undefined;
+      const { done, value: first } = await walEntriesIn(rows, set).next();
+      return done ? undefined : { index: first.index - 1, hash: first.previousHash };
+    },
+    time: Math.min(set.records > 0 ? set.firstTime : set.kept, promotion?.time ?? set.kept),
+    isReturn: ({ ops }) => ops.some(({ key }) => key.startsWith(`${MARKS_PREFIX}${set.id}/`)),
+  };
 }
