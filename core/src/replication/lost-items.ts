@@ -23,9 +23,6 @@ import { loadEpochs } from './performance/rows.ts';
 type Cluster = Pick<Context, 'epochs'> & { readonly tx: ReadTx };
 type Deletion = Cluster & Pick<Context, 'mount' | 'useFeature'>;
 
-/** An item in a further mount gets the warning instead of a refusal. */
-const SEARCHED_MOUNTS_MAX = 100;
-
 /** Whether clients may hold items of `area` that this cluster has no trace of. A migrated one lacks what followed the source's snapshot. */
 export async function mayLackWrites(cluster: Cluster, area: Area): Promise<boolean> {
   if (await mayHaveLost(cluster, area)) return true;
@@ -55,7 +52,7 @@ export function lostWarning(kind: string): string {
 }
 
 /**
- * The other mounts of the same type that a request may have meant, nearest first. Only a root token gets those of other
+ * All other mounts of the same type that a request may have meant, nearest first. Only a root token gets those of other
  * namespaces, because a refusal tells that an item exists there.
  */
 export async function* siblingMounts({
@@ -70,7 +67,6 @@ export async function* siblingMounts({
   const seen = new Set([mount.uuid]);
   for (const walk of isRoot ? [eachMount, eachMountInCluster] : [eachMount]) {
     for await (const other of walk(store, paceOf(env), mount.table, ofType)) {
-      if (seen.size > SEARCHED_MOUNTS_MAX) return;
       if (!seen.has(other.uuid)) yield other;
       seen.add(other.uuid);
     }

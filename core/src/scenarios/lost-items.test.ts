@@ -1,6 +1,7 @@
 /** Clients end items that a failover has lost, and put-back revives none of those credentials. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ROLES } from '../backends/auth/approle/role.ts';
 import { restoreNote } from '../replication/dr/restores.ts';
 import { ABILITIES } from '../replication/link/program.ts';
 import { putOwn } from '../replication/skeleton/rows.ts';
@@ -257,6 +258,30 @@ test('a live secret ID is found behind a page of other roles, and an accessor is
   await sites.settle(b.operate('promote'));
   assert.equal(await destroyed(b, 'auth/approle/role/r100', accessor), '404');
   assert.equal((await b.send('update', 'auth/token/revoke-orphan', { token })).status, 400);
+});
+
+test('a live secret ID is found behind any number of mounts and roles', async () => {
+  const { sites, a, b } = await pair();
+  for (let n = 100; n <= 201; n++) await a.write(`sys/auth/m${n}`, { type: 'approle' });
+  const accessors = [];
+  for (const mount of ['m201', 'approle']) {
+    await a.write(`auth/${mount}/role/z`);
+    accessors.push((await a.write(`auth/${mount}/role/z/secret-id`)).at('data.secret_id_accessor'));
+  }
+  await a.write('auth/approle/role/a');
+  await sites.part(a, b);
+  await sites.settle(b.operate('promote'));
+  assert.equal(await sites.settle(destroyed(b, 'auth/approle/role/a', accessors[0])), '404');
+  const roles = `shared/auth/${(await b.read('sys/auth/approle')).text('data.uuid')}/${ROLES}`;
+  for (let batch = 0; batch < 10; batch++)
+    await sites.settle(
+      b.vault.core.store.transact(async (tx) => {
+        const role = await tx.get(`${roles}a`);
+        assert.ok(role);
+        for (let n = 0; n < 1000; n++) tx.put(`${roles}b${batch}-${n}`, role);
+      }),
+    );
+  assert.equal(await sites.settle(destroyed(b, 'auth/approle/role/a', accessors[1])), '404');
 });
 
 /** A failover has lost one lease of the root namespace and one of `t/`. */

@@ -26,8 +26,6 @@ import {
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
 type Find = (ids: ReadTx, role: Role) => Promise<FoundSecretId | undefined>;
 
-/** Of all mounts together. The secret ID of a further role gets the warning instead of a refusal. */
-const SEARCHED_ROLES_MAX = 10_000;
 const ROLES_PER_PAGE = 100;
 
 const OF_OTHER_ROLE = 'the secret ID belongs to another role or auth method, and was not destroyed';
@@ -81,9 +79,9 @@ async function isInUse(call: Call, given: string, find: Find): Promise<boolean> 
   return isInAnyRole(call, mounts, find);
 }
 
+/** It searches every role, because a success must not leave the secret ID working. */
 async function isInAnyRole(call: Call, mounts: readonly MountEntry[], find: Find): Promise<boolean> {
   const pace = paceOf(call.env);
-  let searched = 0;
   for (const mount of mounts) {
     const tx = inNamespace(call.tx, mount.namespace);
     const view = viewOf(tx, mountPrefix(mount));
@@ -91,10 +89,10 @@ async function isInAnyRole(call: Call, mounts: readonly MountEntry[], find: Find
       const role = await getJson<Role>(view, key);
       return role !== undefined && (await find(secretIdsOf({ tx, view, mount }, role), role)) !== undefined;
     };
-    for (let after: string | undefined; searched < SEARCHED_ROLES_MAX; await pace()) {
+    for (let after: string | undefined; ; ) {
+      await pace();
       const keys = await view.scan(ROLES, ROLES_PER_PAGE, after);
       if ((await Promise.all(keys.map(hasIt))).includes(true)) return true;
-      searched += keys.length;
       if (keys.length < ROLES_PER_PAGE) break;
       after = keys.at(-1);
     }
