@@ -7,6 +7,7 @@ import { stopwatch } from '../../base/stopwatch.ts';
 import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
+import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
@@ -23,6 +24,8 @@ import { type Revoked, revokeLease } from './revoke.ts';
 
 /** Revocations of prefixes that need more than one transaction. */
 const JOBS = 'local/lease/revoking/';
+/** In use while a job releases leases. An older version would go on by revoking their secrets. */
+const RELEASING: Feature = 'local-released-leases';
 
 type PrefixJob = {
   /** Lease id prefix, ends with "/". */
@@ -45,6 +48,8 @@ export type PrefixRevocation = {
   readonly owner?: Owner;
   /** Drops the leases of secrets without revoking them, as `releaseLease` does. */
   readonly releases?: boolean;
+  /** The version gate, for a release that needs a job. */
+  readonly useFeature?: (feature: Feature) => Promise<void>;
   /** Most leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
   readonly leasesMax?: number;
 };
@@ -57,7 +62,7 @@ export async function revokePrefix(
   tx: Tx,
   deps: TokenDeps,
   prefix: string,
-  { force, owner, releases, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
+  { force, owner, releases, useFeature, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
 ): Promise<{ readonly revoked: number; readonly more: boolean }> {
   const revoked = stopwatch(deps.env, force ? 'vault.expire.revoke-force' : 'vault.expire.revoke-prefix');
   if (!prefix.endsWith('/')) {
@@ -76,6 +81,7 @@ export async function revokePrefix(
   if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
   if (beyond) {
+    if (releases) await useFeature?.(RELEASING);
     const before = deps.env.clock.now();
     await addRevokedPrefix(tx, { prefix: folder, before, owner });
     const after = keys.at(-1)?.slice(LEASE_PREFIX.length);
@@ -130,6 +136,8 @@ export async function stepPrefixJob(
     if (!sameJson(await getJson(tx, key), job)) return;
     if (ids.length === limit) return putJson(tx, key, { ...job, after: ids.at(-1) } satisfies PrefixJob);
     tx.delete(key);
+    if ((await tx.get(featureKey(RELEASING))) !== undefined && !(await isReleasing(tx)))
+      tx.delete(featureKey(RELEASING));
     await dropRevokedPrefix(tx, job.prefix, job.owner);
   });
   return Math.max(1, ids.length);
@@ -144,6 +152,11 @@ export function prefixJobs(tx: ReadTx): Promise<readonly string[]> {
 export async function coversEngines(tx: ReadTx, keys: readonly string[]): Promise<boolean> {
   const jobs = await Promise.all(keys.map((key) => getJson<PrefixJob>(tx, key)));
   return jobs.some((job) => job !== undefined && !`/${job.prefix}`.includes('/auth/'));
+}
+
+async function isReleasing(tx: ReadTx): Promise<boolean> {
+  const jobs = await Promise.all((await prefixJobs(tx)).map((key) => getJson<PrefixJob>(tx, key)));
+  return jobs.some((job) => job?.releasesAfter !== undefined);
 }
 
 async function revokeOwned(

@@ -22,6 +22,7 @@ export type Feature =
   | 'local-oidc-directory'
   | 'local-paused-links'
   | 'local-quotas'
+  | 'local-released-leases'
   | 'local-unfinished-initialization'
   | 'login-mfa'
   | 'long-namespace-ids'
@@ -52,6 +53,7 @@ export const FEATURES: readonly Feature[] = [
   'local-oidc-directory',
   'local-paused-links',
   'local-quotas',
+  'local-released-leases',
   'local-unfinished-initialization',
   'login-mfa',
   'long-namespace-ids',

@@ -39,8 +39,12 @@ export function mountDeps(core: Core): MountDeps {
         (await needsStorage(tx, mountPrefix(mount), path))
       )
         throw new Refusal(409, HAS_SECRETS);
-      const releases = secretsOutliveMove(core, moved);
-      await revokePrefix(tx, tokenDeps(core), path, { force: false, owner: mountOwner(mount), releases });
+      await revokePrefix(tx, tokenDeps(core), path, {
+        force: false,
+        owner: mountOwner(mount),
+        releases: secretsOutliveMove(core, moved),
+        useFeature: (feature) => core.replication.versionGate.use(tx, feature),
+      });
     },
     isStaged: (uuid) => core.memory.of(STAGED).has(uuid),
     walIndex: () => core.barrier.ledger.head().index,
