@@ -5,7 +5,6 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createScope } from '../../core/src/base/scope.ts';
-import { testEnv } from '../../core/src/base/testing/env.ts';
 import { dialPrimary } from '../../core/src/replication/dr/protocol/dial.ts';
 import { helloOf } from '../../core/src/replication/dr/protocol/greeting.ts';
 import { linkOfPayload } from '../../core/src/replication/link/enroll/activation.ts';
@@ -14,6 +13,7 @@ import { PIECE_BYTES_MAX } from '../../core/src/storage/ledger/copy/by-files.ts'
 import { STORE_FORMAT } from '../../core/src/storage/ledger/folder/checked-file.ts';
 import { clusterPort } from '../../server/src/cluster/port.ts';
 import { tlsNetwork } from '../../server/src/cluster/tls-network.ts';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { activate, activationToken, get, inSync, promote, put, type Site, startSite } from './site.ts';
 
@@ -27,7 +27,7 @@ function exportedFiles({ node }: Site): readonly string[] {
 
 /** Enrols with `a` as a secondary does, and gives every byte that a file copy receives. */
 async function trafficOf(a: Site): Promise<Buffer> {
-  const env = testEnv('listener');
+  const env = systemEnv('listener');
   const token = await activationToken(a, 'listener');
   const { data } = await a.must('POST', 'sys/wrapping/unwrap', {}, { token });
   const { setId, link } = linkOfPayload(env.crypto, data, env.crypto.x25519Generate());

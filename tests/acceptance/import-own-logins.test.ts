@@ -11,6 +11,7 @@ import type { Json } from '@holdfast/core/model/logical/request';
 import { testRequest } from '@holdfast/core/model/logical/testing/request';
 import { arnOf, sessionReply, signedFields } from '@holdfast/core/testing/backends/aws-auth';
 import { Sites } from '@holdfast/core/testing/sites';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { importPair, writeAll } from './import-pair.ts';
 
 type Writes = Readonly<Record<string, Json>>;
@@ -23,7 +24,7 @@ const OPS = { token_policies: ['ops'] };
 
 /** Both clusters have the auth method, with these `writes`. */
 async function pairWith(t: TestContext, type: string, writes: Writes, outside: Partial<Outside> = {}) {
-  const sites = new Sites();
+  const sites = new Sites(systemEnv());
   sites.outside = { ...sites.outside, ...outside };
   const { old, here, failedWith } = await importPair(t, 'self-initialized', sites);
   for (const site of [old, here])

@@ -9,12 +9,13 @@ import { putSetup, type Setup } from '@holdfast/core/storage/seal/setup';
 import { type Site, Sites } from '@holdfast/core/testing/sites';
 import { run } from '../../cli/src/run.ts';
 import { pretendedHost } from '../../cli/src/testing/pretended-host.ts';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import type { Cleanup } from './site.ts';
 
 export type Served = Awaited<ReturnType<typeof serve>>;
 
-export async function importPair(t: Cleanup, setup?: Setup, sites = new Sites()) {
+export async function importPair(t: Cleanup, setup?: Setup, sites = new Sites(systemEnv())) {
   const nothing = async () => undefined;
   sites.openAuditDevice = async () => ({ write: nothing, reopen: nothing, close: nothing });
   const [old, here] = [await serve(t, await sites.add('old')), await serve(t, await sites.add('new'))];

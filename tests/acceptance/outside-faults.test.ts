@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
 import { Outage } from '@holdfast/core/base/outage';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { Bucket } from '@holdfast/server/backup/s3/bucket';
 import { unwrapOverHttp } from '@holdfast/server/cluster/unwrap';
 import { Faults, type HttpFault } from '@holdfast/server/outside/testing/faults';
@@ -19,6 +18,7 @@ import { podLabels } from '@holdfast/server/registration/pod-labels';
 import { Registrar } from '@holdfast/server/registration/registrar';
 import { NOT_SERVING, type Registry } from '@holdfast/server/registration/registry';
 import { configWith, NEVER, openSeal, stanza } from '@holdfast/server/seal/testing/open-seal';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { CloudKms } from './seals/cloud-kms.ts';
@@ -51,12 +51,12 @@ async function wrapAndUnwrap(t: TestContext, type: string, settings: Record<stri
 }
 
 async function register(registry: Registry): Promise<void> {
-  const env = testEnv();
+  const env = systemEnv();
   const registrar = new Registrar(env, registry, () => NOT_SERVING);
-  await until('the node is registered', async () => {
-    await env.clock.advance(200);
-    return env.metrics.value('holdfast.service_registration.healthy') === 1;
-  });
+  await until(
+    'the node is registered',
+    async () => env.metrics.value('holdfast.service_registration.healthy') === 1,
+  );
   await registrar.stop();
 }
 
@@ -243,7 +243,7 @@ test('outside services that misbehave', { concurrency: true }, async (t) => {
     "a primary's API": {
       answer: always({ data: { id: 'b' } }),
       use: (apiAddress) =>
-        unwrapOverHttp(testEnv().log)({
+        unwrapOverHttp(systemEnv().log)({
           apiAddress,
           token: 't',
           caFile,

@@ -5,11 +5,11 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { testEnv } from '../../core/src/base/testing/env.ts';
 import { DamagedData } from '../../core/src/storage/engine/engine.ts';
 import { CountingStore } from '../../core/src/storage/ledger/folder/testing/counting-store.ts';
 import { isIntact } from '../../core/src/storage/ledger/integrity/sum-check.ts';
 import { openEmbeddedStore } from '../../server/src/storage/embedded.ts';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { countOf } from '../../tools/campaign.ts';
 import { seededRandom } from '../fuzz/mutate.ts';
 import { boundariesInTurn } from './boundaries.ts';
@@ -45,7 +45,7 @@ before(async () => {
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 async function withStore<T>(files: Image['files'], work: (store: CountingStore) => Promise<T>): Promise<T> {
-  const [path, env] = [join(folder, 'image'), testEnv()];
+  const [path, env] = [join(folder, 'image'), systemEnv()];
   rmSync(path, { recursive: true, force: true });
   for (const [name, bytes] of files) {
     mkdirSync(dirname(join(path, name)), { recursive: true });

@@ -15,7 +15,6 @@ import {
 import { atOnce } from '../../core/src/base/pace.ts';
 import { Fault, Refusal } from '../../core/src/base/refusal.ts';
 import { strictBase64 } from '../../core/src/base/strict-base64.ts';
-import { testEnv } from '../../core/src/base/testing/env.ts';
 import { parseDuration } from '../../core/src/base/time.ts';
 import { compileAcl } from '../../core/src/model/policy/compile.ts';
 import { parsePolicy } from '../../core/src/model/policy/policy.ts';
@@ -25,6 +24,7 @@ import { MalformedFrame } from '../../core/src/replication/link/frames/wire.ts';
 import { decodeRecord, encodeRecord } from '../../core/src/storage/ledger/wal/record.ts';
 import { canonicalPath, readQuery, readTarget } from '../../server/src/http/path.ts';
 import { readProxyHeader } from '../../server/src/http/proxy-header.ts';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { EVENT_FILTER } from './event-filter.ts';
 import { PLUGIN_TARGETS } from './plugins.ts';
 import { frameSeeds, largeFrames, largeRecords, recordSeeds } from './seeds.ts';
@@ -54,7 +54,7 @@ const TRANSIT_BACKUPS: readonly string[] = [
   '{"policy":{"type":1,"latest_version":1,"keys":{"1":{"ec_x":48439561293906451759052585252797914202762949526041747995844080717082404635286,"ec_y":36134250956749795798585127919587881956611106672985015071877198253568414405109,"ec_d":1,"time":""}}}}',
   '{"policy":{"type":3,"latest_version":1,"keys":{"1":{"rsa_key":{"N":15,"E":3,"D":3,"Primes":[3,5],"Precomputed":{"Dp":1,"Dq":3,"Qinv":2}}}}},"archived_keys":{"keys":[{},{}]}}',
 ];
-const ENV = testEnv();
+const ENV = systemEnv();
 
 const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;

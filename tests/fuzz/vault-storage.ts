@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { type Bytes, concat, EMPTY } from '../../core/src/base/bytes.ts';
 import { Refusal } from '../../core/src/base/refusal.ts';
-import { testEnv } from '../../core/src/base/testing/env.ts';
 import { decompress } from '../../core/src/convert/source/compression.ts';
 import { Keyring, rootKeyIn } from '../../core/src/convert/source/keyring.ts';
 import { openSource } from '../../core/src/convert/source/open.ts';
@@ -20,10 +19,11 @@ import { encode } from '../../server/src/libraries/protobuf.ts';
 import { valueInFile } from '../../server/src/snapshot/file-storage.ts';
 import { archiveFile } from '../../server/src/snapshot/open.ts';
 import { TAR_END, tarHead, tarPadding } from '../../server/src/snapshot/tar.ts';
+import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { latin1, repeated, seed, type Target } from './target.ts';
 
 const LARGE_BYTES = 64 * 1024;
-const env = testEnv();
+const env = systemEnv();
 const KEY = env.entropy.bytes(32);
 const MESSAGE = {
   name: [1, 'string'],

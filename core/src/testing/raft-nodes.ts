@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { text, utf8 } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { badRequest, Fault, Refusal } from '../base/refusal.ts';
-import { testEnv } from '../base/testing/env.ts';
+import { envWith, testCrypto, testEnv } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/election/cluster-node.ts';
 import type { ApiReply, ApiRequest, Member, OldRows, RaftHost } from '../cluster/raft/host.ts';
@@ -35,7 +35,7 @@ const NO_TLS = {
   ...{ caCertFile: '', clientCertFile: '', clientKeyFile: '' },
 };
 
-const { crypto } = testEnv();
+const crypto = testCrypto();
 const validity = { commonName: 'node', notBefore: 0, notAfter: 4e12 };
 const authority = await crypto.createAuthority(validity);
 const leaf = await crypto.createLeaf(authority, { ...validity, dnsNames: [] });
@@ -115,12 +115,11 @@ export class RaftNodes extends SeveralNodes {
   }
 
   override async start(name: string): Promise<Node> {
-    const own = testEnv(`${name} at ${this.env.clock.monotonic()}`);
+    const own = envWith(this.env, `${name} at ${this.env.clock.monotonic()}`);
     const node = new Node(name, own);
     const env: Env = {
       ...own,
       crypto: this.#options.network === undefined ? SAME_CERTIFICATES : own.crypto,
-      clock: this.env.clock,
       timers: { sleep: node.through(this.env.timers.sleep) },
     };
     const machine = this.machine(name);

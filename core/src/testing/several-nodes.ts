@@ -9,7 +9,7 @@ import type { BackupEdge } from '../backup/deps.ts';
 import { sameValue, text } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
-import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
+import { envWith, type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/election/cluster-node.ts';
 import { sharedStorage } from '../cluster/election/storage.ts';
@@ -197,7 +197,7 @@ export class SeveralNodes {
   }
 
   async start(name: string): Promise<Node> {
-    const own = testEnv(name);
+    const own = envWith(this.env, name);
     const node = new Node(name, own);
     const { clock, timers } = this.env;
     const sleep = node.through(timers.sleep);

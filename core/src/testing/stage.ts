@@ -6,7 +6,7 @@ import { parseWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { text } from '../base/bytes.ts';
 import type { Outside } from '../base/outside.ts';
 import { Fault } from '../base/refusal.ts';
-import { testEnv, untilIdle } from '../base/testing/env.ts';
+import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import type { OpenDevice } from '../model/audit/device.ts';
 import type { Backend } from '../model/logical/backend.ts';
@@ -22,6 +22,7 @@ import { openLedger } from '../storage/ledger/open.ts';
 const HOUR_MS = 3_600_000;
 
 export type Staged = {
+  readonly env?: TestEnv;
   readonly config?: Partial<CoreConfig>;
   readonly disk?: MemoryDisk;
   /** The engine in place of one over `disk`. */
@@ -56,7 +57,7 @@ export function configOf(name: string, clusterName?: string): CoreConfig {
 
 /** An unsealed primary, whose storage can be held and made unreadable. */
 export async function stage({ disk = new MemoryDisk(), clusterName, known, ...more }: Staged = {}) {
-  const env = testEnv();
+  const env = more.env ?? testEnv();
   const inner = more.engine ?? memoryEngine('inmem', disk);
   const state = { unreadable: 'nothing', listening: 0, held: 'nothing', release() {} };
   const waitWhileHeld = async (row: string): Promise<void> => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { until } from '../../../tools/cluster/node.ts';
 import { SAMPLE_FILE, UNSEAL_KEY } from '../snapshot/testing/sample.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
 
 const RESTORE = `${DR}/backup/restore`;
@@ -33,7 +33,7 @@ async function backUpAcrossRekey(world: ReturnType<typeof sites>, a: Site, path?
 for (const kind of ['shamir', 'auto', 'strict'] as const) {
   test(`${kind}: a new server restores either side of a rekey with the keys of that time`, async (t) => {
     const world = sites(t);
-    const seals = sealsOf(new TestKeyService(testEnv()).wrapper());
+    const seals = sealsOf(new TestKeyService(systemEnv()).wrapper());
     const deps = kind === 'shamir' ? {} : { seals: () => seals };
     const a = await world.start('a', deps, kind === 'strict' ? { recovery_strict: true } : {});
     await a.call('POST', `${DR}/primary/enable`);

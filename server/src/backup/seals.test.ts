@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
+import { systemEnv } from '../testing/system-env.ts';
 import { DR, OPERATION_TOKEN, sites } from './testing/sites.ts';
 
 function keyService(type: string) {
-  const service = new TestKeyService(testEnv(type), type);
+  const service = new TestKeyService(systemEnv(type), type);
   const settings = sealsOf(service.wrapper());
   return { service, deps: { seals: () => settings } };
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { createScope } from '@holdfast/core/base/scope';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { ActiveNode } from '@holdfast/core/cluster/election/commit-version';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { clusterMaterial } from '../http/testing/nodes.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { commitVersions, VersionClient } from './commit-versions.ts';
 import { clusterPort, type Service } from './port.ts';
 
@@ -14,7 +14,7 @@ const material = await clusterMaterial();
 async function activeNode(t: TestContext, commitVersion: () => string | undefined, other?: Partial<Service>) {
   const port = await freePort();
   const service = commitVersions(() => ({ forwardedBy: () => material, commitVersion }));
-  const served = await clusterPort([{ host: '127.0.0.1', port }], testEnv().log).serve([
+  const served = await clusterPort([{ host: '127.0.0.1', port }], systemEnv().log).serve([
     { ...service, ...other },
   ]);
   t.after(() => served.close());
@@ -22,7 +22,7 @@ async function activeNode(t: TestContext, commitVersion: () => string | undefine
 }
 
 function standby(t: TestContext) {
-  const { log } = testEnv();
+  const { log } = systemEnv();
   const client = new VersionClient(log);
   t.after(() => client.close());
   const ask = (active: ActiveNode, scope = createScope()) => client.ask(active, scope.signal);

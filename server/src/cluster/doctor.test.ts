@@ -2,16 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
-import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
 import { unknownCheck } from '@holdfast/api/doctor/report';
 import { surveyDeployment, type Visitor } from '@holdfast/api/doctor/survey';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import type { Destination } from '@holdfast/core/backup/deps';
 import { scheduleCheck } from '@holdfast/core/backup/doctor-checks';
-import { utf8 } from '@holdfast/core/base/bytes';
+import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import type { Json } from '@holdfast/core/model/logical/request';
 import { MemoryWitness } from '@holdfast/core/replication/dr/witness/testing/memory-witness';
@@ -21,7 +19,6 @@ import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
 import { SeveralNodes } from '@holdfast/core/testing/several-nodes';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { until } from '../../../tools/cluster/node.ts';
 import { backupEdge } from '../backup/edge.ts';
 
 const DR = 'sys/replication/dr';
@@ -40,15 +37,27 @@ type Faults = {
   aheadMs?: number;
 };
 
+function memoryFolder(): Destination {
+  const files = new Map<string, Bytes>();
+  return {
+    list: async (prefix) =>
+      [...files].flatMap(([name, { length }]) => (name.startsWith(prefix) ? [{ name, bytes: length }] : [])),
+    put: async (name, { bytes }) => void files.set(name, concat(...(await Array.fromAsync(bytes)))),
+    async *get({ name }) {
+      yield files.get(name) ?? assert.fail(name);
+    },
+    delete: async (name) => void files.delete(name),
+  };
+}
+
 test('the doctor checks every node of both sites', async (t) => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-doctor-'));
   const env = testEnv();
   const network = new MemoryNetwork(env.timers);
   const record = new MemoryWitness();
   const witnesses = new Map(ALL.split(' ').map((name) => [name, record.client()]));
   const keyService = new TestKeyService(env);
   const seals = sealsOf(keyService.wrapper());
-  const files = backupEdge(env, { kind: 'memory', type: 'inmem' });
+  const [sharedFolder, ownFolder] = [memoryFolder(), memoryFolder()];
   let faults: Record<string, Faults> = {};
   const gotToken = new Set<string>();
 
@@ -118,12 +127,12 @@ test('the doctor checks every node of both sites', async (t) => {
         },
       },
       backupEdge: {
-        ...files,
-        destination: (given, signal) =>
-          files.destination(
-            faults[name]?.hasOwnFolder ? { ...given, path_prefix: folder.path } : given,
-            signal,
-          ),
+        ...backupEdge(env, { kind: 'memory', type: 'inmem' }),
+        destination: async () => (faults[name]?.hasOwnFolder ? ownFolder : sharedFolder),
+        async pack({ state }) {
+          const bytes = concat(...(await Array.fromAsync(state)));
+          return { length: bytes.length, bytes: [bytes], discard: async () => undefined };
+        },
       },
     });
     return cluster;
@@ -141,8 +150,7 @@ test('the doctor checks every node of both sites', async (t) => {
     token?: string,
   ): Promise<AnyJson> => {
     const asked = cluster.ask(cluster.active() ?? assert.fail('no active node'), 'update', path, body, token);
-    // The clock stands still while a real disk works.
-    const { status, json } = await (path.includes('backup') ? asked : cluster.settle(asked));
+    const { status, json } = await cluster.settle(asked);
     assert.ok(status < 300, `${path}: ${JSON.stringify(json)}`);
     return json;
   };
@@ -315,13 +323,13 @@ test('the doctor checks every node of both sites', async (t) => {
 
   await t.test('backups', async () => {
     await write(a, `${DR}/backup/config/main`, {
-      path_prefix: join(folder.path, 'shared'),
+      path_prefix: '/backups',
       verify_interval: 0,
     });
     await write(a, `${DR}/backup/run/main`);
     const schedule = a.active()?.vault.core.backups.schedule('main') ?? assert.fail();
-    await until('the backup has finished', async () => schedule.row().running === null);
-    // A node's first report needs both its disk and a heartbeat.
+    await a.until('the backup has finished', () => schedule.row().running === null);
+    // A node's first report needs both a listing and a heartbeat.
     for (let round = 0; round < 2; round++) {
       await replicated();
       for (const node of [...a.nodes, ...b.nodes])

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
 import type { Certificate } from '@holdfast/core/base/crypto';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { credentials } from './credentials.ts';
 import { clusterPort, type Service } from './port.ts';
 
@@ -58,7 +58,7 @@ const service = (name: string, alpn: string, own: TlsMaterial): Service => ({
 
 test('each name is a service of its own: protocol, certificates, and the end of it', async () => {
   const port = await freePort();
-  const cluster = clusterPort([{ host: '127.0.0.1', port }], testEnv().log);
+  const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
   const [first, second] = [await material(), await material()];
   const one = await cluster.serve([service('one.internal', 'one', first)]);
   const two = await cluster.serve([service('two.internal', 'two', second)]);
@@ -80,7 +80,7 @@ test('each name is a service of its own: protocol, certificates, and the end of 
 
 test('a session of one service opens no other', async () => {
   const port = await freePort();
-  const cluster = clusterPort([{ host: '127.0.0.1', port }], testEnv().log);
+  const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
   const [first, second] = [await material(), await material()];
   const listener = await cluster.serve([
     service('one.internal', 'one', first),
@@ -98,8 +98,8 @@ test('an address in use is a Fault, and nothing is left open', async () => {
   const port = await freePort();
   const binds = [{ host: '127.0.0.1', port }];
   const own = await material();
-  const taken = await clusterPort(binds, testEnv().log).serve([service('one.internal', 'one', own)]);
-  const late = clusterPort(binds, testEnv().log);
+  const taken = await clusterPort(binds, systemEnv().log).serve([service('one.internal', 'one', own)]);
+  const late = clusterPort(binds, systemEnv().log);
   await assert.rejects(
     late.serve([service('one.internal', 'one', own)]),
     /cluster port .*the address is in use/,

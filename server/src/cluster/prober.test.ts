@@ -9,7 +9,6 @@ import { createServer as httpsServer } from 'node:https';
 import { type AddressInfo, connect, createServer, isIP, type Server } from 'node:net';
 import { after, test } from 'node:test';
 import { createServer as tlsServer } from 'node:tls';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { ALPN_DR, PROTOCOL_VERSION } from '@holdfast/core/replication/dr/protocol/frames';
 import { createSetCa } from '@holdfast/core/replication/link/enroll/ca';
 import { visitApi } from '@holdfast/core/replication/operations/doctor/api-port';
@@ -17,13 +16,14 @@ import { type ClusterVisit, visitCluster } from '@holdfast/core/replication/oper
 import type { Findings } from '@holdfast/core/replication/operations/doctor/hops';
 import { testCertificates } from '../http/testing/certificates.ts';
 import { systemClock } from '../process/world.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { credentials } from './credentials.ts';
 import { networkProber } from './prober.ts';
 
 const clock = systemClock();
 const files = await testCertificates();
 const apiTls = { cert: readFileSync(files.certFile), key: readFileSync(files.keyFile) };
-const set = await createSetCa({ ...testEnv(), clock }, 'set');
+const set = await createSetCa(systemEnv(), 'set');
 const primaryTls = {
   ...credentials({ identity: set.server, authority: set.authority.certificate }),
   requestCert: true,

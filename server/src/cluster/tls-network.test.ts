@@ -13,14 +13,14 @@ import {
   type TlsMaterial,
   UnknownAuthority,
 } from '@holdfast/core/replication/link/network';
-import { testEnv } from '../../../core/src/base/testing/env.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { clusterPort } from './port.ts';
 import { tlsNetwork } from './tls-network.ts';
 
 const crypto = nodeCrypto();
-const { log } = testEnv();
+const { log } = systemEnv();
 const times = { notBefore: Date.now() - 3_600_000, notAfter: Date.now() + 3_600_000 };
 
 const authority = () => crypto.createAuthority({ commonName: 'set', ...times });

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
-import { testEnv } from '../../../core/src/base/testing/env.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { withoutConnections } from '../outside/testing/no-connections.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { unwrapOverHttp } from './unwrap.ts';
 
-const { log } = testEnv();
+const { log } = systemEnv();
 const unwrap = unwrapOverHttp(log);
 const CALL = { token: 'a.b.c', caFile: '', caPath: '', caCert: '', clientCertPem: '', clientKeyPem: '' };
 

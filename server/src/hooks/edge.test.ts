@@ -8,10 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
+import { promisify } from 'node:util';
 import { createScope } from '@holdfast/core/base/scope';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import koffi from 'koffi';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { until } from '../../../tools/cluster/node.ts';
 import { withVariables } from '../outside/testing/proxies.ts';
 import { EVENT, edgeOf, execStanza, runHook } from './testing/configured.ts';
 
@@ -37,6 +38,7 @@ async function receiver(t: TestContext, respond: RequestListener = (_, response)
 
 test('a request is signed with the same key, however the secret is written', async (t) => {
   const { url, got } = await receiver(t);
+  const started = Math.floor(Date.now() / 1000) - 1;
   const key = 'correct horse battery st?ple';
   const file = join(folder, 'secret');
   writeFileSync(file, `\uFEFF${key}\r\n`);
@@ -47,12 +49,14 @@ test('a request is signed with the same key, however the secret is written', asy
     const outcome = await runHook(httpStanza(url, `${secret}\nheaders = { Authorization = "Bearer t" }`));
     assert.equal(outcome.error, null);
     const { request, body } = got.pop() ?? assert.fail();
-    const mac = createHmac('sha256', key).update(`event-1.1704067200.${body}`).digest('base64');
+    const timestamp = String(request.headers['webhook-timestamp']);
+    assert.match(timestamp, /^\d{10}$/);
+    assert.ok(Number(timestamp) >= started && Number(timestamp) <= Date.now() / 1000, timestamp);
+    const mac = createHmac('sha256', key).update(`event-1.${timestamp}.${body}`).digest('base64');
     assert.deepEqual(JSON.parse(body), EVENT);
     assert.partialDeepStrictEqual(request.headers, {
       authorization: 'Bearer t',
       'webhook-id': 'event-1',
-      'webhook-timestamp': '1704067200',
       'webhook-signature': `v1,${mac}`,
     });
   }
@@ -78,15 +82,30 @@ test('a private CA is trusted only when the hook names it', async (t) => {
   assert.equal((await runHook(httpStanza(url, `secret = "s"\ntls_ca_file = "${caFile}"`))).error, null);
 });
 
+/** A program whose child sends a request to `url`. */
+function parentOfClient(url: string): readonly string[] {
+  return ['sh', '-c', '"$0" -e "http.get(process.argv[1])" "$1" & wait', process.execPath, url];
+}
+
 test("the timeout ends a request, and kills a program's children", async (t) => {
   const { url, server } = await receiver(t, () => undefined);
-  const parent = ['sh', '-c', '"$0" -e "http.get(process.argv[1])" "$1" & wait', process.execPath, url];
-  for (const stanza of [httpStanza(url), execStanza(parent, {}, 'timeout = 10')]) {
-    const env = testEnv();
-    const outcome = runHook(stanza, {}, env);
+  const stanzas = [
+    httpStanza(url, 'secret = "s"\ntimeout = 1'),
+    execStanza(parentOfClient(url), {}, 'timeout = 1'),
+  ];
+  for (const { error } of await Promise.all(stanzas.map((stanza) => runHook(stanza))))
+    assert.equal(error, 'timed out after 1 s');
+  await until('no request is open', async () => (await promisify(server.getConnections).call(server)) === 0);
+});
+
+test("a cancellation ends a request, and kills a program's children", async (t) => {
+  const { url, server } = await receiver(t, () => undefined);
+  for (const stanza of [httpStanza(url), execStanza(parentOfClient(url))]) {
+    const { signal, end } = createScope();
+    const outcome = edgeOf(stanza).hooks[0]?.run(EVENT, signal);
     const [, response] = await once(server, 'request');
-    await Promise.all([once(response, 'close'), env.clock.advance(10_000)]);
-    assert.equal((await outcome).error, 'timed out after 10 s');
+    await Promise.all([once(response, 'close'), end()]);
+    assert.ok((await outcome)?.error);
   }
 });
 

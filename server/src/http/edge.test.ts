@@ -346,7 +346,7 @@ test('a connection beyond the limit takes the place of a silent one, then of one
   assert.equal((await served.answer())?.status, 200);
   using early = new RawClient(edge.port);
   assert.equal(await early.answer(), undefined, 'both others were just used');
-  await edge.env.clock.advance(10_000);
+  edge.env.clock.skip(10_000);
   using fourth = new RawClient(edge.port);
   fourth.send(ask);
   assert.equal((await fourth.answer())?.status, 200);

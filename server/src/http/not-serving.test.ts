@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DatabaseUnreachable } from '@holdfast/core/model/ha/state';
 import { type Site, Sites } from '@holdfast/core/testing/sites';
+import { systemEnv } from '../testing/system-env.ts';
 import { exchange, openEdge } from './testing/edge.ts';
 import { clusterMaterial, type Lead, openNode } from './testing/nodes.ts';
 
 test("a cluster that does not serve ends the client's connection, and keeps those between its nodes", async () => {
-  const { sites, a, b, clock } = await Sites.pair({
-    writeLease: { secondaries: 1, ttlMs: 4000, stopsReads: true },
-  });
+  const env = systemEnv();
+  const writeLease = { secondaries: 1, ttlMs: 60_000, stopsReads: true };
+  const { sites, a, b } = await Sites.pair({ writeLease }, new Sites(env));
   const material = await clusterMaterial();
   const lead: Lead = { active: undefined };
   let asked = a;
@@ -26,7 +27,7 @@ test("a cluster that does not serve ends the client's connection, and keeps thos
   await check(a, /^403 keep-alive/);
   await check(b, /^400 close .*DR secondary/);
   await sites.part(a, b);
-  await clock.advance(5000);
+  env.clock.skip(writeLease.ttlMs + 1000);
   await check(a, /^503 close .*has lapsed/);
   await sites.settle(a.write('sys/seal'));
   await check(a, /^503 close .*is sealed/);

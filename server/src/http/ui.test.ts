@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import { systemEnv } from '../testing/system-env.ts';
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
 import { exchange, openEdge } from './testing/edge.ts';
 import { createUi, type Ui } from './ui.ts';
@@ -231,7 +231,7 @@ test('a folder without an index is no build', () => {
 });
 
 test('without a build the page tells the state, and nothing it is told becomes markup', async () => {
-  const env = testEnv();
+  const env = systemEnv();
   const answering = (body: unknown, status = 200): RequestHandler => ({
     handle: async (request) => {
       assert.equal(request.path, 'sys/seal-status');

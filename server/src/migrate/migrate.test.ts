@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { movedToRaft } from '@holdfast/core/storage/ledger/layout/generations';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
@@ -18,6 +17,7 @@ import { testNodes } from '../raft/member/testing/nodes.ts';
 import { openEtcdEngine } from '../storage/etcd/open.ts';
 import { openStorage } from '../storage/open-storage.ts';
 import { databaseConfig, PostgresqlServer } from '../storage/testing/postgresql-server.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { migrate } from './migrate.ts';
 
 let server: PostgresqlServer;
@@ -43,7 +43,7 @@ const embedded = (name: string): Opened => ({
 
 /** What a server finds in a storage, after it has written `entries`. */
 async function serve(storage: Opened, entries: number): Promise<Head> {
-  const env = testEnv();
+  const env = systemEnv();
   const engine = await openStorage(storage, { log: env.log });
   const ledger = await openLedger(engine, await engine.acquire(), env);
   for (let i = 0; i < entries; i++) {
@@ -112,7 +112,7 @@ test('the folder of an earlier release is copied without being converted', async
 
 test('a server that runs is refused on either side', async () => {
   await serve(embedded('c'), 1);
-  const { log } = testEnv();
+  const { log } = systemEnv();
   const running = await openStorage(embedded('c'), { log });
   await assert.rejects(
     run(`${raft('source', 'c')}${database('destination', 'free')}`),
@@ -131,7 +131,7 @@ test('a server that runs is refused on either side', async () => {
 });
 
 test('the data of a stopped Raft member goes to a folder', async (t) => {
-  const env = testEnv();
+  const env = systemEnv();
   process.env['HOLDFAST_ETCD'] = needEtcd();
   const node = await testNodes(t, await findEtcd())('n', 'raft');
   await node.found();

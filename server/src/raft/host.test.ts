@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { MachineHost } from './host.ts';
 import { NodeId } from './node-id.ts';
 
@@ -13,7 +13,7 @@ test('the member of a failed conversion gives its disk space back', async (t) =>
   t.after(() => rm(path, { recursive: true }));
   const storage = { kind: 'embedded', type: 'raft', path, nodeId: 'a', raft: RAFT_DEFAULTS } as const;
   const host = new MachineHost({
-    ...{ env: testEnv(), storage, nodeId: await NodeId.read(storage) },
+    ...{ env: systemEnv(), storage, nodeId: await NodeId.read(storage) },
     ...{ port: undefined, forStandbys: [] },
   });
   await host.discardMember();

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
+import { systemEnv } from '../testing/system-env.ts';
 import { LAST_RUN_FILE, LastRun } from './last-run.ts';
 
 test('only the same cluster at the former address makes a single node a copy', async (t) => {
@@ -21,7 +21,7 @@ test('only the same cluster at the former address makes a single node a copy', a
   await once(server, 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const [original, copy] = [join(root, 'original'), join(root, 'copy')];
-  const start = (folder: string, at = `${address}/`) => LastRun.read(folder, at, testEnv().log);
+  const start = (folder: string, at = `${address}/`) => LastRun.read(folder, at, systemEnv().log);
   const evidence = async (folder: string, at?: string) => (await start(folder, at)).findOriginal();
   mkdirSync(original);
   await (await start(original, address)).record('one');

@@ -4,18 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { MemoryLog } from '@holdfast/core/cluster/replica/testing/memory-log';
 import { DamagedData } from '@holdfast/core/storage/engine/engine';
 import { CURRENT_ROW, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
-import { systemClock, systemTimers } from '../process/world.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { writeStores } from './member/testing/stores.ts';
 import { openStore } from './open.ts';
 
 test('only a member sets a damaged root aside, once, and its data stays', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-open-'));
   t.after(() => rmSync(root, { recursive: true }));
-  const env = { ...testEnv(), clock: systemClock(), timers: systemTimers() };
+  const env = systemEnv();
   const path = join(root, 'current');
   await writeStores(env, new MemoryLog().handle(), { behind: join(root, 'behind'), current: path });
   const openDamaged = () => {

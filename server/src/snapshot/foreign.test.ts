@@ -8,11 +8,11 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { EMPTY, text, toBase64 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { openSource } from '@holdfast/core/convert/source/open';
 import { receiveSnapshot } from '@holdfast/core/convert/source/snapshot';
 import { TestVault } from '@holdfast/core/convert/source/testing/vault';
 import { messagesIn } from '@holdfast/core/storage/archive/message';
+import { systemEnv } from '../testing/system-env.ts';
 import { packFileStorage } from './file-storage.ts';
 import { archiveFile } from './open.ts';
 import { scratchFile } from './scratch-file.ts';
@@ -65,7 +65,7 @@ test('a snapshot without sealed checksums, or with a member twice, is refused', 
 
 test('file storage is packed in key order, and keys that lost a slash in it decrypt', async (t) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-files-'));
-  const env = testEnv();
+  const env = systemEnv();
   const vault = new TestVault(env);
   const keys = ['a/_x/c', 'a/b', 'a/b-', 'a/b/c', 'a/config/', 'a/d//e', 'a/grün'];
   for (const key of keys) vault.put(key, key);

@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { text } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { sealOfSums } from '@holdfast/core/replication/dr/snapshot';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { readState } from '@holdfast/core/storage/archive/read';
@@ -15,6 +14,7 @@ import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { readSealEntries } from '@holdfast/core/storage/seal/seal-entries';
 import { quorumOf } from '@holdfast/core/storage/seal/sealed-root-key';
 import { LAYOUTS, openStore } from '@holdfast/core/testing/stores';
+import { systemEnv } from '../testing/system-env.ts';
 import { inspectSnapshot } from './inspect.ts';
 import { openSnapshot } from './open.ts';
 import { packSnapshot } from './pack.ts';
@@ -53,7 +53,7 @@ async function refusal(bytes: Uint8Array): Promise<string> {
 
 for (const layout of LAYOUTS)
   test(`a snapshot that this format’s first version wrote opens with its unseal key (${layout})`, async () => {
-    const env = testEnv();
+    const env = systemEnv();
     const engine = await openStore(layout, env);
     const staged = await (await openLedger(engine, await engine.acquire(), env)).stage();
     const sha256 = (message: Uint8Array) => env.crypto.sha256(message);

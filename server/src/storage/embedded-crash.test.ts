@@ -8,15 +8,15 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { it } from 'node:test';
 import { text } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { systemEnv } from '../testing/system-env.ts';
 import { openEmbeddedStore } from './embedded.ts';
 
 const WRITER = join(import.meta.dirname, 'testing', 'writer.ts');
 
 /** Opens what a dead process left and checks that every number of `acknowledged` is there and all is whole. */
 async function check(path: string, acknowledged: readonly number[]): Promise<number> {
-  const env = testEnv();
+  const env = systemEnv();
   const engine = await openEmbeddedStore(path, { type: 'file', log: env.log });
   const ledger = await openLedger(engine, await engine.acquire(), env);
   const tx = ledger.begin();

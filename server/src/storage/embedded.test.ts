@@ -13,13 +13,13 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { becomeMemberStore, resetMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
 import { readCurrent } from '@holdfast/core/storage/ledger/layout/generations';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
 import { write } from '@holdfast/core/storage/ledger/testing/world';
 import { ROOT } from '../../../tools/layers.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { systemEnv } from '../testing/system-env.ts';
 import { openEmbeddedStore, openLoneStore } from './embedded.ts';
 import { openLevelEngine } from './level.ts';
 
@@ -32,7 +32,7 @@ function releasedStore(folder: string): string {
 }
 
 async function start(path: string) {
-  const env = { ...testEnv(), crypto: nodeCrypto() };
+  const env = { ...systemEnv(), crypto: nodeCrypto() };
   const engine = await openEmbeddedStore(path, { type: 'file', log: env.log });
   const ledger = await openLedger(engine, await engine.acquire(), env);
   return { engine, ledger, close: () => ledger.close().then(() => engine.close()) };
@@ -106,7 +106,7 @@ test("a member's store is refused as a single node's until it is reset, which ke
   using folder = scratch();
   using other = scratch();
   symlinkSync(other.path, join(folder.path, 'generations'));
-  const env = { ...testEnv(), crypto: nodeCrypto() };
+  const env = { ...systemEnv(), crypto: nodeCrypto() };
   const options = { type: 'file', log: env.log };
   const { engine, ledger } = await start(folder.path);
   await write(ledger, { 'shared/a': '1' });

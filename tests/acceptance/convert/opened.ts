@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { type Bytes, sameValue } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { openSource, type SourceKeys } from '@holdfast/core/convert/source/open';
 import type { OpenSource } from '@holdfast/core/convert/source/open-source';
 import { receiveSnapshot, type SourceSnapshot } from '@holdfast/core/convert/source/snapshot';
@@ -11,10 +10,11 @@ import { memoryFile } from '@holdfast/core/convert/source/testing/vault';
 import { combine } from '@holdfast/core/storage/seal/shamir/split';
 import { openSeal } from '@holdfast/server/seal/testing/open-seal';
 import { archiveFile } from '@holdfast/server/snapshot/open';
+import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import type { Site } from '../site.ts';
 import { saveSnapshot } from './source.ts';
 
-const env = testEnv();
+const env = systemEnv();
 
 export function keyOf(shares: readonly string[], encoding: BufferEncoding = 'base64'): Bytes {
   return combine(shares.map((share) => Buffer.from(share, encoding))) ?? assert.fail('no key');

@@ -1,8 +1,9 @@
 /** The forms of Active Directory, against Samba's domain controller. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { worldWith } from '@holdfast/core/testing/backends/accounts';
+import { clusterWith } from '@holdfast/core/testing/backends/accounts';
 import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
+import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { startSite } from '../site.ts';
 import { PASSWORD, startSamba } from './servers.ts';
 
@@ -56,7 +57,11 @@ test('Active Directory', async (t) => {
           bind: (name, password) => open.bind(name, password).finally(() => bound.push(name)),
         }),
       );
-    const { must, write } = await worldWith('auth/ldap', { directories: { ...real, session } });
+    const { must, write } = await clusterWith(
+      'auth/ldap',
+      { directories: { ...real, session } },
+      { env: systemEnv() },
+    );
     await must('update', 'sys/auth/ldap', { type: 'ldap' });
     await write('config', { ...connection, upndomain: 'corp.test', enable_samaccountname_login: true });
     await write('login/Administrator', { password: PASSWORD });

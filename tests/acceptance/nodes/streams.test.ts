@@ -10,10 +10,10 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { OperationDeclaration } from '@holdfast/api';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { TestVault } from '@holdfast/core/convert/source/testing/vault';
 import { inspectSnapshot } from '../../../server/src/snapshot/inspect.ts';
 import { packSnapshot } from '../../../server/src/snapshot/pack.ts';
+import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { countOf } from '../../../tools/campaign.ts';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
@@ -214,7 +214,7 @@ async function streamsOf(kind: string): Promise<readonly string[]> {
 }
 
 async function foreignSnapshot(): Promise<Buffer> {
-  const vault = new TestVault(testEnv());
+  const vault = new TestVault(systemEnv());
   vault.put('filler', NOISE.toString('base64', 0, MIB / 2));
   return buffer((await packSnapshot(await vault.archive(), undefined, 'bolt-snapshot')).bytes);
 }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { checkSeal } from '@holdfast/core/storage/seal/seal-calls';
 import { withVariables } from '@holdfast/server/outside/testing/proxies';
 import { failsAs, openSeal, ROOT_KEY, stanza } from '@holdfast/server/seal/testing/open-seal';
+import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { must, needPrograms, needSoftHsm } from '../../../tools/need.ts';
 import { scratchFolder, sealedServer } from './sealed-server.ts';
 
@@ -110,7 +110,7 @@ test('pkcs11 against SoftHSM', async (t) => {
     const ciphertext = Buffer.from(JSON.stringify({ ...envelope, key: { label: 'lost', id: '01' } }));
     const { wrapper } = seal({ key_label: 'lost' });
     const copy = { ...wrapped, ciphertext, type: wrapper.type, name: wrapper.name };
-    const check = await checkSeal(testEnv(), { wrapper, copy }, async () => true, t.signal);
+    const check = await checkSeal(systemEnv(), { wrapper, copy }, async () => true, t.signal);
     assert.deepEqual([check.error?.kind, check.keyId], ['key-unusable', undefined]);
   });
 

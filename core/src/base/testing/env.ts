@@ -45,19 +45,27 @@ export type TestEnv = Env & {
 const START_MS = 1_704_067_200_000;
 
 /** A world of its own. Two with the same `seed` give the same bytes. */
-export function testEnv(seed = 'holdfast'): TestEnv {
-  const { clock, timers } = settableTime();
+export function testEnv(seed?: string): TestEnv {
+  return envWith(settableTime(), seed);
+}
+
+/** An environment with the given clock and timers. Its entropy, log and metrics are its own. */
+export function envWith({ clock, timers }: Pick<TestEnv, 'clock' | 'timers'>, seed = 'holdfast'): TestEnv {
   return {
     clock,
     timers,
     entropy: seededEntropy(seed),
-    crypto: { ...inNoTime(nodeCrypto(directLibraries)), keys: directKeys(), ciphers: directCiphers() },
+    crypto: testCrypto(),
     libraries: inNoTime(directLibraries),
     budget: new BackgroundBudget(),
     jobs: new Set(),
     log: recordingLog(),
     metrics: recordingMetrics(),
   };
+}
+
+export function testCrypto(): Env['crypto'] {
+  return { ...inNoTime(nodeCrypto(directLibraries)), keys: directKeys(), ciphers: directCiphers() };
 }
 
 /** Bytes that follow from `seed`: SHA-256 in counter mode. Unpredictable to nobody. */

@@ -6,7 +6,7 @@
 import { assert } from '../../base/assert.ts';
 import { text, toBase64Url, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { type TestEnv, testEnv, untilIdle } from '../../base/testing/env.ts';
+import { envWith, type TestEnv, testEnv, untilIdle } from '../../base/testing/env.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { createBarrier } from '../../storage/barrier/aes-gcm-barrier.ts';
@@ -44,8 +44,8 @@ export class World {
   readonly wrapped: Map<string, Json> = new Map<string, Json>();
   #tokens = 0;
 
-  constructor(seed = 'world') {
-    this.env = testEnv(seed);
+  constructor(env = testEnv('world')) {
+    this.env = env;
     this.network = new MemoryNetwork(this.env.timers);
   }
 
@@ -149,9 +149,9 @@ export class Cluster {
     this.clusterId = `cluster-${name}`;
     this.disk = options.disk ?? new MemoryDisk();
     this.#options = options;
-    const own = testEnv(options.seed ?? name);
+    const own = envWith(world.env, options.seed ?? name);
     this.log = own.log;
-    this.env = { ...own, clock: world.env.clock, timers: world.env.timers };
+    this.env = own;
     this.rootKey = own.entropy.bytes(32);
   }
 

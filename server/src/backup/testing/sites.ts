@@ -9,7 +9,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { BackupRow } from '@holdfast/api/backup';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { nobodyOutside } from '@holdfast/core/base/testing/outside';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { createVault, type VaultDeps } from '@holdfast/core/node/vault';
@@ -22,7 +21,8 @@ import { configOf } from '@holdfast/core/testing/stage';
 import { LAYOUTS, type Layout, openStore } from '@holdfast/core/testing/stores';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import { systemEntropy, systemTimers } from '../../process/world.ts';
+import { systemEntropy } from '../../process/world.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { backupEdge } from '../edge.ts';
 
 export const DR = 'sys/replication/dr';
@@ -38,13 +38,9 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
   cleanup.use(setInterval(() => undefined, 1000));
   cleanup.defer(() => rmSync(folder, { recursive: true, force: true }));
   t.after(() => cleanup.disposeAsync());
-  let origin = Date.UTC(2026, 2, 1);
-  let skippedMs = 0;
-  const clock = {
-    now: () => origin + Math.floor(performance.now()),
-    monotonic: () => skippedMs + performance.now(),
-  };
-  const env = { ...testEnv(), clock, timers: systemTimers(), entropy: systemEntropy() };
+  const env = { ...systemEnv(), entropy: systemEntropy() };
+  const { clock } = env;
+  clock.setNow(Date.UTC(2026, 2, 1));
   const network = new MemoryNetwork(env.timers);
   const edge: BackupEdge = {
     ...backupEdge(env, { kind: 'memory', type: 'inmem' }),
@@ -145,14 +141,13 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
         .sort(),
     /** Sets the system time back, and skips the seconds that `site` takes to follow it. */
     setBack(site: Awaited<ReturnType<typeof start>>, ms: number): void {
-      origin -= ms;
+      clock.setNow(clock.now() - ms);
       site.vault.core.env.clock.now();
-      origin += 4000;
-      skippedMs += 4000;
+      clock.skip(4000);
     },
     /** Lets time pass, and gives the moment in its middle. */
     pass(ms = 1000): string {
-      origin += ms;
+      clock.setNow(clock.now() + ms);
       return new Date(clock.now() - ms / 2).toISOString();
     },
   };

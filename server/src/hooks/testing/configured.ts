@@ -1,11 +1,10 @@
 /** Hooks as a server builds them from its configuration file. */
 import assert from 'node:assert/strict';
 import type { HookEvent } from '@holdfast/api/hooks';
-import type { Env } from '@holdfast/core/base/env';
 import { createScope } from '@holdfast/core/base/scope';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { HookEdge, Outcome } from '@holdfast/core/replication/operations/hooks/edge';
 import { parseConfig } from '../../config/load.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { hookEdge } from '../edge.ts';
 
 export const EVENT: HookEvent = {
@@ -23,9 +22,9 @@ export const EVENT: HookEvent = {
   public_address: '',
 };
 
-export function edgeOf(text: string, env: Env = testEnv()): HookEdge {
+export function edgeOf(text: string): HookEdge {
   const base = { file: 'base.hcl', text: 'storage "inmem" {}\nlistener "tcp" {\n tls_disable = true\n}' };
-  return hookEdge(env, parseConfig([{ file: 'c.hcl', text }, base], {}));
+  return hookEdge(systemEnv(), parseConfig([{ file: 'c.hcl', text }, base], {}));
 }
 
 export function execStanza(
@@ -38,7 +37,7 @@ export function execStanza(
 }
 
 /** One attempt of the first hook in `text`. */
-export function runHook(text: string, event: Partial<HookEvent> = {}, env?: Env): Promise<Outcome> {
-  const [hook = assert.fail('no hook')] = edgeOf(text, env).hooks;
+export function runHook(text: string, event: Partial<HookEvent> = {}): Promise<Outcome> {
+  const [hook = assert.fail('no hook')] = edgeOf(text).hooks;
   return hook.run({ ...EVENT, ...event }, createScope().signal);
 }

@@ -11,6 +11,7 @@ import { Sites } from '@holdfast/core/testing/sites';
 import type { ClientOptions } from 'ws';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { HEARTBEAT_MS, MISSED_HEARTBEATS_MAX } from '../channels.ts';
 import { ACTIVE_NAME, ALPN_REQUESTS, ORIGIN_HEADER } from '../forward-protocol.ts';
 import { predecessorRequests } from '../forwarded.ts';
@@ -140,8 +141,7 @@ for (const node of ['active', 'standby'] as const) {
 }
 
 test("a handshake carries the client's certificate and address, which a token's bound CIDRs must allow", async () => {
-  const sites = new Sites();
-  const site = await sites.add('a');
+  const site = await new Sites(systemEnv()).add('a');
   await site.write('sys/mounts/kv', { type: 'kv' });
   await site.write('sys/policies/acl/app', { policy: eventPolicy(['kv/*']) });
   await site.write('auth/token/roles/app', { token_bound_cidrs: '192.0.2.0/24', allowed_policies: 'app' });
@@ -176,7 +176,6 @@ test("a handshake carries the client's certificate and address, which a token's 
     await assert.rejects(open({ ...identity, ...from('198.51.100.1') }), /403/);
     const next = Promise.race([once(socket, 'message'), closed]);
     await site.write('kv/a', { a: 1 });
-    await sites.env.clock.advance(100);
     assert.match(String(await next), /kv-v1\/write/);
   }
   await assert.rejects(subscribe(trustsNoProxy.edge, from('192.0.2.1')), /403/);

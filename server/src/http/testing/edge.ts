@@ -4,11 +4,11 @@ import { connect as connectTls, type SecureContextOptions } from 'node:tls';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { HTTP_BODIES_BYTES_MAX, HTTP_REQUESTS_IN_FLIGHT_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { Request } from '@holdfast/core/model/logical/request';
 import type { CorsRules, HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { ListenerConfig } from '../../config/listener-stanza.ts';
 import { parseConfig } from '../../config/load.ts';
+import { type SystemEnv, systemEnv } from '../../testing/system-env.ts';
 import { Budget, sharedBudget } from '../budget.ts';
 import { ConnectionPool } from '../connection-pool.ts';
 import { createFront, type Front, type FrontDeps } from '../front.ts';
@@ -21,7 +21,7 @@ export type Edge = AsyncDisposable & {
   readonly port: number;
   /** Requests that reached the handler. */
   readonly requests: Request[];
-  readonly env: ReturnType<typeof testEnv>;
+  readonly env: SystemEnv;
 };
 
 export type EdgeOptions = {
@@ -52,7 +52,7 @@ export function listenerConfig(settings: Readonly<Record<string, unknown>>): Lis
 export const OK: HttpAnswer = { status: 200, headers: {}, body: utf8('{"ok":true}\n') };
 
 export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
-  const env = testEnv();
+  const env = systemEnv();
   const requests: Request[] = [];
   const { cors } = options;
   const handler: RequestHandler = {

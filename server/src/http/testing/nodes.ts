@@ -1,12 +1,12 @@
 /** Nodes of one cluster as the edge knows them: a front, a listener and a cluster port each, and who is active. */
 
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
 import { directLibraries } from '../../libraries/direct.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { forwardedRequests } from '../forwarded.ts';
 import { type Edge, type EdgeOptions, openEdge } from './edge.ts';
 
@@ -50,7 +50,7 @@ export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeO
       ...options.node,
     },
   });
-  const cluster = clusterPort([{ host: '127.0.0.1', port }], testEnv().log);
+  const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
   const service = forwardedRequests(edge.front, () => edge.handler);
   let accepted = 0;
   const accept: typeof service.accept = (socket, certificate) => {

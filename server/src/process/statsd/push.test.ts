@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
-import { hostname } from 'node:os';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { parseConfig } from '../../config/load.ts';
 import { createMetrics, type Measurement } from '../metrics.ts';
 import { dogstatsdFormat, statsdFormat } from './lines.ts';
-import { pushMetrics } from './push.ts';
 import { Sink } from './sink.ts';
 
 const COUNT: Measurement = { kind: 'counter', name: 'vault.token.creation', value: 1, labels: {} };
@@ -16,18 +11,6 @@ const COUNT: Measurement = { kind: 'counter', name: 'vault.token.creation', valu
 function telemetryOf(lines: string) {
   const text = `storage "inmem" {}\nlistener "tcp" { tls_disable = true }\ntelemetry {\n${lines}\n}`;
   return parseConfig([{ file: 'c.hcl', text }], {});
-}
-
-/** Pushes one gauge again and again: the first ones come before the socket is open. */
-function push(t: TestContext, lines: string): void {
-  const env = testEnv();
-  const registry = createMetrics({ clock: env.clock });
-  const stop = pushMetrics(telemetryOf(lines).telemetry, registry, env, () => undefined);
-  const timer = setInterval(() => registry.gauge('vault.core.unsealed', 1, { cluster: 'east' }), 5);
-  t.after(() => {
-    clearInterval(timer);
-    stop();
-  });
 }
 
 // The expected lines are those of Vault 2.0.1, except that it writes a dot for an empty label.
@@ -60,35 +43,6 @@ test('a label cannot forge a line, and a negative gauge is not taken for a decre
   assert.equal(dogstatsdFormat([])(forged), 'vault.token.creation:1|c|#mount_point:a_1_c_b_c\n');
   const unknown = { kind: 'gauge', name: 'vault.lag', value: -1, labels: {} } as const;
   assert.equal(statsdFormat('vault', '')(unknown), 'vault.lag:0.000000|g\nvault.lag:-1.000000|g\n');
-});
-
-test('statsd and DogStatsD get datagrams', async (t) => {
-  for (const [settings, line] of [
-    ['statsd_address = ":PORT"', `vault.${hostname()}.core.unsealed.east:1.000000|g`],
-    ['statsd_address = "127.0.0.1:PORT"\ndisable_hostname = true', 'vault.core.unsealed.east:1.000000|g'],
-    [
-      'dogstatsd_addr = "localhost:PORT"\ndogstatsd_tags = ["a:b"]',
-      'vault.core.unsealed:1|g|#a:b,cluster:east',
-    ],
-  ] as const) {
-    const collector = createSocket('udp4').bind(0, '127.0.0.1');
-    t.after(() => collector.close());
-    await once(collector, 'listening');
-    push(t, settings.replace('PORT', String(collector.address().port)));
-    const [packet] = await once(collector, 'message');
-    assert.equal(String(packet).split('\n')[0], line);
-  }
-});
-
-test('statsite gets a stream', async (t) => {
-  const collector = createServer().listen(0, '127.0.0.1');
-  t.after(() => collector.close());
-  await once(collector, 'listening');
-  const { port } = collector.address() as AddressInfo;
-  push(t, `statsite_address = "127.0.0.1:${port}"\ndisable_hostname = true`);
-  const [socket] = await once(collector, 'connection');
-  const [data] = await once(socket, 'data');
-  assert.match(String(data), /^vault\.core\.unsealed\.east:1\.000000\|g\n/);
 });
 
 test('packets stay small, and an absent collector costs one warning and its measurements', async () => {

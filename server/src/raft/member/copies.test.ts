@@ -199,7 +199,7 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
         await survivor.sees(WHOLE);
         await stop(a, b, survivor);
         const { clock } = survivor.env;
-        survivor.env.clock = { ...clock, now: () => clock.now() + 24 * 3_600_000 };
+        clock.setNow(clock.now() + 24 * 3_600_000);
         await recover(survivor);
         await survivor.stop();
         await resume(a, b);

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
+import { systemEnv } from '../../testing/system-env.ts';
 import { dataFolder } from './directory.ts';
 import { etcdFlags } from './etcd-flags.ts';
 import { EtcdRunner, endLeftover } from './etcd-process.ts';
@@ -20,7 +20,7 @@ function temporary(t: TestContext): string {
 test('when its pipe closes, as at the death of the server, the guard kills the child', async (t) => {
   const folder = temporary(t);
   const sockets = await createSocketFolder(folder);
-  const runner = new EtcdRunner(testEnv(), folder, sockets);
+  const runner = new EtcdRunner(systemEnv(), folder, sockets);
   const { exited } = runner.start('/bin/sleep', ['60']);
   await runner.close();
   assert.equal((await exited).how, 'signal SIGKILL');

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Log } from '@holdfast/core/base/env';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type {
   KeyScope,
   KeyWrapper,
@@ -14,6 +13,7 @@ import type { SealOutcome } from '@holdfast/core/storage/seal/seal-checks';
 import type { Environment } from '../../config/assemble.ts';
 import { parseConfig } from '../../config/load.ts';
 import type { ServerConfig } from '../../config/server-config.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { Seals } from '../seals.ts';
 
 export const ROOT_KEY: Uint8Array = Uint8Array.from({ length: 32 }, (_, at) => at * 7);
@@ -58,7 +58,7 @@ export function openSeal(t: TestContext, text: string, environment: Environment 
       assert.deepEqual(await wrapper.unwrapForeign({ ...wrapped, iv }, NEVER), ROOT_KEY),
     check(wrapped) {
       const copy = { type: wrapper.type, name: wrapper.name, ...wrapped };
-      return checkSeal(testEnv(), { wrapper, copy }, async () => true, NEVER);
+      return checkSeal(systemEnv(), { wrapper, copy }, async () => true, NEVER);
     },
   };
 }

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { FencedError } from '@holdfast/core/storage/engine/engine';
 import { Conflict } from '@holdfast/core/storage/ledger/ledger';
 import { followLedger, openLedger } from '@holdfast/core/storage/ledger/open';
 import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import { dice } from '@holdfast/core/storage/ledger/testing/world';
+import { systemEnv } from '../../testing/system-env.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { openPostgresqlEngine } from './open.ts';
 
@@ -20,7 +20,7 @@ test('writers that depose each other in the middle of their commits leave a whol
   const config = databaseConfig(server.url());
   const stored = new Map<string, string>();
   let deposed = 0;
-  const random = dice(testEnv());
+  const random = dice(systemEnv());
 
   const write = async (ledger: StandbyLedger, name: string): Promise<void> => {
     try {
@@ -44,7 +44,7 @@ test('writers that depose each other in the middle of their commits leave a whol
     const engine = await openPostgresqlEngine(config);
     // After a failure an open engine would keep the process alive.
     t.after(() => engine.close());
-    let ledger = await followLedger(engine, testEnv(`writer ${id}`));
+    let ledger = await followLedger(engine, systemEnv(`writer ${id}`));
     for (let round = 0; round < REIGNS; round++) {
       try {
         await ledger.write(await engine.acquire());
@@ -56,7 +56,7 @@ test('writers that depose each other in the middle of their commits leave a whol
       engine.retreat();
       const seen = ledger.seen();
       await ledger.close();
-      ledger = await followLedger(engine, testEnv(`writer ${id} ${round}`), seen);
+      ledger = await followLedger(engine, systemEnv(`writer ${id} ${round}`), seen);
     }
     await ledger.close();
   };
@@ -64,7 +64,7 @@ test('writers that depose each other in the middle of their commits leave a whol
   assert.ok(deposed > 0 && stored.size > 0, `${deposed} times deposed, ${stored.size} writes`);
 
   const engine = await openPostgresqlEngine(config);
-  const ledger = await openLedger(engine, await engine.acquire(), testEnv('after'));
+  const ledger = await openLedger(engine, await engine.acquire(), systemEnv('after'));
   assert.deepEqual((await ledger.verify()).corrupted, []);
   const tx = ledger.begin();
   for (const [key, value] of stored) assert.equal(text((await tx.get(key)) ?? utf8('')), value);

@@ -6,13 +6,13 @@ import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { NoRoom } from '@holdfast/core/storage/engine/engine';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { must, needPrograms, needRoot } from '../../../../tools/need.ts';
 import { systemClock, systemEntropy } from '../../process/world.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { witnessOf } from '../../witness/testing/contract.ts';
 import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
 import { Connection } from './connection.ts';
@@ -31,7 +31,7 @@ async function works(
   url: string,
   changes: Parameters<typeof databaseConfig>[1] = {},
 ): Promise<readonly string[]> {
-  const { log } = testEnv();
+  const { log } = systemEnv();
   const engine = await openPostgresqlEngine(databaseConfig(url, changes), { log });
   try {
     await engine.commit([{ key: 'k', value: utf8('v') }], await engine.acquire());
@@ -81,7 +81,7 @@ test('a start waits for the database, says so, and gives up after as many tries 
   const waiting = new Promise<void>((resolve) => {
     waited = resolve;
   });
-  const { log } = testEnv();
+  const { log } = systemEnv();
   const opening = openPostgresqlEngine(databaseConfig(server.url()), { log, waiting: waited });
   await waiting;
   await server.start();

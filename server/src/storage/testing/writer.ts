@@ -4,12 +4,12 @@
  */
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { systemEnv } from '../../testing/system-env.ts';
 import { openEmbeddedStore } from '../embedded.ts';
 
 const [path = '', writers = '8'] = process.argv.slice(2);
-const env = testEnv(String(process.pid));
+const env = systemEnv(String(process.pid));
 const engine = await openEmbeddedStore(path, { type: 'file', log: env.log });
 const ledger = await openLedger(engine, await engine.acquire(), env);
 let next = ledger.head().index * 1000;

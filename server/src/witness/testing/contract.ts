@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import type { WitnessStore } from '@holdfast/core/replication/dr/witness/store';
 import { parseConfig } from '../../config/load.ts';
 import { systemEntropy } from '../../process/world.ts';
 import { CuttingProxy } from '../../storage/testing/cutting-proxy.ts';
+import { systemEnv } from '../../testing/system-env.ts';
 import { openWitness } from '../open.ts';
 
 const { signal } = new AbortController();
@@ -21,7 +21,7 @@ export async function witnessOf(
   const text = `${stanza}\nstorage "inmem" {}\nlistener "tcp" { tls_disable = true }`;
   const config = parseConfig([{ file: 'c.hcl', text }], {}).witness;
   assert.ok(config);
-  const witness = await openWitness({ ...config, requestTimeoutMs }, testEnv().log);
+  const witness = await openWitness({ ...config, requestTimeoutMs }, systemEnv().log);
   t.after(() => witness.close());
   return witness;
 }

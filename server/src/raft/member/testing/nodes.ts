@@ -6,10 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../../cluster/port.ts';
-import { systemClock, systemTimers } from '../../../process/world.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
 import type { EtcdProgram } from '../find-etcd.ts';
 import { foundCluster, joinCluster, type MemberOptions, type RaftMember, resumeMember } from '../member.ts';
 
@@ -18,7 +17,7 @@ const WAIT_MS_MAX = 60_000;
 export class TestNode {
   readonly id: string;
   readonly folder: string;
-  readonly env = { ...testEnv(), clock: systemClock(), timers: systemTimers() };
+  readonly env = systemEnv();
   etcd: EtcdProgram;
   host = '127.0.0.1';
   port: number;

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../../tools/need.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
 import { rewriteFiles } from '../erase.ts';
 import { memberFlags, WAL_FILES } from '../flags.ts';
 import { openEtcdEngine } from '../open.ts';
@@ -23,7 +23,7 @@ test('a deleted row is left only in WAL files that etcd no longer keeps', async 
     fence,
   );
   await engine.commit([{ key: GONE, value: undefined }], fence);
-  const options = { log: testEnv().log, isWanted: () => true, hasDiskRoom: () => true };
+  const options = { log: systemEnv().log, isWanted: () => true, hasDiskRoom: () => true };
   await assert.rejects(
     rewriteFiles(etcd.client, { ...options, isWanted: () => false, hasDiskRoom: () => false }),
     /too full/,

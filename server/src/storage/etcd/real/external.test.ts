@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
@@ -11,6 +10,7 @@ import { parseConfig } from '../../../config/load.ts';
 import { testCertificates } from '../../../http/testing/certificates.ts';
 import { migrate } from '../../../migrate/migrate.ts';
 import { ServerProcess, serverHome } from '../../../testing/server-process.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
 import { witnessOf } from '../../../witness/testing/contract.ts';
 import { openExternal } from '../external.ts';
 import { startEtcd } from '../testing/etcd-cluster.ts';
@@ -105,7 +105,7 @@ test("a wrong password, an unknown CA, a forbidden path and Vault's data are eac
     const text = `${stanza('storage', changes)}listener "tcp" { tls_disable = true }`;
     const { storage } = parseConfig([{ file: 'c.hcl', text }], {});
     assert.ok(storage.kind === 'etcd');
-    await assert.rejects(openExternal(storage, testEnv()), message);
+    await assert.rejects(openExternal(storage, systemEnv()), message);
   }
 });
 
@@ -136,7 +136,7 @@ test('two servers fail over on etcd, and their data migrates to a folder and bac
 
 test('a witness takes the same TLS files, login and path', async (t) => {
   const probe = async (changes = {}) =>
-    probeWitness(await witnessOf(t, stanza('witness', changes)), testEnv().entropy, t.signal);
+    probeWitness(await witnessOf(t, stanza('witness', changes)), systemEnv().entropy, t.signal);
   assert.equal(await probe(), undefined);
   await assert.rejects(probe({ password: 'wrong' }), /authentication failed/);
   await assert.rejects(probe({ path: 'vault' }), /permission denied/);

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { NoRoom } from '@holdfast/core/storage/engine/engine';
 import { until } from '../../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../../tools/need.ts';
 import { systemClock } from '../../../process/world.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
 import { EtcdClient } from '../client.ts';
 import { memberFlags } from '../flags.ts';
 import { etcdLeaser } from '../leaser.ts';
@@ -71,7 +71,7 @@ test('maintenance clears the alarm, stops writes before the quota, and takes the
   };
   await until('etcd refuses a write', async () => !(await stores('history')));
   assert.notDeepEqual(await etcd.client.alarms(), []);
-  const env = testEnv();
+  const env = systemEnv();
   const maintenance = startMaintenance(etcd.client, {
     engine,
     env,
