@@ -33,7 +33,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   {
     pattern: /^holdfast server -dev/,
     why: 'takes over its process',
-    runBy: ['server/src/main.test.ts', "'-dev-root-token-id=root'"],
+    runBy: ['server/src/main.system.test.ts', "'-dev-root-token-id=root'"],
   },
   {
     pattern: /^holdfast plugin register .* (?:my-plugin|‹name›)$/,
@@ -43,7 +43,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   {
     pattern: /^holdfast server -config/,
     why: 'takes over its process',
-    runBy: ['server/src/main.test.ts', '`-config='],
+    runBy: ['server/src/main.system.test.ts', '`-config='],
   },
   {
     pattern: /^holdfast operator deploy up( deployment\.hcl)?$/,

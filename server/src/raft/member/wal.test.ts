@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { commitLog, logEnd } from './wal.ts';
 
-/** A log with two entries. That etcd reads such records is tested in member.test.ts. */
+/** A log with two entries. That etcd reads such records is tested in member.system.test.ts. */
 async function twoEntries(t: TestContext): Promise<{ data: string; file: string }> {
   const data = mkdtempSync(join(tmpdir(), 'holdfast-wal-'));
   t.after(() => rmSync(data, { recursive: true }));
