@@ -79,6 +79,17 @@ export async function readWalSince(
   return false;
 }
 
+/** Oldest first. A restore that a later one has undone is passed over. */
+export function legsFrom(index: number, links: readonly RestoreLink[]): readonly Leg[] {
+  const legs: Leg[] = [];
+  for (const { ended, restored, resumed } of links) {
+    if (resumed.index > (legs.at(-1)?.end.index ?? resumed.index)) continue;
+    const isUndone = restored.index < index;
+    legs.push({ end: isUndone ? ended : restored, resumed, isUndone });
+  }
+  return legs.reverse();
+}
+
 /** Passes on the WAL entries of a file without authenticating them. Refusal 400 if it is damaged, 503 if it cannot be fetched. */
 export async function readIncrement(
   deps: BackupDeps,
@@ -103,17 +114,6 @@ export async function readIncrement(
   await edgeOf(deps)
     .unpack(fetched())
     .read((state) => readMessages(state, sha256, sink));
-}
-
-/** Oldest first. A restore that a later one has undone is passed over. */
-function legsFrom(index: number, links: readonly RestoreLink[]): readonly Leg[] {
-  const legs: Leg[] = [];
-  for (const { ended, restored, resumed } of links) {
-    if (resumed.index > (legs.at(-1)?.end.index ?? resumed.index)) continue;
-    const isUndone = restored.index < index;
-    legs.push({ end: isUndone ? ended : restored, resumed, isUndone });
-  }
-  return legs.reverse();
 }
 
 /** Reads towards `end` in the stranded sets of restores. Whether the reader is there. */

@@ -73,6 +73,11 @@ export function errorList(texts: readonly string[]): string {
   return `${count} occurred:\n${texts.map((text) => `\t* ${text}\n`).join('')}\n`;
 }
 
+/** The text of a single error, without the frame of `errorList`. */
+export function withoutErrorList(message: string): string {
+  return message.replace(/^1 error occurred:\s*\* /, '').trim();
+}
+
 const SEALED = 'Vault is sealed';
 
 export function sealedRefusal(): Refusal {

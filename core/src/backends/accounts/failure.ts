@@ -1,6 +1,6 @@
 /** Errors of engines that manage accounts in another system. */
 import { messageOf } from '@holdfast/api/values';
-import { errorList, Refusal } from '../../base/refusal.ts';
+import { errorList, Refusal, withoutErrorList } from '../../base/refusal.ts';
 
 /** Vault answers with this status and form when an engine cannot do its work. */
 export function failure(reason: string): Refusal {
@@ -9,7 +9,5 @@ export function failure(reason: string): Refusal {
 
 /** The bare text of any error. */
 export function reasonOf(error: unknown): string {
-  return messageOf(error)
-    .replace(/^1 error occurred:\s+\* /, '')
-    .trim();
+  return withoutErrorList(messageOf(error));
 }

@@ -1,6 +1,7 @@
 /** Ending leases before their time. A token ends in the transaction; a secret is due at once, for the expiry job. */
 
 import { REVOCATION_OF_MANY_ROWS_MAX } from '../../base/limits.ts';
+import { withoutErrorList } from '../../base/refusal.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import { scanOnce } from '../../storage/barrier/listing.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
@@ -73,10 +74,7 @@ export function revokeErrorOf(failure: unknown): string {
 
 /** What lookups show as `revoke_error`, on one line. Engines keep secrets out of their errors. */
 export function loggedCause(failure: unknown): string {
-  return revokeErrorOf(failure)
-    .replace(/^1 error occurred:\s+\* /, '')
-    .replace(/\s+/g, ' ')
-    .trim();
+  return withoutErrorList(revokeErrorOf(failure)).replace(/\s+/g, ' ');
 }
 
 function hasten(

@@ -4,7 +4,7 @@ import type { Recovery } from '@holdfast/api/recovery';
 import { Throttle, TIME_SHARES, WriteLoad } from '../../../base/budget.ts';
 import { uuid } from '../../../base/ids.ts';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';
-import { deniedByPolicy, Refusal } from '../../../base/refusal.ts';
+import { deniedByPolicy, Refusal, withoutErrorList } from '../../../base/refusal.ts';
 import { allEnded, createScope } from '../../../base/scope.ts';
 import type { Caller, Context } from '../../../model/logical/context.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -190,6 +190,6 @@ async function attempt(run: Run, permits: Permits, task: Task, isEssential: bool
     return await task.perform(run, permits);
   } catch (error) {
     if (isEssential || !(error instanceof Refusal) || error.status >= 500) throw error;
-    return { result: 'refused', reason: error.message.replace(/^1 error occurred:\s*\* /, '').trim() };
+    return { result: 'refused', reason: withoutErrorList(error.message) };
   }
 }

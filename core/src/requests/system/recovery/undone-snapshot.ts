@@ -1,5 +1,6 @@
 /** A snapshot from after the point where a failover or a restore cut the history holds lost writes, as a stranded set does. */
 
+import { legsFrom } from '../../../backup/wal-since.ts';
 import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
 import { lostRestrictions } from '../replication/revived.ts';
 import type { Comparison } from './comparison.ts';
@@ -29,12 +30,6 @@ async function isUndone({ core, snapshot: { epoch, index } }: Comparison): Promi
   const next = epochs.find(({ counter }) => counter > epoch.counter);
   if (next !== undefined && next.fromIndex <= index) return true;
   if (epochs.some(({ counter, id }) => counter === epoch.counter && id !== epoch.id)) return true;
-  // Newest first. A restore that a later one has undone is passed over.
-  let end = Number.POSITIVE_INFINITY;
-  for (const { restored, resumed } of await core.store.read((tx) => restoreLinksAfter(tx, index))) {
-    if (resumed.index > end) continue;
-    if (restored.index < index) return true;
-    end = restored.index;
-  }
-  return false;
+  const links = await core.store.read((tx) => restoreLinksAfter(tx, index));
+  return legsFrom(index, links).some((leg) => leg.isUndone);
 }

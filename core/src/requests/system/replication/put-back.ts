@@ -18,7 +18,7 @@ import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { type Core, type SystemContext, systemRoutes } from '../../kernel/core.ts';
 import { Admission, type Choice } from './put-back/admission.ts';
 import { Left } from './put-back/left.ts';
-import { lostWrites } from './put-back/lost-writes.ts';
+import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
 import { casOf, type LostWrite, type Plan, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
 import { inWalOrder } from './put-back/prerequisites.ts';
@@ -125,14 +125,16 @@ async function readyAmong(
 async function compareSet({ core, fields }: Call): Promise<Response> {
   const kept = await findSet(core, fields.id);
   const left = new Left();
+  const mounts = await mountWrites(core, kept);
   const writes = await lostWrites(core, kept, {
+    mounts,
     path: (path) => path.startsWith(fields.prefix),
     sees({ owner }, ruling) {
       // What has no way back of its own comes with a lost mount.
       if (ruling.way === 'none' && !owner?.isLost) left.count(ruling.rule, ruling.path);
     },
   });
-  const lacking = await lostRestrictions(core, kept);
+  const lacking = await lostRestrictions(core, kept, mounts);
   const comparison = { core, set: kept.set, admission: new Admission(core, kept, lacking) };
   const ready = await readyAmong(comparison, lacking.restrictions, writes);
   const all = await inBatches(core.env, writes, (write) =>
@@ -203,7 +205,9 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
   const kept = await findSet(core, fields.id);
   if (kept.set.cause === 'performance' && core.replication.performance.mode() === 'secondary')
     throw badRequest(ON_PRIMARY);
+  const mounts = await mountWrites(core, kept);
   const writes = await lostWrites(core, kept, {
+    mounts,
     path: (path) => path.startsWith(fields.prefix) && (fields.all || paths.has(path)),
   });
   const counts = new Map<string, number>();
@@ -214,7 +218,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
       `"${stranger}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
   await keepLostFilters(core, kept);
-  const lacking = await lostRestrictions(core, kept);
+  const lacking = await lostRestrictions(core, kept, mounts);
   const admission = new Admission(core, kept, lacking);
   const awaited = new Set(lacking.restrictions.map(({ source }) => 'mark' in source && source.mark));
   const to = fields.to ? mountPath(fields.to) : undefined;

@@ -19,7 +19,7 @@ import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
 import { Admission, givesNothing, type Lacking } from './put-back/admission.ts';
-import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
+import { lostWrites, type MountWrites, mountWrites } from './put-back/lost-writes.ts';
 import { movedTo } from './put-back/of-mounts.ts';
 import { isNameTaken } from './put-back/of-namespaces.ts';
 import { type LostWrite, type Plan, planOf, reasonOf } from './put-back/plan.ts';
@@ -120,13 +120,14 @@ export async function findRevived(core: Core): Promise<Findings> {
 }
 
 /** What the writes of a set may have to wait for. Refusal when a set cannot be read. */
-export async function lostRestrictions(core: Core, kept: KeptSet): Promise<Lacking> {
-  return withUnderlying(core, kept, await restrictionsIn(core, kept));
+export async function lostRestrictions(core: Core, kept: KeptSet, mounts?: MountWrites): Promise<Lacking> {
+  return withUnderlying(core, kept, await restrictionsIn(core, kept, mounts));
 }
 
-async function restrictionsIn(core: Core, kept: KeptSet): Promise<OfSet> {
+async function restrictionsIn(core: Core, kept: KeptSet, known?: MountWrites): Promise<OfSet> {
+  const mounts = known ?? (await mountWrites(core, kept));
   const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], policies: [], gaps: [] };
-  for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet);
+  for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet, mounts);
   return ofSet;
 }
 
@@ -147,12 +148,17 @@ export function completeness({ gaps }: Findings): Json {
   return { complete: gaps.length === 0, reason: gaps.join(' ') };
 }
 
-async function findCredentials(core: Core, kept: KeptSet, findings: OfSet): Promise<void> {
+async function findCredentials(
+  core: Core,
+  kept: KeptSet,
+  findings: OfSet,
+  mounts?: MountWrites,
+): Promise<void> {
   const endings = new Endings(tokenDeps(core));
   const rules = new Rules(core);
   /** When the set disabled a mount, by its uuid. */
   const disabled = new Map<string, number>();
-  const { recovered } = await mountWrites(core, kept, rules);
+  const { recovered } = mounts ?? (await mountWrites(core, kept));
   const changes = await lostChanges(core, kept, {
     recovered,
     wants: ({ owner, key }) =>
@@ -211,10 +217,16 @@ async function ofMount(
   return possible && marked({ ...possible, changedSince: true, doubt: CHANGED });
 }
 
-async function findRestrictions(core: Core, kept: KeptSet, findings: OfSet): Promise<void> {
+async function findRestrictions(
+  core: Core,
+  kept: KeptSet,
+  findings: OfSet,
+  mounts?: MountWrites,
+): Promise<void> {
   const writes = await lostWrites(core, kept, {
     rule: (rule) => 'restrictions' in rule || 'restricts' in rule,
     carriesRows: false,
+    mounts,
   });
   const pace = paceOf(core.env);
   const moved = new Set(writes.map(({ item }) => movedTo(item)?.uuid));

@@ -2,7 +2,7 @@
 
 import { namespaceId, sameNamespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
-import { Refusal } from '../../../../base/refusal.ts';
+import { Refusal, withoutErrorList } from '../../../../base/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { listPolicies, type PolicyEntry } from '../../../../model/policy/policies.ts';
@@ -101,7 +101,7 @@ export class Admission {
       });
     } catch (error) {
       if (!(error instanceof Refusal) || error.status >= 500) throw error;
-      return { result: 'conflict', reason: withoutListing(error), waits: true };
+      return { result: 'conflict', reason: withoutErrorList(error.message), waits: true };
     }
     return data.below === undefined ? undefined : deniedTo(caller, destination + data.below);
   }
@@ -183,8 +183,4 @@ function remedyFor(write: LostWrite, data: Examined): string {
   if (movedTo(write.item))
     return 'the mount may have been written to or moved since, so an administrator must confirm this move';
   return `put back the lost move first, move the mount back, or have an administrator pass -to=${to}`;
-}
-
-function withoutListing({ message }: Refusal): string {
-  return message.replace(/^1 error occurred:\s*\* /, '').trim();
 }

@@ -49,6 +49,14 @@ export type Choice = {
   readonly carriesRows?: boolean;
   /** Hears of every operation of the set, with the path at which it was written. */
   readonly sees?: (op: LostOp, ruling: Ruling) => void;
+  /** Saves a pass over the set, if the request has made it already. */
+  readonly mounts?: MountWrites | undefined;
+};
+
+export type MountWrites = {
+  readonly drafts: readonly Draft[];
+  readonly recovered: readonly Recovered[];
+  readonly origins: Origins;
 };
 
 type Draft = Pick<LostWrite, 'id' | 'path' | 'owner' | 'how' | 'changes' | 'item'>;
@@ -60,10 +68,12 @@ type Unplaced = Omit<LostWrite, 'origins' | 'below'>;
 export async function lostWrites(
   core: Core,
   kept: KeptSet,
-  { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees }: Choice,
+  { path: isChosen = () => true, rule: isWanted = () => true, carriesRows = true, sees, mounts }: Choice,
 ): Promise<readonly LostWrite[]> {
   const rules = new Rules(core);
-  const { drafts: ofMounts, recovered, origins } = await mountWrites(core, kept, rules);
+  const { drafts: bare, recovered, origins } = mounts ?? (await mountWrites(core, kept));
+  // Rows are added to these, and other callers share the originals.
+  const ofMounts = bare.map((draft) => ({ ...draft, changes: [...draft.changes] }));
   const lostMounts = ofMounts.filter(({ owner }) => owner.isLost);
   const carriers = new Map(
     lostMounts
@@ -187,15 +197,8 @@ export async function lostWrites(
 }
 
 /** They come first, in a pass of their own: the new mounts own other keys of the set. */
-export async function mountWrites(
-  core: Core,
-  kept: KeptSet,
-  rules: Rules,
-): Promise<{
-  readonly drafts: readonly Draft[];
-  readonly recovered: readonly Recovered[];
-  readonly origins: Origins;
-}> {
+export async function mountWrites(core: Core, kept: KeptSet): Promise<MountWrites> {
+  const rules = new Rules(core);
   const tables = (owner: Owner, key: string) =>
     rules
       .of(owner)
