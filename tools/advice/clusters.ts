@@ -230,7 +230,7 @@ export async function blockedStandby(world: World): Promise<Site> {
 
 export async function raftNodes(world: World): Promise<RaftNodes> {
   const nodes = new RaftNodes(world.env);
-  // The world moves the clock.
+  // Time passes by itself.
   nodes.settle = (work) => work;
   world.cleanup.defer(() => nodes.close());
   return nodes;

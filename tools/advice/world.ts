@@ -1,9 +1,6 @@
-/** Real servers in memory behind real listeners on loopback. Everything else that they could contact is a stand-in. */
-import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
 import { MemoryDirectory } from '@holdfast/core/backends/directory/testing/memory-directory';
@@ -11,7 +8,6 @@ import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import type { Outside } from '@holdfast/core/base/outside';
 import { FakeAws } from '@holdfast/core/base/testing/aws';
-import { testEnv } from '@holdfast/core/base/testing/env';
 import { nobodyOutside } from '@holdfast/core/base/testing/outside';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { createVault, type Vault, type VaultDeps } from '@holdfast/core/node/vault';
@@ -24,14 +20,15 @@ import { configOf } from '@holdfast/core/testing/stage';
 import { backupEdge } from '@holdfast/server/backup/edge';
 import { UNAUTHENTICATED_GROUPS } from '@holdfast/server/config/settings';
 import { openEdge } from '@holdfast/server/http/testing/edge';
+import { systemEnv } from '@holdfast/server/testing/system-env';
 import type { AnyJson } from '../cluster/api.ts';
+import { until } from '../cluster/node.ts';
 
 /** The examples recover to 03:12 of this day, and to an hour ago. */
 const START = Date.parse('2026-03-01T02:00:00Z');
 export const NOW = Date.parse('2026-03-01T03:30:00Z');
 
-const STEP_MS = 200;
-const STEPS_MAX = 2000;
+const WORK_MS_MAX = 120_000;
 
 export type Site = {
   readonly name: string;
@@ -51,7 +48,7 @@ export type Step = (world: World) => Promise<unknown>;
 export class World implements AsyncDisposable {
   /** Of all listeners that are open. */
   static readonly ports = new Set<number>();
-  readonly env = testEnv();
+  readonly env = systemEnv();
   readonly folder = mkdtempSync(join(tmpdir(), 'holdfast-advice-'));
   readonly network = new MemoryNetwork(this.env.timers);
   readonly aws = new FakeAws(this.env.clock);
@@ -164,19 +161,15 @@ export class World implements AsyncDisposable {
     });
   }
 
-  /** Moves the clock whenever `work` waits. */
+  /** Gives the result of `work`, or fails if it does not end. */
   async settle<T>(work: Promise<T>): Promise<T> {
-    const ended = Promise.allSettled([work]);
-    for (let step = 0; !(await Promise.race([ended, pause(10)])); step++) {
-      assert.ok(step < STEPS_MAX, 'it does not end');
-      await this.env.clock.advance(STEP_MS);
-    }
-    return work;
+    const late = Promise.withResolvers<never>();
+    using _timer = setTimeout(() => late.reject(new Error('it does not end')), WORK_MS_MAX);
+    return await Promise.race([work, late.promise]);
   }
 
-  /** Only within `settle`. */
   async until(condition: () => Promise<unknown>): Promise<void> {
-    while (!(await condition())) await this.env.timers.sleep(STEP_MS);
+    await until('a state that the command needs', async () => Boolean(await condition()), WORK_MS_MAX);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
