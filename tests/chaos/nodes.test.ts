@@ -1,12 +1,13 @@
 /** What clients of several nodes were told while nodes and store failed, judged by a checker of others. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SEED as COMMIT_SEED, countOf } from '../../tools/campaign.ts';
 import { buildChecker, judge, type Operation } from './linearizable.ts';
-import { historyOfNodes } from './nodes/in-memory.ts';
+import type { Run } from './nodes/in-memory-main.ts';
 
 /** Each commit has another seed, as in ci.test.ts. */
 const SEED = Number(process.env['CHAOS_SEED'] ?? COMMIT_SEED);
@@ -17,6 +18,13 @@ function checkerFor(t: { after(end: () => void): void }): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-checker-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   return buildChecker(folder);
+}
+
+function simulate(seeds: readonly number[]): readonly Run[] {
+  const args = [join(import.meta.dirname, 'nodes/in-memory-main.ts'), ...seeds.map(String)];
+  // That process has only memory and the simulated clock, as a slow test does.
+  const env = { ...process.env, HOLDFAST_TEST_TIER: 'slow' };
+  return JSON.parse(execFileSync(process.execPath, args, { env, encoding: 'utf8', maxBuffer: Infinity }));
 }
 
 /** One operation, from `call` to `end`. */
@@ -61,8 +69,7 @@ test('the checker tells histories apart', async (t) => {
 
 test('whatever happens to the nodes and their store, clients see one history', async (t) => {
   const checker = checkerFor(t);
-  for (let seed = SEED; seed < SEED + RUNS; seed++) {
-    const { history, faults } = await historyOfNodes(seed);
+  for (const { seed, history, faults } of simulate(Array.from({ length: RUNS }, (_, at) => SEED + at))) {
     const told = `seed ${seed}: ${faults.join(', ')}`;
     assert.equal(await judge(checker, history), 'linearizable', told);
     t.diagnostic(`${told}: ${history.length} operations`);

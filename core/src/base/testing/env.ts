@@ -46,6 +46,9 @@ const START_MS = 1_704_067_200_000;
 
 /** A world of its own. Two with the same `seed` give the same bytes. */
 export function testEnv(seed?: string): TestEnv {
+  // Real I/O takes real time, during which this clock either stands still or runs past every timeout.
+  if (process.env['HOLDFAST_TEST_TIER'] === 'system')
+    throw new Error('a system test must not use the simulated clock: use systemEnv() in place of testEnv()');
   return envWith(settableTime(), seed);
 }
 
