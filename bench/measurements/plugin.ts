@@ -1,5 +1,6 @@
 /** HashiCorp's KV plugin as an external process, with the same binary on both sides. */
-import { eventually } from '../../tools/cluster/cluster.ts';
+
+import { until } from '../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
 import { needPlugin } from '../../tools/need.ts';
 import { chosen, measurement } from '../measurement.ts';
@@ -26,7 +27,7 @@ export const plugin = measurement({
       await client.call('POST', 'sys/mounts/secret', { type: 'external-kv' });
       await client.call('POST', 'sys/mounts/secret/tune', { options: { version: '2' } });
       // The plugin prepares its storage in the background.
-      await eventually(() => client.call('GET', 'secret/config'));
+      await until('the plugin serves', () => client.call('GET', 'secret/config').catch(() => undefined));
       await client.many(secrets, (n) => client.call('POST', secretPath(n), SECRET_BODY));
       return server;
     }

@@ -1,7 +1,8 @@
 /** Logins after a promotion: machines go on with their ids and tokens, and a user that was locked out stays out. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inSync, operationToken, promote, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, startPair } from './site.ts';
 
 test('roles, secret ids with the uses they have left, and tokens go on after a promotion', async (t) => {
   const { a, b } = await startPair(t);
@@ -19,7 +20,7 @@ test('roles, secret ids with the uses they have left, and tokens go on after a p
   const tokens = await Promise.all(
     machines.map(async (ids) => (await login(a, ids)).json.auth.client_token as string),
   );
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
 
@@ -41,7 +42,7 @@ test('a user that was locked out stays out on the promoted cluster, until it is 
   const login = async (site: typeof a, password: string) =>
     (await site.call('POST', 'auth/userpass/login/ann', { password }, { token: '' })).status;
   for (let i = 0; i < 5; i++) assert.equal(await login(a, 'wrong'), 400);
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
 

@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { Collector } from '../../server/src/testing/collector.ts';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 /** Makes a request on `site` that nothing else makes, and waits for both of its lines. */
 async function expectLogged(site: Site, name: string, ...collectors: readonly Collector[]): Promise<void> {
@@ -25,7 +26,7 @@ test('both devices go on after a promotion, and readiness knows when their colle
   assert.equal((await a.cli(['audit', 'enable', 'socket', `address=${tcp.address}`])).status, 0);
   assert.equal((await a.cli(['audit', 'enable', 'syslog', `address=${agent.address}`])).status, 0);
   await expectLogged(a, 'before', tcp, agent);
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await Promise.all([tcp.stop(), agent.stop()]);
   await assert.rejects(promote(b), /no audit device could be opened.*ECONNREFUSED/);

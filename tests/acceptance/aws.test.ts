@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { ALLOW_ALL, startMoto } from './moto.ts';
-import { inSync, promote, type Site, startPair, startSite } from './site.ts';
+import { promote, type Site, startPair, startSite } from './site.ts';
 
 const ONLY_LOOKS = ALLOW_ALL.replace('"*"', '"iam:List*"');
 const TRUST = JSON.stringify({
@@ -96,7 +97,7 @@ test('the AWS secrets engine against moto', async (t) => {
       const { access_key } = (await a.must('POST', 'aws/config/rotate-root')).data;
       await until('the previous key is deleted', async () => String(await keysOf('engine')) === access_key);
       await a.must('POST', 'aws/config/lease', { lease: '1h', lease_max: '1h' });
-      await inSync(a, b);
+      await settled(a, b);
       await b.node.stop('SIGKILL');
       const lost = await read(a, 'creds/reader');
       assert.match(String((await a.must('POST', 'aws/config/rotate-root')).warnings), /is still valid/);

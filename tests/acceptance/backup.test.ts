@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../../tools/cluster/cluster.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { get, inSync, operationToken, promote, put, rejoin, Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { get, operationToken, promote, put, rejoin, Site, startPair, startSite } from './site.ts';
 
 const SNAPSHOT = ['operator', 'raft', 'snapshot'];
 
@@ -40,19 +41,19 @@ test('a snapshot under load holds every write before it, stops none, and brings 
   assert.ok(written > 3, `${written} writes`);
   await put(a, 'before/7', 'changed');
   await put(a, 'after', 'x');
-  await inSync(a, b);
+  await settled(a, b);
   assert.match(
     await restore(a, file),
     /^Success! .* The WAL index went from \d+ to \d+; later writes that were still in the WAL are kept/,
   );
   assert.equal(await get(a, 'before/7'), 7);
   assert.equal(await get(a, 'after'), undefined);
-  await inSync(a, b);
+  await settled(a, b);
   assert.equal((await a.drStatus()).mode, 'primary');
   assert.equal((await put(a, 'again', 'y')).status, 200);
   const { data } = await a.must('GET', 'sys/replication/dr/stranded');
   assert.equal(data.sets.length, 1);
-  await inSync(a, b);
+  await settled(a, b);
 });
 
 test('a fresh server takes the snapshot of another with -force, and opens with its keys', async (t) => {
@@ -111,7 +112,7 @@ test('a primary that was sealed or down while a copy began to serve acknowledges
     const { a, b } = await startPair(t);
     const file = await save(a);
     await put(a, 'after/the/snapshot', away);
-    await inSync(a, b);
+    await settled(a, b);
     if (away === 'sealed') await a.must('POST', 'sys/seal');
     else await a.node.stop('SIGKILL');
     const copy = await startSite(t, 'copy');
@@ -136,7 +137,7 @@ test('a primary that was sealed or down while a copy began to serve acknowledges
     assert.deepEqual([...statuses], [503]);
     assert.equal((await a.drStatus()).serving.api_address, `https://127.0.0.1:${copy.node.apiPort}`);
     await rejoin(a, copy, 'old');
-    await inSync(copy, a);
+    await settled(copy, a);
     assert.equal((await a.drStatus()).stranded_sets, 1);
   }
 });
@@ -144,7 +145,7 @@ test('a primary that was sealed or down while a copy began to serve acknowledges
 test('a DR secondary gives a snapshot for a DR operation token, and for no other', async (t) => {
   const { a, b } = await startPair(t);
   await put(a, 'x', 'of a');
-  await inSync(a, b);
+  await settled(a, b);
   const refused = await b.cli([...SNAPSHOT, 'save', join(b.node.folder, 'no.snap')]);
   assert.equal(refused.status, 2);
   const file = await save(b, await operationToken(b));
@@ -152,7 +153,7 @@ test('a DR secondary gives a snapshot for a DR operation token, and for no other
   await restore(fresh, file, '-force');
   await fresh.unseal(a.keys);
   assert.equal((await fresh.drStatus()).mode, 'secondary');
-  await inSync(a, b);
+  await settled(a, b);
 });
 
 test('the CLI recovers items from a snapshot file and from the backups, with the policy of the manual', async (t) => {

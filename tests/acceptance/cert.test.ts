@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { certify, chainPem, revocationList } from '@holdfast/core/base/x509/testing/authority';
-import { inSync, operationToken, promote, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, startPair } from './site.ts';
 
 test('a client logs in with its certificate, and its token, role and revocation go on after a promotion', async (t) => {
   const root = await certify('CN=Root', { authority: {} });
@@ -30,7 +31,7 @@ test('a client logs in with its certificate, and its token, role and revocation 
   const printed = await a.cli(['login', ...flags], { token: '' });
   assert.match(printed.stdout, /^hvs\./, printed.stderr);
 
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
   assert.equal((await b.call('POST', 'auth/token/renew-self', {}, { token, shows })).status, 200);

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { activationToken, follow, get, inSync, put, startSite, W1, W2 } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { activationToken, follow, get, put, startSite, W1, W2 } from './site.ts';
 
 const ENABLE = 'sys/replication/dr/primary/enable';
 const TOKEN = 'sys/replication/dr/primary/secondary-token';
@@ -155,10 +156,10 @@ test('a secondary takes the keys, tokens and data of its primary and drops its o
   for (const state of seen)
     assert.ok(['bootstrapping', 'idle', 'merkle-diff', 'merkle-sync', 'stream-wals'].includes(state), state);
   b.useKeysOf(a);
-  await inSync(a, b);
+  await settled(a, b);
   await put(a, 'after', 'x');
   await until('the first streamed write', async () => (await b.drStatus()).last_remote_wal > 0);
-  await inSync(a, b);
+  await settled(a, b);
   const status = await b.drStatus();
   assert.equal(status.secondary_id, 'secondary');
   assert.equal(status.cluster_id, (await a.drStatus()).cluster_id);
@@ -173,7 +174,7 @@ test('a secondary takes the keys, tokens and data of its primary and drops its o
   assert.equal((await b.must('GET', 'sys/seal-status', undefined, { token: '' })).sealed, true);
   await b.must('PUT', 'sys/unseal', { reset: true }, { token: '' });
   await b.unseal();
-  await inSync(a, b);
+  await settled(a, b);
   assert.equal(
     (await b.call('GET', 'auth/token/lookup-self', undefined, { token: old.rootToken })).status,
     400,

@@ -1,7 +1,8 @@
 /** `max_entry_size` above and below its default. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { follow, get, inSync, operationToken, promote, put, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { follow, get, operationToken, promote, put, startSite } from './site.ts';
 
 const SECRET = { type: 'kv', options: { version: '2' } };
 
@@ -18,7 +19,7 @@ test('large entries reach a DR secondary with the default limit, by the initial 
   for (const name of 'abcde') assert.equal(await write(name, half, half), 200);
   await follow(a, b);
   assert.equal(await write('streamed', half, half), 200);
-  await inSync(a, b);
+  await settled(a, b);
   await promote(b, await operationToken(b));
   for (const name of ['e', 'streamed']) assert.equal(String(await get(b, name)).length, 2 * half.length + 1);
 });

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { get, inSync, operationToken, put, type Site, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { get, operationToken, put, type Site, startPair } from './site.ts';
 
 const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 
@@ -67,7 +68,7 @@ test('failover, follow and failback: one command each, and a report with the exa
   for (const key of a.keys.slice(1)) await a.must('PUT', `${CEREMONY}/update`, { key, nonce, deliver: true });
   assert.match(await failback, /Downtime +at most .*\nMissing +Nothing is missing/);
   assert.deepEqual([await get(a, 'late'), await get(a, 'after')], [undefined, 2]);
-  await inSync(a, b);
+  await settled(a, b);
 });
 
 test('a primary that has left the set and serves on stops a failover, also one with a prepared token', async (t) => {

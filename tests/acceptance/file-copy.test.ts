@@ -15,7 +15,8 @@ import { clusterPort } from '../../server/src/cluster/port.ts';
 import { tlsNetwork } from '../../server/src/cluster/tls-network.ts';
 import { systemEnv } from '../../server/src/testing/system-env.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { activate, activationToken, get, inSync, promote, put, type Site, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { activate, activationToken, get, promote, put, type Site, startSite } from './site.ts';
 
 const SECRETS = 40;
 const ANSWER_MS = 60_000;
@@ -81,8 +82,7 @@ test('a secondary copies files under writes, verifies them, and takes over; no o
   b.useKeysOf(a);
   await until('files are being copied', async () => (await b.drStatus()).sync_total_bytes > 0);
   await put(a, 'k0', 'changed');
-  await inSync(a, b);
-  await until('the copy is verified', async () => (await b.drStatus()).initial_copy === undefined);
+  await settled(a, b);
   assert.notEqual((await b.drStatus()).last_corruption_check_epoch, '-62135596800');
   await until('the links are deleted', async () => exportedFiles(a).length === 0);
 

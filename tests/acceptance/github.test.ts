@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
 import { runCli } from '../../tools/cluster/cli.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { serveOutside } from './outside.ts';
-import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import { joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 const LOGIN = ['POST', 'auth/github/login', { token: ANNS_TOKEN }, { token: '' }] as const;
 
@@ -43,7 +44,7 @@ test('a token of the command line is renewed after a promotion, and the audit lo
   const env = { ...a.node.clientEnv(''), VAULT_AUTH_GITHUB_TOKEN: ANNS_TOKEN };
   const login = await runCli(['login', '-method=github', '-token-only'], { env });
   assert.equal(login.status, 0, login.stderr);
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b);
   assert.deepEqual((await b.call(...LOGIN)).json.auth.policies, ['default', 'dev']);

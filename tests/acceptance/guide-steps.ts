@@ -1,7 +1,8 @@
 /** Every command of the five-step guide, typed literally. `a` is a node of the first primary, `b` of its secondary. */
 import assert from 'node:assert/strict';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, type Site, W1, W2, W3, W4, W5 } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { type Site, W1, W2, W3, W4, W5 } from './site.ts';
 
 /** The block that the CLI prints to stderr: lines of at most 78 columns, two spaces of indent. */
 function warningBlock(text: string): RegExp {
@@ -57,7 +58,7 @@ export async function enableSecondary(a: Site, b: Site, jwt: string): Promise<vo
   assert.match(secondary.stderr, warningBlock(W2));
   const own = b.rootToken;
   b.useKeysOf(a);
-  await inSync(a, b);
+  await settled(a, b);
   const closed = await b.cli(['read', 'secret/x'], { token: own });
   assert.equal(closed.status, 2);
   assert.match(closed.stderr, /Code: 400\. Errors:\n\n\* path disabled in replication DR secondary mode/);

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, type Site, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { type Site, startPair } from './site.ts';
 
 const DR = 'sys/replication/dr';
 const SWITCHES = [
@@ -58,13 +59,8 @@ test('hardened clusters change roles with the on-call token, or with key shares'
     (await a.must('PUT', 'auth/token/create/on-call', { ttl })).auth.client_token;
   const [token, expired] = [await create('8h'), await create('1s')];
   const shares = `${a.keys.join('\n')}\n`;
-  await inSync(a, b);
+  await settled(a, b);
   await Promise.all([a, b].map(harden));
-  const reaches = (site: Site, field: string, value: string) =>
-    until(
-      value,
-      async () => (await site.call('GET', `${DR}/status`, undefined, { token })).json.data?.[field] === value,
-    );
   const inspect = async (site: Site) => {
     for (const line of ['dr status', 'dr stranded', 'dr auto-failover status', 'raft list-peers'])
       await Promise.all([
@@ -114,11 +110,15 @@ test('hardened clusters change roles with the on-call token, or with key shares'
 
   await a.node.start();
   await a.unseal();
-  await reaches(a, 'role', 'fenced');
+  await until(
+    'a is fenced',
+    async () => (await a.call('GET', `${DR}/status`, undefined, { token })).json.data?.role === 'fenced',
+  );
   await inspect(a);
   await operator(a, 'generate-root -dr-token -status', { token });
   await operator(a, `dr follow -dr-token=${token}`, { token: expired });
-  await reaches(a, 'state', 'stream-wals');
+  for (const site of [a, b]) site.rootToken = token;
+  await settled(b, a);
 
   await b.stop('SIGKILL');
   await openCeremony(a);

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { createPublicKey, generateKeyPairSync, type JsonWebKey, sign, verify } from 'node:crypto';
 import { test } from 'node:test';
-import { inSync, operationToken, promote, type Site, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, type Site, startPair } from './site.ts';
 
 type Jwk = JsonWebKey & { readonly kid: string };
 
@@ -43,7 +44,7 @@ test('entities, groups, their policies and the keys of identity tokens go on aft
   const before = (await a.must('GET', 'identity/oidc/token/app', undefined, { token })).data.token;
   const known = await publishedKeys(a);
   assert.ok(signedBy(before, known));
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
 
@@ -108,7 +109,7 @@ test('logins put people into external groups and renewals leave them there, befo
   assert.equal(await status(a, first.client_token), 200);
   assert.deepEqual((await login(a, 'ops')).identity_policies, ['ops']);
   assert.equal(await status(a, first.client_token), 403);
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
 

@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import { settled } from '../../tools/cluster/settled.ts';
 import { serveOutside } from './outside.ts';
-import { inSync, operationToken, promote, type Site, startPair, startSite } from './site.ts';
+import { operationToken, promote, type Site, startPair, startSite } from './site.ts';
 
 const OPEN = { token: '' };
 const HERE = 'http://localhost:8250/oidc/callback';
@@ -110,7 +111,7 @@ test('logins and their tokens go on after a promotion, and people who were at th
   const { byToken, byPod, begin, end } = await setUp(t, a);
   const { client_token: token } = (await byToken(a)).json.auth;
   const under = await begin(a);
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
 

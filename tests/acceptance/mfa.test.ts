@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { passcodeOf } from '../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
-import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 const TOTP = 'identity/mfa/method/totp';
 const NO_TOKEN = { token: '' };
@@ -51,7 +52,7 @@ test('a login begun on the primary ends on the promoted secondary, and no passco
   const tokenOnly = await a.cli(login.toSpliced(1, 1, '-token-only'), NO_TOKEN);
   assert.deepEqual([tokenOnly.status, tokenOnly.stdout], [2, '']);
   const pending = /mfa_request_id +(\S+)/.exec((await a.cli(login, NO_TOKEN)).stdout)?.[1] ?? '';
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b);
   assert.equal((await logIn(b, 'ann', used)).status, 403);

@@ -5,18 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Check } from '@holdfast/api/failover';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { ROOT } from '../../tools/layers.ts';
-import {
-  follow,
-  get,
-  inSync,
-  operationToken,
-  put,
-  type Site,
-  startSite,
-  staticSeal,
-  transitSeal,
-} from './site.ts';
+import { follow, get, operationToken, put, type Site, startSite, staticSeal, transitSeal } from './site.ts';
 
 const DR = 'sys/replication/dr';
 
@@ -64,11 +55,11 @@ test('a pair with a transit seal and a static seal', async (t) => {
 
   await t.test('switches over with recovery keys, and both restart unattended', async () => {
     await restartUnattended(b);
-    await inSync(a, b);
+    await settled(a, b);
     const token = (await succeeds(b, ['operator', 'dr', 'token'], a.keys.join('\n'))).trim();
     await b.must('POST', `${DR}/switchover`, { dr_operation_token: token });
     await Promise.all([a, b].map(restartUnattended));
-    await inSync(b, a);
+    await settled(b, a);
     assert.equal(await get(b, 'app'), 'kept');
   });
 
@@ -92,7 +83,7 @@ test('a pair with a transit seal and a static seal', async (t) => {
     for (const key of a.keys.slice(0, a.threshold)) await succeeds(a, [...recover, key]);
     await until('its seal passes', async () => (await sealChecks(a)).every(({ state }) => state === 'go'));
     await restartUnattended(a);
-    await inSync(b, a);
+    await settled(b, a);
   });
 
   await t.test('opens a backup on a new server with the same service key', async () => {

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Answer } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import {
-  inSync,
   joinPerformanceSet,
   operationToken,
   promote,
@@ -83,7 +83,7 @@ test('two teams under load through a crash failover never see a name or a value 
   const log = join(b.node.folder, 'audit.log');
   await a.must('POST', 'sys/audit/file', { type: 'file', options: { file_path: log } });
   const teams = [await createTeam(a, 'amber'), await createTeam(a, 'cobalt')];
-  await inSync(a, b);
+  await settled(a, b);
   const agent = new Agent({ keepAlive: true, ca: [a, b].map(({ node }) => readFileSync(node.tls.caFile)) });
   t.after(() => agent.destroy());
   const state = { serving: a, rounds: 0, goesOn: true };
@@ -149,7 +149,7 @@ test('two teams under load through a crash failover never see a name or a value 
 test('a drill reads a namespace, and a snapshot brings a deleted one back with its tokens', async (t) => {
   const { a, b } = await startPair(t);
   const { token } = await createTeam(a, 'amber');
-  await inSync(a, b);
+  await settled(a, b);
   const checks = join(b.node.folder, 'checks.json');
   const check = { path: 'secret/data/same', namespace: 'amber', expect: { 'data.data.value': 'amber' } };
   writeFileSync(checks, JSON.stringify([check]));

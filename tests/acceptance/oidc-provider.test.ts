@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as openid from 'openid-client';
 import { runCli } from '../../tools/cluster/cli.ts';
-import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 
 const OIDC = 'identity/oidc';
 const CALLBACK = 'http://127.0.0.1:8250/oidc/callback';
@@ -122,7 +123,7 @@ test('an application goes on through a promotion, and no code from before it is 
   const app = await relyingParty(() => serving, id, openid.ClientSecretBasic(secret));
   const tokens = await app.expectLogin();
   const exchange = await app.begin();
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b);
   serving = b;

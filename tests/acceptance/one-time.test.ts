@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, promote, rejoin, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { promote, rejoin, startPair } from './site.ts';
 
 test('a promoted cluster signs with the same authority, and refuses the passwords and codes that were spent', async (t) => {
   const { a, b } = await startPair(t);
@@ -24,7 +25,7 @@ test('a promoted cluster signs with the same authority, and refuses the password
   await a.must('POST', 'totp/keys/unused', { url });
   const code = (await a.must('GET', 'totp/code/used')).data;
   await a.must('POST', 'totp/code/used', code);
-  await inSync(a, b);
+  await settled(a, b);
   await b.node.stop('SIGKILL');
   await a.must('POST', 'ssh/verify', { otp: late.data.key });
   await a.node.stop('SIGKILL');

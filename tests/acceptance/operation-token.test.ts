@@ -1,7 +1,8 @@
 /** DR operation tokens over HTTP. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeModern, inSync, operationToken, promote, type Site, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { decodeModern, operationToken, promote, type Site, startPair } from './site.ts';
 
 const ATTEMPT = 'sys/replication/dr/secondary/generate-operation-token/attempt';
 const UPDATE = 'sys/replication/dr/secondary/generate-operation-token/update';
@@ -191,7 +192,7 @@ test('a batch DR token works for exactly the paths of its policy, also when the 
     await a.must('POST', 'auth/token/create', { type: 'batch', policies: ['failover'], ttl: '8h' })
   ).auth.client_token;
   const short = (await a.must('POST', 'auth/token/create/failover', { ttl: '1s' })).auth.client_token;
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await new Promise((resolve) => setTimeout(resolve, 1100));
   const use = (path: string, token: string) =>

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { follow, get, inSync, promote, put, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { follow, get, promote, put, startPair, startSite } from './site.ts';
 
 test('writes go on while the secondary is down, and it catches up without a wipe', async (t) => {
   const { a, b } = await startPair(t);
@@ -15,7 +16,7 @@ test('writes go on while the secondary is down, and it catches up without a wipe
   });
   await b.node.start();
   await b.unseal();
-  await inSync(a, b);
+  await settled(a, b);
   assert.equal((await b.drStatus()).cluster_id, started);
   await a.node.stop('SIGKILL');
   await promote(b);
@@ -29,7 +30,7 @@ test('a secondary finds its primary again after the primary restarted', async (t
   await a.node.start();
   await a.unseal();
   await put(a, 'again', 'yes');
-  await inSync(a, b);
+  await settled(a, b);
   // A new link is in sync before its first heartbeat.
   const rows = await until('the secondary is heard', async () => {
     const { secondaries } = await a.drStatus();
@@ -50,8 +51,8 @@ test('one primary serves two secondaries, and one that is down holds up nobody',
   await follow(a, c, 'third');
   await c.node.stop('SIGKILL');
   for (let i = 0; i < 50; i++) await put(a, `two/${i}`, i);
-  await inSync(a, b);
+  await settled(a, b);
   await c.node.start();
   await c.unseal();
-  await inSync(a, c);
+  await settled(a, c);
 });

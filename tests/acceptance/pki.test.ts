@@ -6,7 +6,8 @@ import { numberOf, parsed, serialsOn, WEB } from '@holdfast/core/testing/backend
 import { run } from '../../cli/src/run.ts';
 import { pretendedHost } from '../../cli/src/testing/pretended-host.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, operationToken, promote, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, type Site, startPair, startSite } from './site.ts';
 
 const issue = (site: Site) => site.must('POST', 'pki/issue/web', { common_name: 'a.example.com' });
 const crl = async (site: Site) =>
@@ -20,7 +21,7 @@ test('the promoted cluster issues under the same root, and lists the revocations
   const [revoked, leased] = [await issue(a), await issue(a)];
   await a.must('POST', 'pki/revoke', { serial_number: revoked.data.serial_number });
   const before = await crl(a);
-  await inSync(a, b);
+  await settled(a, b);
   await b.node.stop('SIGTERM');
   const stranded = await issue(a);
   await a.must('GET', 'pki/crl/rotate');

@@ -8,6 +8,7 @@ import type { Cluster } from '../../tools/cluster/cluster.ts';
 import { ClusterNode } from '../../tools/cluster/node.ts';
 import { giveToUser } from '../../tools/cluster/production/host.ts';
 import { Deployment } from '../../tools/cluster/production.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { insist, Site } from '../../tools/cluster/site.ts';
 import { reasonToFallBack } from './production-fallback.ts';
 import type { Cleanup, SiteOptions } from './site.ts';
@@ -54,7 +55,7 @@ export async function startProductionSite(
   cluster.servers = servers;
   cluster.use(cluster.keys, token);
   await cluster.resume(servers.slice(1));
-  await cluster.healthy();
+  await settled(cluster);
 
   const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
   folders.add(folder);

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import {
   activate,
   activationToken,
   get,
-  inSync,
   operationToken,
   promote,
   put,
@@ -28,7 +28,7 @@ test('after the loss of the primary everything works on the promoted cluster', a
   const brief = (await a.must('POST', 'auth/token/create', { ttl: '6s', policies: ['app'] })).auth;
   await a.must('POST', 'cubbyhole/mine', { value: 'kept' });
   await put(a, 'x', 'before');
-  await inSync(a, b);
+  await settled(a, b);
   const setId = (await b.drStatus()).cluster_id;
   const dead = await a.must('GET', 'sys/health', undefined, { token: '' });
   await a.node.stop('SIGKILL');
@@ -96,13 +96,13 @@ test('promotion is refused while the first sync has not finished', async (t) => 
   assert.match(answer.json.errors[0], /^replication is still catching up: the initial sync has not finished/);
   assert.equal((await b.drStatus()).mode, 'bootstrapping');
   b.useKeysOf(a);
-  await inSync(a, b);
+  await settled(a, b);
 });
 
 test('a promoted cluster says when it lost nothing, and a second promotion is refused', async (t) => {
   const { a, b } = await startPair(t);
   await put(a, 'x', 1);
-  await inSync(a, b);
+  await settled(a, b);
   const token = await operationToken(b);
   await a.node.stop('SIGKILL');
   const answer = await promote(b, token);

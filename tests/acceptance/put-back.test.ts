@@ -4,7 +4,8 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, operationToken, promote, rejoin, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, rejoin, type Site, startPair, startSite } from './site.ts';
 
 const LOGIN = { role_id: 'app', secret_id: 'three' };
 const TIGHTENED = [
@@ -63,7 +64,7 @@ test('the restrictions and backup schedules that a crash failover lost are named
   const { a, b } = await startPair(t);
   const [log, folder] = [join(b.node.folder, 'audit.log'), join(b.node.folder, 'backups')];
   await open(a);
-  await inSync(a, b);
+  await settled(a, b);
   await b.node.stop('SIGKILL');
   await tighten(a, log);
   mkdirSync(folder);
@@ -112,7 +113,7 @@ test('a secret that followed a lost move returns after the move, or where an adm
   const { a, b } = await startPair(t);
   for (const name of ['shop', 'payroll']) await a.must('POST', `sys/namespaces/${name}`, {});
   await a.must('POST', 'shop/sys/mounts/secret', { type: 'kv' });
-  await inSync(a, b);
+  await settled(a, b);
   await b.node.stop('SIGKILL');
   await a.must('POST', 'sys/remount', { from: 'shop/secret', to: 'payroll/secret' });
   for (const name of ['bank', 'tax']) await a.must('POST', `payroll/secret/${name}`, { v: name });

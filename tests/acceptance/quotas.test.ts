@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
 import { metricsOf } from './workers/server.ts';
 
 const QUOTA = 'sys/quotas/lease-count/logins';
@@ -32,7 +33,7 @@ test('the leases of the former primary count after a promotion', async (t) => {
   const { a, b } = await startPair(t);
   await withQuota(a);
   assert.equal(await admitted(a, 10), 10);
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b);
   assert.equal(await admitted(b, 40), 15);

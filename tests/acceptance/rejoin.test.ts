@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import {
   activationToken,
   demoteDrained,
   get,
-  inSync,
   operationToken,
   promote,
   put,
@@ -22,7 +22,7 @@ test('a demoted primary rejoins by differences, without a wipe', async (t) => {
   const { a, b } = await startPair(t);
   const blob = 'y'.repeat(20_000);
   for (let i = 0; i < 100; i++) await put(a, `bulk/${i}`, blob);
-  await inSync(a, b);
+  await settled(a, b);
   const setId = (await a.drStatus()).cluster_id;
   const demoted = await a.must('POST', 'sys/replication/dr/primary/demote', {});
   assert.deepEqual([demoted.data, demoted.warnings], [null, [W4]]);
@@ -56,10 +56,10 @@ test('update-primary: forget the primary, wrong sets, wrong forms', async (t) =>
   await put(a, 'while-idle', 1);
   const again = await activationToken(a, 'again');
   assert.equal((await update({ token: again, ca_file: a.node.tls.caFile })).status, 200);
-  await inSync(a, b);
+  await settled(a, b);
   const moved = await update({ update_primary_addrs: [`127.0.0.1:${a.node.clusterPort}`] });
   assert.equal(moved.status, 200, moved.text);
-  await inSync(a, b);
+  await settled(a, b);
 
   const { a: stranger } = await startPair(t);
   const foreign = (
@@ -72,13 +72,13 @@ test('update-primary: forget the primary, wrong sets, wrong forms', async (t) =>
     async () => (await b.drStatus()).cluster_id === undefined || (await b.drStatus()).mode === 'secondary',
   );
   await put(a, 'still', 1);
-  await inSync(a, b);
+  await settled(a, b);
 });
 
 test('a primary that comes back after a promotion is fenced on contact and keeps what only it has', async (t) => {
   const { a, b } = await startPair(t);
   await put(a, 'both', 1);
-  await inSync(a, b);
+  await settled(a, b);
   // The old primary goes on alone: its standby is stopped, as if the sites could not see each other.
   await b.node.stop('SIGKILL');
   for (let i = 0; i < 3; i++) assert.equal((await put(a, `only-a/${i}`, i)).status, 200);
@@ -158,7 +158,7 @@ test('key holders bring a replaced primary back when no token is left that it kn
   const token = await activationToken(b, 'a-again');
   const body = { dr_operation_token: operation, token, ca_file: b.node.tls.caFile };
   await a.must('POST', UPDATE_PRIMARY, body, { token: '' });
-  await inSync(b, a);
+  await settled(b, a);
 });
 
 test('ten failovers and failbacks under a writer lose no acknowledged write', async (t) => {
@@ -188,7 +188,7 @@ test('ten failovers and failbacks under a writer lose no acknowledged write', as
   }
   for (const path of acknowledged) assert.equal(await get(primary, path), path, path);
   assert.ok(acknowledged.length > 50);
-  await inSync(primary, standby);
+  await settled(primary, standby);
 });
 
 test('disabling a primary ends the set', async (t) => {
@@ -220,7 +220,7 @@ test('disabling a primary ends the set', async (t) => {
 test('a DR secondary that leaves its set serves alone', async (t) => {
   const { a, b } = await startPair(t);
   await put(a, 'x', 1);
-  await inSync(a, b);
+  await settled(a, b);
   const answer = await b.must(
     'POST',
     'sys/replication/dr/secondary/disable',

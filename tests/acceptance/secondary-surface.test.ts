@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { inSync, operationToken, PATH_DISABLED, put, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, PATH_DISABLED, put, startPair, startSite } from './site.ts';
 
 test('a DR secondary serves no client, and says so with the exact text', async (t) => {
   const { a, b } = await startPair(t);
   await put(a, 'x', 1);
-  await inSync(a, b);
+  await settled(a, b);
   const closed: [string, string, unknown?][] = [
     ['GET', 'secret/data/x'],
     ['POST', 'secret/data/x', { data: { value: 2 } }],
@@ -106,7 +107,7 @@ test('a cluster that is no DR secondary says so', async (t) => {
 
 test('a DR operation token shows the nodes of a DR secondary, and in the end seals it', async (t) => {
   const { a, b } = await startPair(t);
-  await inSync(a, b);
+  await settled(a, b);
   const token = await operationToken(b);
   const raft = (...args: readonly string[]) => b.cli(['operator', 'raft', ...args], { token: '' });
   const peers = await raft('list-peers', `-dr-token=${token}`);
@@ -138,7 +139,7 @@ test('a DR operation token shows the nodes of a DR secondary, and in the end sea
   assert.equal((await b.must('GET', 'sys/seal-status', undefined, { token: '' })).sealed, true);
   await b.unseal(a.keys);
   await put(a, 'after', 1);
-  await inSync(a, b);
+  await settled(a, b);
 });
 
 test('a DR secondary writes nothing to audit devices and keeps a record of its own', async (t) => {
@@ -146,7 +147,7 @@ test('a DR secondary writes nothing to audit devices and keeps a record of its o
   const file = join(a.node.folder, 'audit.log');
   await a.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: file } });
   await put(a, 'x', 'a-secret-value');
-  await inSync(a, b);
+  await settled(a, b);
   const lines = readFileSync(file, 'utf8');
   assert.ok(lines.includes('secret/data/x'));
   assert.ok(!lines.includes('a-secret-value') && !lines.includes(a.rootToken));

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
 import { Cluster, type KeyShares } from '../../tools/cluster/cluster.ts';
 import { ClusterNode, type NodeOptions, until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { Site } from '../../tools/cluster/site.ts';
 
 export { Site };
@@ -96,26 +97,11 @@ export async function activate(a: Site, b: Site, token: string, fields = {}): Pr
   await b.must('POST', 'sys/replication/dr/secondary/enable', request);
 }
 
-/** Waits until `b` streams and has the root of `a`. */
-export async function inSync(a: Site, b: Site): Promise<void> {
-  let isStreaming = false;
-  await until(`${b.node.name} follows ${a.node.name}`, async () => {
-    isStreaming = false;
-    const [one, two] = await Promise.all([a.drStatus(), b.drStatus()]);
-    isStreaming = two.state === 'stream-wals' && two.connection_state === 'ready';
-    return isStreaming && one.merkle_root === two.merkle_root;
-  }).catch((error: unknown) => {
-    // Divergence must not be retried as a timeout.
-    assert.ok(!isStreaming, `${b.node.name} streams from ${a.node.name}, but their Merkle roots differ`);
-    throw error;
-  });
-}
-
 /** Makes `b` a DR secondary of `a` and waits until it follows. From then on `b` has the keys and token of `a`. */
 export async function follow(a: Site, b: Site, id = 'secondary', fields = {}): Promise<void> {
   await activate(a, b, await activationToken(a, id), fields);
   b.useKeysOf(a);
-  await inSync(a, b);
+  await settled(a, b);
 }
 
 export async function startPair(
@@ -190,7 +176,7 @@ export async function rejoin(a: Site, b: Site, id: string): Promise<AnyJson> {
     { token: '' },
   );
   a.rootToken = b.rootToken;
-  await inSync(b, a);
+  await settled(b, a);
   return answer;
 }
 
@@ -229,15 +215,12 @@ export async function get(site: Site, path: string, token?: string): Promise<unk
   return answer.json.data.data.value;
 }
 
-/** Makes `secondary` a performance secondary of `primary`, and waits until it streams. Its root token ends with that. */
+/** Makes `secondary` a performance secondary of `primary`, and waits until it follows. Its root token ends with that. */
 export async function joinPerformanceSet(primary: Site, secondary: Site, filter?: object): Promise<void> {
   const set = 'sys/replication/performance';
   await primary.must('POST', `${set}/primary/enable`, {});
   if (filter !== undefined) await primary.must('POST', `${set}/primary/paths-filter/us`, filter);
   const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' })).wrap_info;
   await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
-  await until('it streams', async () => {
-    const { json } = await secondary.call('GET', `${set}/status`, undefined, { token: '' });
-    return json?.data?.state === 'stream-wals';
-  });
+  await settled(primary, secondary);
 }

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, PATH_DISABLED, put, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { PATH_DISABLED, put, startPair } from './site.ts';
 import { authoritiesOf, clientOf, DR, Load, operatorOf } from './switchover-load.ts';
 
 test('no request fails or runs twice while switchover and failback follow each other at once', async (t) => {
@@ -10,7 +11,7 @@ test('no request fails or runs twice while switchover and failback follow each o
   const order = await operatorOf(a);
   await a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
   await a.must('POST', 'auth/userpass/users/ann', { password: 'secret' });
-  await inSync(a, b);
+  await settled(a, b);
   const load = new Load(t);
   const stayWith = ({ node }: typeof a) => {
     const send = clientOf(t, node.address, { ca: authoritiesOf([a, b]), token: a.rootToken });
@@ -32,7 +33,7 @@ test('no request fails or runs twice while switchover and failback follow each o
 test('forwarding leaves out operators, and ends but for connections that were open', async (t) => {
   const { a, b } = await startPair(t, { extraConfig: 'replication { switchover_forwarding = "3s" }' });
   const order = await operatorOf(a);
-  await inSync(a, b);
+  await settled(a, b);
   const idle = clientOf(t, a.node.address, { ca: authoritiesOf([a]), token: a.rootToken });
   await idle('GET', 'sys/mounts');
   await order(b, 'switchover');

@@ -1,7 +1,8 @@
 /** Applications that encrypt and sign go on with the same keys on the promoted cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inSync, operationToken, promote, startPair } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, startPair } from './site.ts';
 
 const KEYS = [
   { name: 'plain', type: 'aes256-gcm96' },
@@ -32,7 +33,7 @@ test('what was encrypted and signed on the lost primary is read on the promoted 
     }
   }
   const before = (await a.must('GET', 'transit/keys/rsa')).data;
-  await inSync(a, b);
+  await settled(a, b);
   await a.node.stop('SIGKILL');
   await promote(b, await operationToken(b));
 

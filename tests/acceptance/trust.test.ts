@@ -11,7 +11,8 @@ import { test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { activate, activationToken, follow, inSync, put, type Site, startPair, startSite } from './site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { activate, activationToken, follow, put, type Site, startPair, startSite } from './site.ts';
 
 /** Resolves with what ended the attempt: an error, the end, or bytes. */
 function knock(site: Site, options: ConnectionOptions): Promise<'closed' | 'spoken'> {
@@ -51,11 +52,11 @@ test('a revoked secondary is cut at once, and the others are not', async (t) => 
   const status = await a.drStatus();
   assert.deepEqual(status.known_secondaries, ['third']);
   await put(a, 'x', 1);
-  await inSync(a, c);
+  await settled(a, c);
   assert.notEqual((await b.drStatus()).merkle_root, (await a.drStatus()).merkle_root);
   await b.restart();
   await put(a, 'y', 1);
-  await inSync(a, c);
+  await settled(a, c);
   assert.notEqual((await b.drStatus()).connection_state, 'ready');
   assert.equal((await a.call('POST', 'sys/replication/dr/primary/revoke-secondary', {})).status, 400);
 });
@@ -113,7 +114,7 @@ test('public-key mode needs no call to the API of the primary', async (t) => {
   assert.equal(answer.wrap_info, null);
   await b.must('POST', 'sys/replication/dr/secondary/enable', { token: answer.data.token });
   b.useKeysOf(a);
-  await inSync(a, b);
+  await settled(a, b);
   // Useless for somebody else.
   const c = await startSite(t, 'c');
   await c.must('POST', 'sys/replication/dr/secondary/generate-public-key', {});
@@ -132,7 +133,7 @@ test('authorities that the machine trusts need no ca_file, and no VAULT_CACERT',
     site.call('POST', 'sys/replication/dr/secondary/enable', { token: await activationToken(a, id) });
   assert.match((await enable(stranger, 'stranger')).text, /the certificate of the primary is not trusted/);
   assert.equal((await enable(b, 'b')).status, 200);
-  await inSync(a, b);
+  await settled(a, b);
   // A file in the folder counts under any name, as for Vault; OpenSSL by itself finds only hashed names.
   const c = await startSite(t, 'c', { launch: { env: { SSL_CERT_DIR: dirname(a.node.tls.caFile) } } });
   assert.equal((await enable(c, 'c')).status, 200);

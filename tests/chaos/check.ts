@@ -2,7 +2,8 @@
 
 import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
-import { inSync, operationToken, promote, type Site } from '../acceptance/site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { operationToken, promote, type Site } from '../acceptance/site.ts';
 import type { Event, History } from './history.ts';
 import type { Tally } from './tally.ts';
 import { type Wire, wireTo } from './wire.ts';
@@ -281,6 +282,6 @@ function prefixComplaints(events: readonly Event[], held: Holdings, fork: number
 
 /** Both sides come to the same root, which each computes from what it holds. */
 export async function checkEqual(world: { readonly tally: Tally }, a: Site, b: Site): Promise<void> {
-  await inSync(a, b);
+  await settled(a, b);
   world.tally.comparisons += 1;
 }

@@ -4,11 +4,11 @@
  */
 
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import {
   activate,
   activationToken,
   type Cleanup,
-  inSync,
   operationToken,
   promote,
   type Site,
@@ -68,7 +68,7 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   const asked = Date.now();
   await activate(a, b, token);
   b.useKeysOf(a);
-  await inSync(a, b);
+  await settled(a, b);
   roles.push({ passing: ['disabled', 'bootstrapping', 'secondary'], asked, settled: Date.now() });
 
   const stopWatching = watchHeads(a, b, heads, roots);
@@ -77,7 +77,7 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   await a.node.start();
   await a.unseal();
   await load.upTo(Math.floor((writes * 2) / 3));
-  await inSync(a, b);
+  await settled(a, b);
   await stopWatching();
   const { index } = heads.at(-1) ?? { index: 0 };
   if (index === 0) throw new Error('nobody saw a head of the standby');

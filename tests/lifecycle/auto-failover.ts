@@ -1,8 +1,8 @@
 /** The settings of automatic failover in a run, and what must hold for it after every step. */
-import assert from 'node:assert/strict';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { AnyJson } from '../../tools/cluster/api.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { type Deployment, DR } from './deployment.ts';
-import { eventually } from './server.ts';
 import type { Situation } from './step.ts';
 
 export const AUTO_FAILOVER = `${DR}/auto-failover`;
@@ -24,15 +24,16 @@ export async function configure(
 /** Waits until each running cluster of the DR pair reports these fields. */
 export async function untilReported({ primary, secondary }: Deployment, fields: object): Promise<void> {
   for (const cluster of secondary ? [primary, secondary] : [primary]) {
-    await eventually(async () => {
-      const { data } = await cluster.operate('GET', AUTO_FAILOVER);
-      assert.partialDeepStrictEqual(
-        data,
-        fields,
-        `${cluster.name} does not report ${JSON.stringify(fields)}: ${JSON.stringify(data)}`,
-      );
-    });
+    await eventually(
+      () => cluster.operate('GET', AUTO_FAILOVER),
+      ({ data }) => includes(data, fields),
+    );
   }
+}
+
+function includes(actual: AnyJson, expected: unknown): boolean {
+  if (typeof expected !== 'object' || expected === null) return actual === expected;
+  return Object.entries(expected).every(([name, value]) => includes(actual?.[name], value));
 }
 
 /** No step changes the settings unasked, or leaves a complete pair disarmed. */

@@ -11,7 +11,7 @@ export async function withCloudUser(deployment: Deployment, failOver: () => Prom
   await former.must('POST', 'cloud/config/root', iam.config);
   await former.must('POST', 'cloud/roles/app', { credential_type: 'iam_user' });
   const { lease_id } = await former.must('GET', 'cloud/creds/app');
-  await deployment.inSync();
+  await deployment.settle();
   await failOver();
   let lookups = 0;
   iam.aws.intercept = ({ action }) =>

@@ -42,7 +42,7 @@ export class Cluster extends Members<Server> {
   }
 
   /** A Raft node that none has joined. In the first release it names no leader while it is a DR secondary. */
-  protected override get isLone(): boolean {
+  override get isLone(): boolean {
     return this.isRaft && this.everyServer.length === 1;
   }
 

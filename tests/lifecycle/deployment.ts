@@ -1,16 +1,19 @@
 /** The clusters of a run in their present roles, and what their operator keeps: tokens, a snapshot and a backup. */
 
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import type { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
 import type { Deployment as Production } from '../../tools/cluster/production.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { operationToken } from '../acceptance/site.ts';
 import type { Random } from '../chaos/random.ts';
 import type { World } from '../chaos/world.ts';
 import type { Clients } from './clients.ts';
 import type { Cluster, Software } from './cluster.ts';
 import { ABSENT, type Checkpoint, type Holding } from './model.ts';
-import { eventually, type Server } from './server.ts';
+import type { Server } from './server.ts';
 import type { Shape } from './shapes.ts';
 import type { ThirdSite } from './third-site.ts';
 
@@ -107,11 +110,14 @@ export class Deployment {
     const server = await this.other.active();
     const token = this.production?.onCallToken ?? (await operationToken(server));
     // The same request continues a command that is waiting or was interrupted.
-    await eventually(async () => {
-      const { json, text } = await server.call('POST', `${DR}/${name}`, body, { token });
-      if (this.hasRestoredKeys && text.includes('lost-rekey -confirm')) await this.#confirmShares(server);
-      assert.ok(json.data?.state === 'done', `${server.node.name}: ${name}: ${text}`);
-    });
+    await eventually(
+      async () => {
+        const { json, text } = await server.call('POST', `${DR}/${name}`, body, { token });
+        if (this.hasRestoredKeys && text.includes('lost-rekey -confirm')) await this.#confirmShares(server);
+        return json;
+      },
+      ({ data }) => data?.state === 'done',
+    );
   }
 
   async #confirmShares(server: Server): Promise<void> {
@@ -147,26 +153,12 @@ export class Deployment {
   }
 
   /** Waits until each secondary has the primary's data, and with it the primary's key shares. */
-  async inSync(): Promise<void> {
-    for (const cluster of this.running().slice(1)) {
-      const path = `${cluster === this.performance ? PERFORMANCE : DR}/status`;
-      await eventually(async () => {
-        if (this.production && this.clusters().some(({ software }) => software.isReleased))
-          return this.#compareTrees();
-        const [ours, theirs] = await Promise.all(
-          [this.primary, cluster].map(
-            async (one) => (await (await one.active()).must('GET', path, undefined, { token: '' })).data,
-          ),
-        );
-        assert.ok(
-          theirs.state === 'stream-wals' &&
-            theirs.connection_state === 'ready' &&
-            theirs.merkle_root === ours.merkle_root,
-          `${cluster.name} does not follow ${this.primary.name}: ${JSON.stringify(theirs)}\n${JSON.stringify(ours)}`,
-        );
-      });
-      cluster.use(this.primary.keys);
-    }
+  async settle(): Promise<void> {
+    const secondaries = this.running().slice(1);
+    const isHidden = this.production && this.clusters().some(({ software }) => software.isReleased);
+    if (isHidden && this.secondary) await this.#compareTrees();
+    else await settled(this.primary, ...secondaries);
+    for (const cluster of secondaries) cluster.use(this.primary.keys);
     await this.#successorIsKnown();
   }
 
@@ -175,24 +167,27 @@ export class Deployment {
     const treesOf = async (cluster: Cluster, base: string) =>
       (await cluster.operate('POST', `${base}/merkle-check`, {})).data.merkle_corruption_report
         .corrupted_tree_map;
-    const ours = await treesOf(this.primary, 'sys/replication');
-    assert.deepEqual(await treesOf(this.other, `${DR}/secondary`), ours);
+    await eventually(
+      async () => [
+        await treesOf(this.primary, 'sys/replication'),
+        await treesOf(this.other, `${DR}/secondary`),
+      ],
+      ([ours, theirs]) => isDeepStrictEqual(ours, theirs),
+    );
   }
 
   /** The performance secondary learns where a new DR secondary listens with its next heartbeat. */
   async #successorIsKnown(): Promise<void> {
     const { performance, secondary } = this;
     if (performance === undefined || secondary === undefined) return;
-    await eventually(async () => {
-      const { data } = await performance.operate('GET', `${PERFORMANCE}/status`);
-      const known: readonly string[] = data.known_primary_cluster_addrs;
-      assert.ok(
+    await eventually<readonly string[]>(
+      async () =>
+        (await performance.operate('GET', `${PERFORMANCE}/status`)).data.known_primary_cluster_addrs,
+      (known) =>
         secondary.servers.some(({ node }) =>
           known.some((address) => address.endsWith(`:${node.clusterPort}`)),
         ),
-        `${performance.name} knows no address of ${secondary.name}: ${known}`,
-      );
-    });
+    );
   }
 
   /** The performance secondary has its own data, the shared secrets and keys among `holdings`, and no withheld secret. */

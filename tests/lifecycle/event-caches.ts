@@ -1,12 +1,12 @@
 /** Caches that work like Vault Proxy's: they read a secret again at its event, all secrets at a reconnect, and at no other time. */
-import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import { type Subscriber, subscriberAt } from '../../server/src/http/testing/events.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import type { Cluster } from './cluster.ts';
 import type { Deployment } from './deployment.ts';
-import { eventually, type Server } from './server.ts';
+import type { Server } from './server.ts';
 
 export const SUBSCRIBER_POLICY =
   'path "*" {\n  capabilities = ["list", "subscribe"]\n  subscribe_event_types = ["kv*"]\n}';
@@ -35,7 +35,10 @@ export function eventCachesOf(deployment: Deployment): () => Promise<void> {
       for (const at of cluster.servers.keys()) {
         const cache = caches.get(role + at) ?? new EventCache(() => deployment[role] ?? cluster, at);
         caches.set(role + at, cache);
-        await eventually(() => cache.check(current));
+        await eventually(
+          () => cache.difference(current),
+          (difference) => difference === undefined,
+        );
       }
     }
   };
@@ -54,18 +57,18 @@ class EventCache {
     void this.#run(cluster, at);
   }
 
-  /** Reads only the secrets that it lacks, and then has to equal `current`. */
-  async check(current: ReadonlyMap<string, string>): Promise<void> {
-    const { server } = this.#connection ?? assert.fail(`a cache cannot subscribe: ${this.#lastEnding}`);
+  /** Reads only the secrets that it lacks, and then says how it differs from `current`. */
+  async difference(current: ReadonlyMap<string, string>): Promise<string | undefined> {
+    if (this.#connection === undefined) return `a cache cannot subscribe: ${this.#lastEnding}`;
+    const { server } = this.#connection;
     for (const path of current.keys()) this.#read(server, path, 'missing');
     await this.#reads;
     for (const path of new Set([...this.#values.keys(), ...current.keys()])) {
       const [cached, value] = [this.#values.get(path), current.get(path)];
-      assert.ok(
-        cached === value,
-        `a subscriber of ${server.node.name} has ${path} as ${cached}, not ${value}`,
-      );
+      if (cached !== value)
+        return `a subscriber of ${server.node.name} has ${path} as ${cached}, not ${value}`;
     }
+    return undefined;
   }
 
   stop(): void {

@@ -1,5 +1,6 @@
 /** The end of every run: after a full restart, each node of the primary and of the promoted secondary serves all that clients hold. */
 import assert from 'node:assert/strict';
+import { settled } from '../../tools/cluster/settled.ts';
 import { withCloudUser } from './cloud-check.ts';
 import type { Cluster } from './cluster.ts';
 import { type Deployment, DR } from './deployment.ts';
@@ -23,7 +24,7 @@ export async function finalCheck(deployment: Deployment): Promise<void> {
   await Promise.all(deployment.running().map((cluster) => cluster.stop()));
   await Promise.all(deployment.running().map((cluster) => cluster.resume()));
   await onEachAsActive(deployment.primary, readAll);
-  await deployment.inSync();
+  await deployment.settle();
   if (performance) await onEachAsActive(performance, () => deployment.verifyPerformance(clients.model.all()));
   await merkleCheck(deployment.other);
 
@@ -34,13 +35,13 @@ export async function finalCheck(deployment: Deployment): Promise<void> {
   });
   await clients.work(await deployment.primary.active(), deployment.world.random);
   await onEachAsActive(deployment.primary, readAll);
-  await deployment.inSync();
+  await deployment.settle();
   await checkPlugins(deployment);
   await revokePluginLeases(deployment);
 }
 
 async function onEachAsActive(cluster: Cluster, check: (server: Server) => Promise<void>): Promise<void> {
-  await cluster.healthy();
+  await settled(cluster);
   const waiting = new Set(cluster.servers);
   for (let turn = 0; turn < STEP_DOWNS_MAX; turn++) {
     const active = await cluster.active();

@@ -1,6 +1,7 @@
 /** A light load on the nodes of the primary while a step runs. A node may be unavailable, but never wrong. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
+import { settled } from '../../tools/cluster/settled.ts';
 import { Random } from '../chaos/random.ts';
 import type { Deployment } from './deployment.ts';
 import type { Holding } from './model.ts';
@@ -35,7 +36,7 @@ export async function runUnderLoad(deployment: Deployment, { step, seed }: Move)
     await pause(PAUSE_MS);
   });
   await step.run(deployment, new Random(seed));
-  await Promise.all(deployment.running().map((cluster) => cluster.healthy()));
+  await Promise.all(deployment.running().map((cluster) => settled(cluster)));
   await stop();
   clients.model.wroteMeanwhile(writes, step.strands === true);
 }

@@ -1,9 +1,10 @@
 /** A paths filter that a failover loses, with or without the performance secondary having applied it. */
 
 import assert from 'node:assert/strict';
+import { eventually } from '../../tools/cluster/eventually.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import type { Cluster } from './cluster.ts';
-import { type Deployment, DR, PERFORMANCE } from './deployment.ts';
-import { eventually } from './server.ts';
+import { type Deployment, PERFORMANCE } from './deployment.ts';
 
 const FILTER = `${PERFORMANCE}/primary/paths-filter/us`;
 const MOUNT = 'regional';
@@ -19,13 +20,13 @@ export async function losePerformanceSecondary({
   const statusOf = async (cluster: Cluster, kind: string) =>
     (await (await cluster.active()).must('GET', `${kind}/status`, undefined, { token: '' })).data;
   await performance.stop('SIGKILL');
-  await eventually(async () =>
-    assert.equal((await statusOf(primary, PERFORMANCE)).secondaries[0].connection_status, 'disconnected'),
+  await eventually(
+    () => statusOf(primary, PERFORMANCE),
+    ({ secondaries }) => secondaries[0].connection_status === 'disconnected',
   );
   // This write follows the WAL entry of the absence.
   await primary.operate('POST', FILTER, (await primary.operate('GET', FILTER)).data);
-  const { last_wal } = await statusOf(primary, DR);
-  await eventually(async () => assert.ok((await statusOf(other, DR)).last_remote_wal >= last_wal));
+  await settled(primary, other);
   return true;
 }
 
@@ -38,25 +39,34 @@ export async function loseFilter(
   if (performance === undefined || withheld.includes(MOUNT)) return undefined;
   const { paths } = (await deployment.primary.operate('GET', FILTER)).data;
   const rule = { mode: 'deny', paths: [...paths, `${MOUNT}/`] };
-  const isWithheld = async () =>
-    assert.equal((await performance.operate('GET', 'sys/mounts')).data[`${MOUNT}/`], undefined);
+  const isWithheld = () =>
+    eventually(
+      () => performance.operate('GET', 'sys/mounts'),
+      ({ data }) => data[`${MOUNT}/`] === undefined,
+    );
   await deployment.primary.operate('POST', FILTER, rule);
   deployment.withheld = [...withheld, MOUNT];
   if (isUnseen) deployment.hasUnseenFilter = true;
-  else await eventually(isWithheld);
+  else await isWithheld();
   return async () => {
     const undecided = async () =>
       (await deployment.primary.operate('GET', `${PERFORMANCE}/status`)).data.undecided_filters;
-    if (isUnseen) await performance.resume();
-    await eventually(async () =>
-      isUnseen
-        ? assert.match((await performance.operate('GET', `${PERFORMANCE}/status`)).data.problem, /has paused/)
-        : assert.deepEqual((await deployment.primary.operate('GET', FILTER)).data.paths, rule.paths),
-    );
+    if (isUnseen) {
+      await performance.resume();
+      await eventually(
+        () => performance.operate('GET', `${PERFORMANCE}/status`),
+        ({ data }) => /has paused/.test(data.problem),
+      );
+    } else {
+      await eventually(
+        () => deployment.primary.operate('GET', FILTER),
+        ({ data }) => `${data.paths}` === `${rule.paths}`,
+      );
+    }
     assert.deepEqual(await undecided(), ['us']);
     await deployment.primary.operate('POST', FILTER, rule);
     assert.equal(await undecided(), undefined);
-    await eventually(isWithheld);
+    await isWithheld();
   };
 }
 

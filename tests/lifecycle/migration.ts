@@ -1,10 +1,12 @@
 /** A run whose clients start on a genuine Vault or OpenBao. The primary takes its data, its key shares and its root token. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { eventually } from '../../tools/cluster/eventually.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { saveSnapshot, startSource } from '../acceptance/convert/source.ts';
 import { promote } from '../acceptance/site.ts';
 import { type Deployment, DR } from './deployment.ts';
-import { eventually, Server } from './server.ts';
+import { Server } from './server.ts';
 import type { Migration } from './shapes.ts';
 
 const ROUNDS_OF_WORK = 4;
@@ -18,10 +20,12 @@ export async function migrate(deployment: Deployment, { from, by }: Migration): 
   await source.must('POST', 'sys/mounts/unsupported', { type: 'kubernetes' });
   await (by === 'restore' ? restore : promoteStandby)(deployment, source);
   const door = world.random.pick(deployment.primary.servers);
-  await eventually(async () => {
-    const { mounts, items } = (await door.must('GET', 'sys/closed')).data;
-    assert.deepEqual([mounts.length, mounts[0]?.path, items], [1, 'unsupported/', []]);
-  });
+  await settled(deployment.primary);
+  const { data } = await eventually(
+    () => door.must('GET', 'sys/closed'),
+    ({ data }) => data.mounts.length > 0,
+  );
+  assert.deepEqual([data.mounts.length, data.mounts[0].path, data.items], [1, 'unsupported/', []]);
   await door.must('DELETE', 'sys/mounts/unsupported');
 }
 
@@ -37,9 +41,12 @@ async function restore({ primary, world }: Deployment, source: Server): Promise<
   await door.command('operator', 'raft', 'snapshot', 'restore', '-force', '-keep-closed', file);
   primary.use(source.keys, source.rootToken);
   await door.unseal();
-  await eventually(async () => assert.equal((await door.must('GET', 'sys/seal-status')).restore, undefined));
+  await eventually(
+    () => door.must('GET', 'sys/seal-status'),
+    ({ restore }) => restore === undefined,
+  );
   for (const server of primary.servers) await primary.unseal(server);
-  await primary.healthy();
+  await settled(primary);
 }
 
 async function promoteStandby(deployment: Deployment, source: Server): Promise<void> {
@@ -70,9 +77,8 @@ async function promoteStandby(deployment: Deployment, source: Server): Promise<v
 /** Waits until the RPO says that the standby has all that the source has now. */
 async function caughtUp(standby: Server): Promise<void> {
   const since = performance.now();
-  await eventually(async () => {
-    const waitedSeconds = (performance.now() - since) / 1000;
-    const status = await standby.drStatus();
-    assert.ok((status.lag_seconds ?? Infinity) < waitedSeconds, JSON.stringify(status.source));
-  });
+  await eventually(
+    async () => ({ waitedSeconds: (performance.now() - since) / 1000, status: await standby.drStatus() }),
+    ({ waitedSeconds, status }) => (status.lag_seconds ?? Infinity) < waitedSeconds,
+  );
 }

@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign } from 'node:crypto';
 import type { Answer } from '../../tools/cluster/api.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import type { Deployment } from './deployment.ts';
-import { eventually, type Server } from './server.ts';
+import type { Server } from './server.ts';
 
 const MOUNT = 'branch/auth/approle';
 const USERS = ['guest', 'guarded', 'limited'];
@@ -19,7 +20,7 @@ export async function setUpRegionalLogin(deployment: Deployment): Promise<void> 
   if (server === undefined) return;
   const post = (path: string, body: object = {}) => server.must('POST', path, body);
   for (const name of ['branch', 'library']) await post(`sys/namespaces/${name}`);
-  await deployment.inSync();
+  await deployment.settle();
   await post('branch/sys/auth/approle', { type: 'approle', local: true });
   const entities: string[] = [];
   for (const role_id of USERS) {
@@ -38,7 +39,7 @@ export async function setUpRegionalLogin(deployment: Deployment): Promise<void> 
   const [guest, guarded] = entities;
   await post('branch/sys/quotas/lease-count/full', { path: 'auth/approle', role: 'limited', max_leases: 2 });
   const { method_id } = (await post('branch/identity/mfa/method/totp', { issuer: 'Acme', qr_size: 0 })).data;
-  await deployment.inSync();
+  await deployment.settle();
   await post('branch/identity/mfa/login-enforcement/guarded', {
     mfa_method_ids: method_id,
     identity_entity_ids: guarded,
@@ -77,7 +78,10 @@ async function setUpExternalGroup(server: Server): Promise<void> {
   const { id } = (await post('branch/identity/group', { type: 'external', policies: 'staff' })).data;
   await post('branch/identity/group-alias', { name: 'staff', mount_accessor: accessor, canonical_id: id });
   // On a busy machine the alias may arrive after the response.
-  await eventually(() => server.must('LIST', 'branch/identity/group-alias/id'));
+  await eventually(
+    () => server.call('LIST', 'branch/identity/group-alias/id'),
+    ({ status }) => status === 200,
+  );
   const logins = ['member', 'member', 'leaver'].map((user) => groupPolicies(server, user, ['staff']));
   for (const policies of await Promise.all(logins)) assert.deepEqual(policies, ['staff']);
   assert.deepEqual(await groupPolicies(server, 'leaver', []), []);

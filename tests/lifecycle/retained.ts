@@ -1,7 +1,7 @@
 /** Local mounts of the performance secondary in namespaces that a restore or a failover may lose, and `put-back` may bring back. */
 import assert from 'node:assert/strict';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { type Deployment, PERFORMANCE } from './deployment.ts';
-import { eventually } from './server.ts';
 
 /** Each one serves while the primary has its namespace, and is listed as retained otherwise. Adds one for the next step. */
 export async function checkRetained({
@@ -18,15 +18,12 @@ export async function checkRetained({
   const lost = localTenants.filter((name) => !keys.includes(`${name}/`));
   for (const name of localTenants.filter((one) => !lost.includes(one)))
     assert.equal((await performance.operate('GET', `${name}/here/secret`)).data.value, name);
-  await eventually(async () => {
-    const retained: readonly { path: string }[] = (
-      await performance.operate('GET', `${PERFORMANCE}/retained`)
-    ).data.retained;
-    assert.deepEqual(
-      localTenants.filter((name) => retained.some(({ path }) => path === `${name}/here/`)),
-      lost,
-    );
-  });
+  const retainedTenants = async () => {
+    const { data } = await performance.operate('GET', `${PERFORMANCE}/retained`);
+    const retained: readonly { path: string }[] = data.retained;
+    return localTenants.filter((name) => retained.some(({ path }) => path === `${name}/here/`));
+  };
+  await eventually(retainedTenants, (names) => `${names}` === `${lost}`);
   const name = clients.newName('tenant');
   await performance.operate('POST', `sys/namespaces/${name}`, {});
   await performance.operate('POST', `${name}/sys/mounts/here`, { type: 'kv', local: true });

@@ -27,7 +27,7 @@ export async function replaceRootKey(
   // The first node of a secondary opens with the shares of its time. It may have followed before the others are unsealed.
   cluster.nextKeys = primary.keys;
   await cluster.resume();
-  await deployment.inSync();
+  await deployment.settle();
   for (const one of servers) await cluster.unseal(one);
 }
 

@@ -125,7 +125,7 @@ async function checkAndWork(deployment: Deployment, random: Random): Promise<voi
   const due = [...clients.model.unread(), ...Array.from({ length: SAMPLE }, () => random.pick(all))];
   await clients.verify(random.pick(primary.servers), due);
   await clients.work(random.pick(primary.servers), random);
-  await deployment.inSync();
+  await deployment.settle();
   await deployment.verifyPerformance(due);
   await checkRetained(deployment);
   await checkRegionalLogin(deployment);

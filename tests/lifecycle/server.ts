@@ -4,12 +4,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Answer, AnyJson, ApiOptions } from '../../tools/cluster/api.ts';
-import { eventually, POLL_MS, WAIT_MS_MAX } from '../../tools/cluster/cluster.ts';
+import { type Answer, type AnyJson, type ApiOptions, successOf } from '../../tools/cluster/api.ts';
+import { POLL_MS } from '../../tools/cluster/eventually.ts';
 import { type ClusterNode, until } from '../../tools/cluster/node.ts';
 import { Site } from '../../tools/cluster/site.ts';
 
-export { eventually };
+const WAIT_MS_MAX = 90_000;
 
 /** Unless a step explains it, a warning of damage is a failure even if the server repairs it. */
 const ALARM = /\[ERROR\]|\[WARN\].*(?:damaged|corrupt|being rebuilt)/;
@@ -70,9 +70,7 @@ export class Server extends Site {
     body?: unknown,
     options: Partial<ApiOptions> = {},
   ): Promise<AnyJson> {
-    const { status, text, json } = await this.insist(method, path, body, options);
-    assert.ok(status < 300, `${this.node.name}: ${method} ${path}: ${status} ${text}`);
-    return json;
+    return successOf(`${this.node.name}: ${method} ${path}`, await this.insist(method, path, body, options));
   }
 
   /** Runs a command that must succeed. */

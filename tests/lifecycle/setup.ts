@@ -9,6 +9,7 @@ import { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { install } from '../../tools/cluster/production/install.ts';
 import { Deployment as Production } from '../../tools/cluster/production.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { needEtcd, needPlugin } from '../../tools/need.ts';
 import { follow, joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
 import { buildOf } from '../chaos/other-build.ts';
@@ -115,7 +116,7 @@ export async function setUp(deployment: Deployment): Promise<void> {
     const count = (cluster === performance && shape.performance) || shape.nodes.start;
     if (count > 1 && world.random.chance(0.5)) await cluster.restart();
     while (cluster.servers.length < count) await cluster.join();
-    await cluster.healthy();
+    await settled(cluster);
   };
   // 0.2.0 fails most reads after it has converted a node with data. A migration is hardest into a whole cluster.
   const joinsAfter =

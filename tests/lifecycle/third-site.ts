@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { HookEvent } from '@holdfast/api/hooks';
 import { WitnessBucket } from '@holdfast/server/witness/testing/bucket';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import type { World } from '../chaos/world.ts';
 import type { Cluster } from './cluster.ts';
-import { eventually } from './server.ts';
 
 export type ThirdSite = {
   readonly witness: WitnessBucket;
@@ -42,26 +42,31 @@ export async function startThirdSite(world: World): Promise<ThirdSite> {
   return {
     witness,
     stanzas: `\n${witness.stanza}\nhook "http" {\n  url = "${url}"\n  secret = "the life-cycle campaign"\n  events = ["dr.*"]\n}\n`,
-    checkHooks: (cluster) =>
-      eventually(async () => {
+    async checkHooks(cluster) {
+      const observe = async () => {
         const { mode, epoch } = await (await cluster.active()).drStatus();
-        const role = `${mode} in epoch ${epoch?.counter}`;
         if (cluster.software.isReleased) unannounced.set(cluster, mode);
-        const own = events.filter(({ cluster_name }) => cluster_name === cluster.name);
+        return {
+          mode,
+          epoch: epoch?.counter,
+          own: events.filter(({ cluster_name }) => cluster_name === cluster.name),
+        };
+      };
+      const { own } = await eventually(observe, ({ mode, epoch, own }) => {
         const last = own.at(-1);
-        if (last === undefined && unannounced.get(cluster) === mode) return;
-        const history = own
-          .map((event) => `${event.sequence}: ${event.type} in epoch ${event.epoch}`)
-          .join(', ');
-        const isOrdered = own.every((event, at) =>
-          own
-            .slice(0, at)
-            .every((earlier) => earlier.sequence <= event.sequence && earlier.epoch <= event.epoch),
-        );
-        assert.ok(
-          isOrdered && `${last?.role} in epoch ${last?.epoch}` === role,
-          `${cluster.name} is ${role}, but its hook received ${history}`,
-        );
-      }),
+        return last === undefined
+          ? unannounced.get(cluster) === mode
+          : last.role === mode && last.epoch === epoch;
+      });
+      const history = own
+        .map((event) => `${event.sequence}: ${event.type} in epoch ${event.epoch}`)
+        .join(', ');
+      const isOrdered = own.every((event, at) =>
+        own
+          .slice(0, at)
+          .every((earlier) => earlier.sequence <= event.sequence && earlier.epoch <= event.epoch),
+      );
+      assert.ok(isOrdered, `the hook of ${cluster.name} received ${history}`);
+    },
   };
 }

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { appendFileSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { eventually } from '../../tools/cluster/cluster.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { needPlugin } from '../../tools/need.ts';
 import { familyOf, procFile } from '../../tools/processes.ts';
-import { follow, inSync, joinPerformanceSet, promote, type Site, startSite } from '../acceptance/site.ts';
+import { follow, joinPerformanceSet, promote, type Site, startSite } from '../acceptance/site.ts';
 import { isolate } from './isolation.ts';
 
 isolate(() => needPlugin('test-plugin'));
@@ -113,7 +114,10 @@ test('a plugin is contained', async (t) => {
 
   await t.test('a hanging request blocks neither writes nor a seal, which ends all plugins', async () => {
     const hanging = site.call('POST', 'faulty/fault/hang', {});
-    await eventually(() => site.must('GET', 'faulty/storage/hanging'));
+    await until(
+      'the request hangs',
+      async () => (await site.call('GET', 'faulty/storage/hanging')).status === 200,
+    );
     await site.must('POST', 'sound/storage/key', { value: 'written' });
     const running = pluginsOf(site);
     assert.ok(running.includes(sound));
@@ -141,7 +145,7 @@ test('only a DR primary runs plugins, and a wrong binary closes only its mounts'
   assert.deepEqual(pluginsOf(b), []);
 
   const pid = await pidAt(a, 'test');
-  await inSync(a, b);
+  await settled(a, b);
   await a.must('POST', 'sys/replication/dr/primary/demote', {});
   await ended(pid);
   appendFileSync(join(directory.path, binary.command), 'changed');

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { subscriberAt } from '../../server/src/http/testing/events.ts';
-import { eventually } from '../../tools/cluster/cluster.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { activeOf, until } from '../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
 import { needPlugin, needVault } from '../../tools/need.ts';
@@ -233,15 +233,21 @@ onBoth("the KV plugin's versions, and a lease, outlast kill -9", async (site) =>
   await site.must('POST', 'sys/mounts/secret', { type: 'external-kv' });
   // Vault refuses this option in the request before.
   await site.must('POST', 'sys/mounts/secret/tune', { options: { version: '2' } });
-  // The plugin prepares its storage in the background.
-  await eventually(() => read(site, 'secret/config'));
+  // The plugin prepares its storage in the background, and answers 400 meanwhile.
+  const isPrepared = () =>
+    eventually(
+      () => site.call('GET', 'secret/config'),
+      ({ status }) => status === 200,
+    );
+  await isPrepared();
   assert.equal((await read(site, 'sys/mounts/secret')).running_sha256, kv.sha256);
   for (const value of [1, 2]) assert.equal((await put(site, 'shop/key', value)).json.data.version, value);
   const { lease_id } = await site.must('GET', 'one/creds/b');
   await site.stop('SIGKILL');
   await site.restart();
   await activeOf([site]);
-  assert.equal(await eventually(() => get(site, 'shop/key')), 2);
+  await isPrepared();
+  assert.equal(await get(site, 'shop/key'), 2);
   assert.deepEqual((await read(site, 'secret/data/shop/key?version=1')).data, { value: 1 });
   assert.deepEqual((await site.must('LIST', 'secret/metadata')).data.keys, ['shop/']);
   await site.must('DELETE', 'secret/data/shop/key');

@@ -3,21 +3,15 @@ import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
-import { eventually } from '../../tools/cluster/cluster.ts';
+import { successOf } from '../../tools/cluster/api.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { ClusterNode } from '../../tools/cluster/node.ts';
 import type { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
-import { startProduction } from '../../tools/cluster/production.ts';
+import { isServed, startProduction } from '../../tools/cluster/production.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { insist } from '../../tools/cluster/site.ts';
 import { restoreInto } from '../acceptance/convert/source.ts';
-import {
-  type Cleanup,
-  follow,
-  inSync,
-  operationToken,
-  promote,
-  Site,
-  startSite,
-} from '../acceptance/site.ts';
+import { type Cleanup, follow, operationToken, promote, Site, startSite } from '../acceptance/site.ts';
 import { PATIENT } from '../production/on-call.ts';
 
 export type Pair = {
@@ -38,11 +32,11 @@ export const twoNodes: Shape = async (t, vault, snapshot, { setting: extraConfig
   return {
     front: a,
     async failOver() {
-      await inSync(a, b);
-      await eventually(async () => {
-        const { verdict } = await b.drStatus();
-        assert.ok(verdict.can_take_over, JSON.stringify(verdict));
-      });
+      await settled(a, b);
+      await eventually(
+        () => b.drStatus(),
+        ({ verdict }) => verdict.can_take_over,
+      );
       await a.stop('SIGKILL');
       await promote(b);
       return b;
@@ -82,17 +76,14 @@ export const production: Shape = async (t, vault, snapshot, plugins) => {
 
   const { hostname: host, port } = new URL(deployment.publicAddress);
   const front = new Site(new ClusterNode({ ...primary.node, host, apiPort: Number(port) })).useKeysOf(vault);
-  const served = () => eventually(() => front.must('GET', 'sys/mounts').then(() => front));
+  const served = async () => {
+    successOf('sys/mounts', await eventually(() => front.call('GET', 'sys/mounts'), isServed));
+    return front;
+  };
   return {
     front: await served(),
     async failOver() {
-      await eventually(async () => {
-        const [one, two] = await Promise.all(
-          [a, b].map((site) => site.operate('GET', 'sys/replication/dr/status')),
-        );
-        assert.deepEqual([two.data.state, two.data.merkle_root], ['stream-wals', one.data.merkle_root]);
-      });
-      await b.healthy();
+      await settled(a, b);
       await a.stop('SIGKILL');
       const { status, stdout, stderr } = await deployment.cli(await b.active(), [
         'operator',

@@ -1,14 +1,16 @@
 /** A failover, a recovery and a failback in the Web UI of the generated deployment, with only the on-call token. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { eventually } from '../../tools/cluster/cluster.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { startProduction } from '../../tools/cluster/production.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { insist } from '../../tools/cluster/site.ts';
 import { violations } from '../../web/e2e/accessibility.ts';
 import { openChromium } from '../../web/e2e/chromium.ts';
 import { logIn } from '../../web/e2e/pair.ts';
 import { Visitor } from '../../web/e2e/visitor.ts';
 import { PATIENT } from './on-call.ts';
+import { untilOutput } from './waiting.ts';
 
 const DR = 'sys/replication/dr';
 
@@ -24,13 +26,11 @@ test('on-call fails over, recovers a mount and fails back in the browser', async
   const primary = await frankfurt.active();
   await primary.must('POST', 'sys/mounts/payments', { type: 'kv' });
   await insist(primary, 'payments/db', { password: 'original' });
-  const { last_wal } = (await frankfurt.operate('GET', `${DR}/status`)).data;
-  await eventually(async () =>
-    assert.ok((await dublin.operate('GET', `${DR}/status`)).data.last_wal >= last_wal),
-  );
+  await settled(frankfurt, dublin);
   await frankfurt.stop('SIGKILL');
-  await eventually(async () =>
-    assert.equal((await dublin.operate('GET', `${DR}/failover`)).data.possible, 'yes'),
+  await eventually(
+    () => dublin.operate('GET', `${DR}/failover`),
+    ({ data }) => data.possible === 'yes',
   );
 
   const browser = await openChromium();
@@ -51,10 +51,10 @@ test('on-call fails over, recovers a mount and fails back in the browser', async
   await visitor.confirm('Promote dublin', 'dublin');
   await visitor.see(/dublin took over from frankfurt/);
 
-  await eventually(async () => {
-    const { status, stderr } = await deployment.cli(standby, ['operator', 'dr', 'backup', 'run']);
-    assert.equal(status, 0, stderr);
-  });
+  await untilOutput(
+    () => deployment.cli(standby, ['operator', 'dr', 'backup', 'run']),
+    ({ status }) => status === 0,
+  );
   await standby.must('DELETE', 'sys/mounts/payments');
   // A standby node may still report the former role. The link then waits on the page of a DR secondary.
   await visitor.go('/secrets/recover');
@@ -68,8 +68,9 @@ test('on-call fails over, recovers a mount and fails back in the browser', async
   await visitor.close();
 
   await frankfurt.resume();
-  await eventually(async () =>
-    assert.equal((await frankfurt.operate('GET', `${DR}/status`)).data.role, 'fenced'),
+  await eventually(
+    () => frankfurt.operate('GET', `${DR}/status`),
+    ({ data }) => data.role === 'fenced',
   );
   const back = await Visitor.open(browser, primary.node.address, '/dr/failback');
   await paste(back, onCallToken);

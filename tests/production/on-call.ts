@@ -2,13 +2,15 @@
 import assert from 'node:assert/strict';
 import { type RunbookSection, runbookPath } from '@holdfast/api/manual';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import { UnavailableError } from '../../tools/cluster/api.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
-import { Cluster, eventually } from '../../tools/cluster/cluster.ts';
+import { Cluster } from '../../tools/cluster/cluster.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { type CommandOptions, type Deployment, startProduction } from '../../tools/cluster/production.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { insist, type Site } from '../../tools/cluster/site.ts';
-import { TimeoutError } from '../../tools/retryable.ts';
 import type { Cleanup } from '../acceptance/site.ts';
-import { isOutage, poll } from './waiting.ts';
+import { isOutage, untilOutput } from './waiting.ts';
 import { Writers } from './writers.ts';
 
 /** A cluster stands for one of its standby nodes: an operator does not know which node is active. */
@@ -61,8 +63,8 @@ export class OnCall {
     const server = at instanceof Cluster ? await standbyOf(at) : at;
     const result = await this.deployment.cli(server, command.split(' '), options);
     const output = result.stdout + result.stderr;
-    // A busy machine may cause an election. The runner then repeats the file once, and reports it as flaky.
-    if (result.status !== 0 && isOutage(output)) throw new TimeoutError(`holdfast ${command}:\n${output}`);
+    if (result.status !== 0 && isOutage(output))
+      throw new UnavailableError(`holdfast ${command}:\n${output}`);
     return result;
   }
 
@@ -76,13 +78,17 @@ export class OnCall {
 
   /** For a command without positional arguments. Returns the data of its output. */
   async json(at: Target, command: string, options: CommandOptions = {}): Promise<AnyJson> {
-    const output = JSON.parse(await this.run(at, `${command} -format=json`, options));
-    return output.data ?? output;
+    return dataOf(await this.run(at, `${command} -format=json`, options));
   }
 
   /** Repeats an idempotent command until it succeeds with this output. */
   async watch(at: Target, command: string, expected: RegExp): Promise<void> {
-    await poll(async () => assert.match(await this.run(at, command), expected));
+    await this.#repeat(at, command, (output) => expected.test(output));
+  }
+
+  /** Like `watch`, for the data of `json`. */
+  async watchJson(at: Target, command: string, isExpected: (data: AnyJson) => boolean): Promise<void> {
+    await this.#repeat(at, `${command} -format=json`, (output) => isExpected(dataOf(output)));
   }
 
   /** Waits until the status names this section of the runbook. */
@@ -98,49 +104,55 @@ export class OnCall {
   }
 
   async status(cluster: Cluster): Promise<AnyJson> {
-    return (await poll(() => cluster.operate('GET', 'sys/replication/dr/status'))).data;
+    return (await eventually(() => cluster.operate('GET', 'sys/replication/dr/status'))).data;
   }
 
   /** A new cluster refuses the on-call token until it has the data of the deployment. */
   async acceptedBy(cluster: Cluster): Promise<void> {
     const options = { token: this.deployment.onCallToken };
     for (const server of cluster.servers)
-      await eventually(() => server.must('GET', 'sys/storage/raft/autopilot/state', undefined, options));
+      await eventually(
+        () => server.call('GET', 'sys/storage/raft/autopilot/state', undefined, options),
+        ({ status }) => status === 200,
+      );
   }
 
   swapRoles(): void {
     [this.primary, this.secondary] = [this.secondary, this.primary];
   }
 
-  /** Waits until the secondary has every write that the primary has acknowledged so far. */
-  async replicated(): Promise<void> {
-    const { last_wal } = await this.status(this.primary);
-    await poll(async () => {
-      const status = await this.status(this.secondary);
-      const isStreaming = status.state === 'stream-wals' && status.connection_state === 'ready';
-      assert.ok(isStreaming && status.last_remote_wal >= last_wal, JSON.stringify(status));
-    });
-  }
-
   /** What has to hold before and after each procedure. Returns the number of acknowledged writes. */
   async assertProtected(): Promise<number> {
-    await Promise.all([this.primary.healthy(), this.secondary.healthy()]);
+    await Promise.all([settled(this.primary), settled(this.secondary)]);
     await this.writers.nextWrite();
     // This comes first, so that a timeout below cannot hide a loss.
     const count = await this.writers.assertNothingLost();
-    await this.replicated();
-    await poll(async () => {
-      const { nodes, findings } = (await this.json(this.primary, 'operator dr doctor')).deployment;
-      assert.equal(nodes.length, 6);
-      assert.equal((await this.status(this.secondary)).verdict.can_take_over, true);
+    await settled(this.primary, this.secondary);
+    // The doctor reports what the last heartbeats and checks have found.
+    await this.watchJson(this.primary, 'operator dr doctor', ({ deployment: { nodes, findings } }) => {
       // Readiness also warns of what a busy machine causes, such as lag or slow storage.
-      assert.deepEqual(
-        findings.filter(({ name, state }: AnyJson) => name !== 'readiness' || state !== 'warn'),
-        [],
-      );
+      const isHarmless = ({ name, state }: AnyJson) => name === 'readiness' && state === 'warn';
+      return nodes.length === 6 && findings.every(isHarmless);
     });
+    await eventually(
+      () => this.status(this.secondary),
+      ({ verdict }) => verdict.can_take_over,
+    );
     return count;
   }
+
+  async #repeat(at: Target, command: string, isExpected: (output: string) => boolean): Promise<void> {
+    await untilOutput(
+      () => this.attempt(at, command),
+      ({ status, stdout }) => status === 0 && isExpected(stdout.trim()),
+    );
+    this.history.push(command);
+  }
+}
+
+function dataOf(output: string): AnyJson {
+  const parsed = JSON.parse(output);
+  return parsed.data ?? parsed;
 }
 
 export async function standbyOf(cluster: Cluster): Promise<Site> {

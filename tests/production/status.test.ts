@@ -3,26 +3,29 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { IS_SHORT } from '../../tools/campaign.ts';
+import type { CliResult } from '../../tools/cluster/cli.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 import { startProduction } from '../../tools/cluster/production.ts';
 import { insist, type Site } from '../../tools/cluster/site.ts';
 import { violations } from '../../web/e2e/accessibility.ts';
 import { openChromium } from '../../web/e2e/chromium.ts';
 import { Visitor } from '../../web/e2e/visitor.ts';
 import { PATIENT, standbyOf } from './on-call.ts';
-import { poll } from './waiting.ts';
+import { untilOutput } from './waiting.ts';
 
 test('the status leads from each fault back to a healthy deployment', async (t) => {
   const deployment = await startProduction(t, { description: PATIENT });
   const [frankfurt, dublin] = deployment.sites;
   /** Waits for the summary, and returns the arguments of its command. */
-  const says = (at: Site | string, expected: RegExp, code = 0, token = deployment.onCallToken) =>
-    poll(async () => {
-      const { status, stdout, stderr } = await deployment.cli(at, ['operator', 'dr', 'status'], { token });
-      const [summary = stderr] = /^Health:.*(?:\n.+)*/m.exec(stdout + stderr) ?? [];
-      assert.match(summary.replace(/\s+/g, ' '), expected);
-      assert.equal(status, code);
-      return /^ +holdfast (.+)$/m.exec(summary)?.[1]?.split(' ') ?? [];
-    });
+  const says = async (at: Site | string, expected: RegExp, code = 0, token = deployment.onCallToken) => {
+    const summaryOf = ({ stdout, stderr }: CliResult) =>
+      /^Health:.*(?:\n.+)*/m.exec(stdout + stderr)?.[0] ?? stderr;
+    const result = await untilOutput(
+      () => deployment.cli(at, ['operator', 'dr', 'status'], { token }),
+      (result) => expected.test(summaryOf(result).replace(/\s+/g, ' ')) && result.status === code,
+    );
+    return /^ +holdfast (.+)$/m.exec(summaryOf(result))?.[1]?.split(' ') ?? [];
+  };
   const paste = async (command: readonly string[], ...flags: readonly string[]) => {
     const { status, stdout, stderr } = await deployment.cli(deployment.publicAddress, [...command, ...flags]);
     assert.equal(status, 0, stdout + stderr);
@@ -77,10 +80,10 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   await says(dub, /Problem: dublin took over at .* frankfurt is not back/);
   await frankfurt.resume();
   await says(fra, /Serving: dublin .* dr follow /);
-  await poll(async () => {
-    const answers = frankfurt.servers.map(({ node }) => node.call('GET', 'sys/health?faults=true'));
-    assert.ok((await Promise.all(answers)).some(({ json }) => json.faults.includes('not-ready')));
-  });
+  await eventually(
+    () => Promise.all(frankfurt.servers.map(({ node }) => node.call('GET', 'sys/health?faults=true'))),
+    (answers) => answers.some(({ json }) => json.faults?.includes('not-ready')),
+  );
   await paste(await says(dub, /dr follow /));
   await paste(await says(fra, /dr revived \S+ -revoke/));
   await paste(await says(dub, /dr put-back .* -all/));

@@ -1,7 +1,7 @@
-/** Waits that leave the CPU to the servers, and never outlast a refusal of the token. */
-import { setTimeout as pause } from 'node:timers/promises';
-import { messageOf } from '@holdfast/api/values';
-import { until } from '../../tools/cluster/node.ts';
+/** Waits for the output of a command. No wait outlasts a refusal of the token. */
+import assert from 'node:assert/strict';
+import type { CliResult } from '../../tools/cluster/cli.ts';
+import { eventually } from '../../tools/cluster/eventually.ts';
 
 const REFUSAL = /Code: 403\b|permission denied/;
 
@@ -12,24 +12,19 @@ const OUTAGES = [
   /the link to the primary is down|did not accept the switchover request/,
 ];
 
-const REPEAT_MS = 1000;
-
 export function isOutage(output: string): boolean {
   const text = output.replace(/\s+/g, ' ');
   return !REFUSAL.test(text) && OUTAGES.some((outage) => outage.test(text));
 }
 
-/** Repeats `attempt` until it no longer throws. A refusal is final, because no slow host causes it. */
-export async function poll<T>(attempt: () => Promise<T>): Promise<T> {
-  let last = '';
-  const once = async () => {
-    try {
-      return { value: await attempt() };
-    } catch (error) {
-      last = messageOf(error);
-      if (REFUSAL.test(last)) throw error;
-      return pause(REPEAT_MS, undefined);
-    }
-  };
-  return (await until(() => last, once)).value;
+/** Repeats an idempotent command until its result is the expected one. A refusal is final, because no slow host causes it. */
+export function untilOutput(
+  command: () => Promise<CliResult>,
+  isExpected: (result: CliResult) => boolean,
+): Promise<CliResult> {
+  return eventually(async () => {
+    const result = await command();
+    if (!isExpected(result)) assert.doesNotMatch(result.stdout + result.stderr, REFUSAL);
+    return result;
+  }, isExpected);
 }

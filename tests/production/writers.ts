@@ -6,7 +6,7 @@ import { Agent } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Answer } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
-import type { Deployment } from '../../tools/cluster/production.ts';
+import { type Deployment, isServed } from '../../tools/cluster/production.ts';
 
 const WRITERS = 2;
 const READERS = 4;
@@ -60,7 +60,7 @@ export class Writers {
     return until(`the load balancer serves ${path}`, async () => {
       const options = { token, ...(agent && { agent }) };
       const answer = await this.#deployment.call('GET', path, undefined, options).catch(() => undefined);
-      if (answer !== undefined && !isOutage(answer)) return answer;
+      if (answer !== undefined && isServed(answer)) return answer;
       agent?.destroy();
       return pause(REST_MS, undefined);
     });
@@ -111,9 +111,4 @@ export class Writers {
   #newPath(): string {
     return `${this.#mount}/data/${randomUUID()}`;
   }
-}
-
-/** The load balancer needs a few health checks to notice a change of roles. */
-function isOutage({ status, text }: Answer): boolean {
-  return [307, 502, 503, 504].includes(status) || text.includes('DR secondary mode');
 }

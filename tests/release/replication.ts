@@ -2,7 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { until } from '../../tools/cluster/node.ts';
-import { follow, inSync } from '../acceptance/site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { follow } from '../acceptance/site.ts';
 import { Client } from './client.ts';
 import type { Comparison } from './comparison.ts';
 import { observeResponse } from './observation.ts';
@@ -18,7 +19,7 @@ const DR_VIEWS = ['status', 'verdict', 'lag', 'topology', 'events', 'safety', 's
 export async function compareReplication(comparison: Comparison<Side>, release: Program): Promise<void> {
   const on = (site: SiteName, stage: string) => new Client(comparison, site, stage);
   const synced = (primary: SiteName, secondary: SiteName) =>
-    comparison.onBoth(({ sites }) => inSync(sites[primary], sites[secondary]));
+    comparison.onBoth(({ sites }) => settled(sites[primary], sites[secondary]));
   const [a, b, c] = [on('a', 'primary'), on('b', 'DR secondary'), on('c', 'performance secondary')];
   const survey = async (client: Client) => {
     for (const [line] of linesOf(release, 'read', 'absent'))

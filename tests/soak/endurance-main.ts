@@ -5,7 +5,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { inSync, put, type Site, startPair } from '../acceptance/site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
+import { put, type Site, startPair } from '../acceptance/site.ts';
 import { type Sample, slopePerHour } from './slope.ts';
 
 const LOAD_SHARE = 0.7;
@@ -70,15 +71,15 @@ try {
   const rate = await load(a, seconds, pauseMs);
   loading = false;
   await watching;
-  await inSync(a, b);
+  await settled(a, b);
   const parts: string[] = [];
   for (const [site, of] of samples) {
     // The first quarter fills caches and settles the collector.
-    const settled = of.slice(Math.floor(of.length / 4));
-    const files = settled.map((sample) => sample.files);
+    const steady = of.slice(Math.floor(of.length / 4));
+    const files = steady.map((sample) => sample.files);
     const grown = (files.at(-1) ?? 0) - (files[0] ?? 0);
-    const mib = (slopePerHour(settled) / 1024 / 1024).toFixed(1);
-    const resident = ((settled.at(-1)?.bytes ?? 0) / 1024 / 1024).toFixed(0);
+    const mib = (slopePerHour(steady) / 1024 / 1024).toFixed(1);
+    const resident = ((steady.at(-1)?.bytes ?? 0) / 1024 / 1024).toFixed(0);
     parts.push(`${site.node.name}: ${resident} MiB, ${mib} MiB/h, files ${grown >= 0 ? '+' : ''}${grown}`);
     if (grown > FILES_TOLERATED) process.exitCode = 1;
   }

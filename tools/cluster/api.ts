@@ -1,8 +1,8 @@
 /** A plain HTTPS client of the API, independent of our own CLI. */
 
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
-import { TimeoutError } from '../retryable.ts';
 
 export type ApiOptions = {
   readonly address: string;
@@ -29,6 +29,27 @@ export type Answer = {
   /** Parsed body; an empty object when there was none or it was not JSON. */
   readonly json: AnyJson;
 };
+
+/** The server cannot answer for now, as during a start or an election. Only such an error is worth another attempt. */
+export class UnavailableError extends Error {
+  override readonly name = 'UnavailableError';
+}
+
+const CONNECTION_ERRORS = ['ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH'];
+
+/** Whether `error` is an `UnavailableError`, or Node's error for a connection that has failed. */
+export function isUnavailable(error: unknown): boolean {
+  if (error instanceof UnavailableError) return true;
+  return error instanceof Error && 'code' in error && CONNECTION_ERRORS.includes(String(error.code));
+}
+
+/** Returns the body of a 2xx response. A 5xx, or the redirect of a standby node, is an `UnavailableError`. */
+export function successOf(request: string, { status, text, json }: Answer): AnyJson {
+  const failure = `${request}: ${status} ${text}`;
+  if (status >= 500 || status === 307) throw new UnavailableError(failure);
+  assert.ok(status >= 200 && status < 300, failure);
+  return json;
+}
 
 const agents = new Map<string, Agent>();
 
@@ -71,7 +92,7 @@ export function callApi(options: ApiOptions, method: string, path: string, body?
         });
       },
     );
-    sent.once('timeout', () => sent.destroy(new TimeoutError(`${method} ${path}: no answer in time`)));
+    sent.once('timeout', () => sent.destroy(new UnavailableError(`${method} ${path}: no answer in time`)));
     sent.once('error', reject);
     sent.end(payload);
   });

@@ -1,31 +1,15 @@
 /** What an operator does to the nodes of one cluster, whatever their number, storage, seal and replication role. */
 import assert from 'node:assert/strict';
-import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
-import type { Answer, AnyJson } from './api.ts';
+import type { AnyJson } from './api.ts';
+import { eventually } from './eventually.ts';
 import { until } from './node.ts';
 import { joinRequest } from './raft.ts';
+import { settled } from './settled.ts';
 import { insist, type Site } from './site.ts';
-
-export const WAIT_MS_MAX = 90_000;
-export const POLL_MS = 125;
 
 /** Unseal keys, or the recovery keys of an auto seal. Two of three by default. */
 export type KeyShares = { readonly shares?: number; readonly threshold?: number; readonly strict?: boolean };
-
-/** Repeats `attempt` until it no longer throws, and fails with its last error. */
-export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  let last = '';
-  const once = async () => {
-    try {
-      return { value: await attempt() };
-    } catch (error) {
-      last = messageOf(error);
-      return pause(POLL_MS, undefined);
-    }
-  };
-  return (await until(() => last, once, WAIT_MS_MAX)).value;
-}
 
 export class Cluster<S extends Site = Site> {
   readonly name: string;
@@ -86,8 +70,8 @@ export class Cluster<S extends Site = Site> {
       if (this.isRaft && !(await server.must('GET', 'sys/seal-status')).initialized) {
         await server.must('POST', 'sys/storage/raft/join', joinRequest(node));
       }
-      await this.#tryUnseal(server);
-    });
+      return this.#tryUnseal(server);
+    }, isUnsealed);
     this.servers = [...this.servers, server];
   }
 
@@ -100,28 +84,31 @@ export class Cluster<S extends Site = Site> {
     return server.node.start();
   }
 
-  unseal(server: S): Promise<void> {
-    return eventually(() =>
-      this.#tryUnseal(server).catch((error: unknown) =>
-        this.nextKeys ? this.#tryUnseal(server, this.nextKeys) : Promise.reject(error),
-      ),
-    );
+  async unseal(server: S): Promise<void> {
+    const { nextKeys } = this;
+    if (nextKeys === undefined) {
+      await eventually(() => this.#tryUnseal(server), isUnsealed);
+      return;
+    }
+    // The rekey may arrive between any two shares, so the node may refuse both sets.
+    await eventually(async () => {
+      const status = await this.#tryUnseal(server).catch(messageOf);
+      return isUnsealed(status) ? status : this.#tryUnseal(server, nextKeys).catch(messageOf);
+    }, isUnsealed);
   }
 
   /** The standby nodes of a new secondary seal themselves, because its keys were replaced. */
   async unsealStandbys(active: S): Promise<void> {
     for (const server of this.servers.filter((other) => other !== active)) {
       if (this.isShamir(await server.must('GET', 'sys/seal-status'))) {
-        await eventually(async () =>
-          assert.ok(
-            (await server.must('GET', 'sys/seal-status')).sealed,
-            `${server.node.name} keeps its old keys`,
-          ),
+        await eventually(
+          () => server.must('GET', 'sys/seal-status'),
+          ({ sealed }) => sealed,
         );
       }
       await this.unseal(server);
     }
-    await this.healthy();
+    await settled(this);
   }
 
   async stop(signal?: 'SIGKILL', servers: readonly S[] = this.servers): Promise<void> {
@@ -143,57 +130,53 @@ export class Cluster<S extends Site = Site> {
     const active = await this.active();
     for (const server of this.servers.filter((other) => other !== active)) {
       await this.restart([server]);
-      await this.healthy();
+      await settled(this);
     }
     return active;
   }
 
   /** Waits until all members name the same one of them as active. */
-  active(): Promise<S> {
-    return eventually(async () => {
-      const views = await Promise.all(this.servers.map((server) => server.call('GET', 'sys/leader')));
-      const claimants = this.servers.filter((_, at) => views[at]?.json.is_self);
+  async active(): Promise<S> {
+    const activeIn = (views: readonly AnyJson[]) => {
+      const claimants = this.servers.filter((_, at) => views[at]?.is_self);
       // A hardened listener may redact the address. Then exactly one node has to say that it is active.
-      const names = ({ json }: Answer, server: S) =>
-        json.leader_address === server.node.address ||
-        (this.isHardened && json.leader_address === '' && claimants.length === 1 && claimants[0] === server);
-      const active = this.servers.find((server) => this.isLone || views.every((view) => names(view, server)));
-      return active ?? assert.fail(`${this.name} has no active node: ${views.map(({ text }) => text)}`);
-    });
-  }
-
-  /** Waits until a node is active and, on Raft, exactly the members are healthy voters. */
-  async healthy(): Promise<void> {
-    for (const { node } of this.servers) assert.ok(node.running, `${node.name} has exited by itself`);
-    await this.active();
-    if (!this.isRaft || this.isLone) return;
-    await eventually(async () => {
-      const { data } = await this.operate('GET', 'sys/storage/raft/autopilot/state');
-      const names = this.servers.map(({ node }) => node.name).sort();
-      const isComplete = [data.voters, Object.keys(data.servers)].every(
-        (ids) => `${ids.toSorted()}` === `${names}`,
-      );
-      assert.ok(data.healthy && isComplete, `${this.name} is not healthy: ${JSON.stringify(data)}`);
-    });
+      const names = ({ leader_address: address }: AnyJson, server: S) =>
+        address === server.node.address ||
+        (this.isHardened && address === '' && claimants.length === 1 && claimants[0] === server);
+      return this.servers.find((server) => this.isLone || views.every((view) => names(view, server)));
+    };
+    const views = await eventually(
+      () => Promise.all(this.servers.map(async (server) => (await server.call('GET', 'sys/leader')).json)),
+      (views) => activeIn(views) !== undefined,
+    );
+    return activeIn(views) ?? assert.fail(`${this.name} has no active node`);
   }
 
   async stepDown(): Promise<void> {
     const former = await this.active();
-    await eventually(async () => {
-      if ((await this.active()) === former) await this.operate('PUT', 'sys/step-down');
-      assert.ok((await this.active()) !== former, `${former.node.name} is still active`);
-    });
+    await eventually(
+      async () => {
+        if ((await this.active()) === former) await this.operate('PUT', 'sys/step-down');
+        return (await this.active()).node.name;
+      },
+      (active) => active !== former.node.name,
+    );
   }
 
   /** A request to the active node, authorized as the cluster's role requires. */
   async operate(method: string, path: string, body?: object): Promise<AnyJson> {
     return (await this.active()).must(method, path, body, {
-      token: this.drToken ?? this.onCallToken ?? this.token,
+      token: this.operatorToken ?? this.token,
     });
   }
 
+  /** The token that `operate` prefers to `token`. */
+  get operatorToken(): string | undefined {
+    return this.drToken ?? this.onCallToken;
+  }
+
   /** Whether it is a single node, of which no leader and no autopilot state are expected. */
-  protected get isLone(): boolean {
+  get isLone(): boolean {
     return this.servers.length === 1;
   }
 
@@ -205,12 +188,17 @@ export class Cluster<S extends Site = Site> {
     Object.assign(server, { keys: this.keys, rootToken: this.token, threshold: this.threshold });
   }
 
-  /** Submits key shares only where the manual asks for them: an auto seal has to unseal by itself. */
-  async #tryUnseal(server: S, keys = this.keys): Promise<void> {
+  /** Submits key shares only where the manual asks for them: an auto seal has to unseal by itself. Returns the seal status. */
+  async #tryUnseal(server: S, keys = this.keys): Promise<AnyJson> {
     let status = await server.must('GET', 'sys/seal-status');
     for (const key of this.isShamir(status) || status.migration ? keys.slice(0, this.threshold) : []) {
-      if (status.sealed) status = await server.must('PUT', 'sys/unseal', { key, migrate: status.migration });
+      if (status.initialized && status.sealed)
+        status = await server.must('PUT', 'sys/unseal', { key, migrate: status.migration });
     }
-    assert.ok(!status.sealed, `${server.node.name} is sealed: ${JSON.stringify(status)}`);
+    return status;
   }
+}
+
+function isUnsealed(status: AnyJson): boolean {
+  return status.sealed === false;
 }

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Certificate } from '../../core/src/base/crypto.ts';
 import { ROOT } from '../layers.ts';
 import { SetupError, TimeoutError } from '../retryable.ts';
@@ -56,23 +57,28 @@ export type Launch = {
 
 /** Long enough for any machine: it only says how late a test notices that something never comes about. */
 const NEVER_MS = 180_000;
+const REST_MS_MIN = 25;
+const REST_MS_MAX = 1000;
 
 /**
  * Waits until `condition` gives a value; throws after `limitMs` with `what`, which may be asked for at that time.
+ * An error of `condition` is final.
  */
 export async function until<T>(
   what: string | (() => string),
-  condition: () => Promise<T | undefined | false>,
+  condition: () => Promise<T | undefined | false> | T | undefined | false,
   limitMs: number = NEVER_MS,
 ): Promise<T> {
   const end = performance.now() + limitMs;
   for (;;) {
+    const start = performance.now();
     const value = await condition();
     if (value !== undefined && value !== false) return value;
     if (performance.now() > end) {
       throw new TimeoutError(`gave up waiting: ${typeof what === 'string' ? what : what()}`);
     }
-    await new Promise((resolve) => setTimeout(resolve, 25));
+    // A slow condition is asked less often, which leaves a busy machine's time to the servers.
+    await pause(Math.min(Math.max(performance.now() - start, REST_MS_MIN), REST_MS_MAX));
   }
 }
 
@@ -175,6 +181,11 @@ ${options.extraConfig ?? ''}
   get running(): boolean {
     const child = this.#process;
     return child !== undefined && child.exitCode === null && child.signalCode === null;
+  }
+
+  /** Whether the process has ended by itself, and nobody has taken note of that with `stop` or `ended`. */
+  get hasExited(): boolean {
+    return this.#process !== undefined && !this.running;
   }
 
   /** Environment with which a Vault client reaches this node. */

@@ -12,9 +12,10 @@ import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
 import { needBundledEtcd, needRoot } from '../need.ts';
 import { TimeoutError } from '../retryable.ts';
-import { type Answer, type ApiOptions, callApi } from './api.ts';
+import { type Answer, type ApiOptions, callApi, successOf } from './api.ts';
 import { type CliResult, runCli } from './cli.ts';
-import { Cluster, eventually } from './cluster.ts';
+import { Cluster } from './cluster.ts';
+import { eventually } from './eventually.ts';
 import { ClusterNode } from './node.ts';
 import { freePort } from './ports.ts';
 import { startBalancer } from './production/balancer.ts';
@@ -74,6 +75,11 @@ export async function startProduction(t: Cleanup, options: ProductionOptions = {
   await Promise.all(deployment.sites.map((site) => deployment.start(site)));
   await deployment.up();
   return deployment;
+}
+
+/** Whether the response is the primary's. The load balancer needs a few health checks to notice a change of roles. */
+export function isServed({ status, text }: Answer): boolean {
+  return ![307, 502, 503, 504].includes(status) && !text.includes('DR secondary mode');
 }
 
 export class Deployment {
@@ -165,12 +171,10 @@ export class Deployment {
   }
 
   /** Returns a token. Waits until the load balancer has found the primary. */
-  logIn(user = 'admin', password: string = this.adminPassword): Promise<string> {
-    return eventually(async () => {
-      const { status, text, json } = await this.call('POST', `auth/userpass/login/${user}`, { password });
-      assert.equal(status, 200, text);
-      return json.auth.client_token;
-    });
+  async logIn(user = 'admin', password: string = this.adminPassword): Promise<string> {
+    const path = `auth/userpass/login/${user}`;
+    const answer = await eventually(() => this.call('POST', path, { password }), isServed);
+    return successOf(path, answer).auth.client_token;
   }
 
   /** A call through the load balancer, without a token by default. */

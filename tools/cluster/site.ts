@@ -1,6 +1,5 @@
 /** A node, with the key shares and the token that its operator holds. */
-import assert from 'node:assert/strict';
-import type { Answer, AnyJson, ApiOptions } from './api.ts';
+import { type Answer, type AnyJson, type ApiOptions, successOf } from './api.ts';
 import { type CliResult, runCli } from './cli.ts';
 import { type ClusterNode, until } from './node.ts';
 
@@ -28,19 +27,14 @@ export class Site {
     return this.node.call(method, path, body, { ...others, ...(token !== '' && { token }) });
   }
 
-  /** Like `call`, and fails the test unless the status is 2xx. */
+  /** Like `call`, and throws unless the status is 2xx. */
   async must(
     method: string,
     path: string,
     body?: unknown,
     options: Partial<ApiOptions> = {},
   ): Promise<AnyJson> {
-    const answer = await this.call(method, path, body, options);
-    assert.ok(
-      answer.status >= 200 && answer.status < 300,
-      `${method} ${path}: ${answer.status} ${answer.text}`,
-    );
-    return answer.json;
+    return successOf(`${method} ${path}`, await this.call(method, path, body, options));
   }
 
   cli(
@@ -73,10 +67,9 @@ export class Site {
 
 /** Calls, and again after a 503: on a busy machine a node may miss its database or its lease for a moment. */
 export async function insist(site: Site, path: string, body: unknown, method = 'PUT'): Promise<AnyJson> {
-  const { status, text, json } = await until(`${site.node.name} takes ${path}`, async () => {
+  const taken = await until(`${site.node.name} takes ${path}`, async () => {
     const answer = await site.call(method, path, body);
     return answer.status !== 503 && answer;
   });
-  assert.ok(status < 300, `${path}: ${status} ${text}`);
-  return json;
+  return successOf(path, taken);
 }

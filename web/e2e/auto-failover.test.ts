@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WitnessBucket } from '../../server/src/witness/testing/bucket.ts';
-import { follow, inSync, operationToken, startSite } from '../../tests/acceptance/site.ts';
+import { follow, operationToken, startSite } from '../../tests/acceptance/site.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { openChromium } from './chromium.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
@@ -46,7 +47,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
 
   await a.node.start();
   await a.unseal();
-  await inSync(b, a);
+  await settled(b, a);
   await b.node.stop('SIGKILL');
   witness[Symbol.dispose]();
   await atA.go('/dr/failover');

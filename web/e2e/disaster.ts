@@ -4,8 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { follow, get, inSync, operationToken, put, type Site } from '../../tests/acceptance/site.ts';
+import { follow, get, operationToken, put, type Site } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -55,7 +56,7 @@ async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): 
   await lisbon.node.stop('SIGTERM');
   const token = (await frankfurt.must('POST', 'auth/token/create', { policies: ['default'] })).auth
     .client_token;
-  await inSync(frankfurt, dublin);
+  await settled(frankfurt, dublin);
   await dublin.node.stop('SIGTERM');
   for (const path of ['payments/stripe', 'web/session']) await put(frankfurt, path, 'of frankfurt');
   await frankfurt.must('POST', 'auth/token/revoke', { token });
@@ -197,7 +198,7 @@ async function backUpAndRestore({ frankfurt, look }: Story, operator: Visitor): 
 }
 
 async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: Visitor): Promise<void> {
-  await inSync(frankfurt, dublin);
+  await settled(frankfurt, dublin);
   await operator.follow('Drills');
   await givePrepared(operator, await operationToken(dublin));
   await operator.fill(/^Your checks/, 'secret/data/payments/stripe\n');
@@ -218,7 +219,7 @@ async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: 
   await operator.follow('Switch over to dublin');
   await order(operator, 'Make dublin the primary', 'dublin');
   await operator.see('Nothing is missing.');
-  await inSync(dublin, frankfurt);
+  await settled(dublin, frankfurt);
 }
 
 async function loseASynchronousStandby({ frankfurt, dublin, look }: Story, operator: Visitor): Promise<void> {

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { inSync, operationToken, promote, put, rejoin } from '../../tests/acceptance/site.ts';
+import { operationToken, promote, put, rejoin } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { settled } from '../../tools/cluster/settled.ts';
 import { violations } from './accessibility.ts';
 import { logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
@@ -23,7 +24,7 @@ describe('stranded writes', () => {
     await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
     await pair.follow();
     await put(a, 'on/both', 1);
-    await inSync(a, b);
+    await settled(a, b);
     await b.node.stop('SIGKILL');
     await put(a, 'only/here', VALUE);
     const number = '{"data":{"id":12345678901234567890}}';
@@ -145,7 +146,7 @@ describe('stranded writes', () => {
 
   test('sets stay when replication is disabled: found, exported with a login that may, and dropped', async () => {
     const { a, b } = pair;
-    await inSync(b, a);
+    await settled(b, a);
     await a.node.stop('SIGKILL');
     await put(b, 'only/there', VALUE);
     await b.node.stop('SIGKILL');

@@ -2,7 +2,8 @@
 import { ON_CALL, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
-import { activationToken, decodeModern, inSync, type Site } from '../site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { activationToken, decodeModern, type Site } from '../site.ts';
 import type { Show } from './recorder.ts';
 
 const DR = 'sys/replication/dr';
@@ -79,7 +80,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
     activation,
     { set: { ACTIVATION_TOKEN: wrap_info.token, CA_FILE: a.node.tls.caFile } },
   );
-  await inSync(a, b.useKeysOf(a));
+  await settled(a, b.useKeysOf(a));
   await until('the clusters have compared their Merkle roots', async () => {
     const { verdict } = await b.drStatus();
     return verdict.checks.some(({ name, state }: AnyJson) => name === 'equality' && state === 'go');
@@ -112,7 +113,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
     { ...OPEN, set: { NONCE: nonce } },
   );
   const batch = await batchToken(a);
-  await inSync(a, b);
+  await settled(a, b);
   await onA('Demote the primary, which then stops serving clients.', `POST ${DR}/primary/demote`);
   const operation = { dr_operation_token: '$DR_TOKEN' };
   await onB(
@@ -128,7 +129,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
     { ...operation, ...activation },
     { ...OPEN, set: { DR_TOKEN: batch, ACTIVATION_TOKEN: await activationToken(b, 'frankfurt') } },
   );
-  await inSync(b, a);
+  await settled(b, a);
 
   const workflow = { token: 'DR_TOKEN' };
   await onA(
@@ -137,7 +138,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
     { cluster: 'frankfurt' },
     { ...workflow, elide: { next: 1 } },
   );
-  await inSync(a, b);
+  await settled(a, b);
   await a.stop('SIGKILL');
   await until('the link is down', async () => (await b.drStatus()).connection_state !== 'ready');
   await onB(
@@ -154,7 +155,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
     { cluster: 'frankfurt', primary_token: '$VAULT_TOKEN', ca_file: '$CA_FILE' },
     { ...workflow, elide: { missing: 0, next: 0 } },
   );
-  await inSync(b, a);
+  await settled(b, a);
   await onB('Stop replicating to a DR secondary.', `POST ${DR}/primary/revoke-secondary`, {
     id: 'frankfurt',
   });

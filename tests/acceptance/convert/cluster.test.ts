@@ -6,13 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
-import {
-  becomesUnsealed,
-  hasVoters,
-  type RaftSites,
-  sealStatus,
-  startRaftCluster,
-} from '../nodes/raft-cluster.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { becomesUnsealed, type RaftSites, sealStatus, startRaftCluster } from '../nodes/raft-cluster.ts';
 import { scratchFolder } from '../seals/sealed-server.ts';
 import {
   type Cleanup,
@@ -105,7 +100,7 @@ test('three Raft nodes with an auto seal', async (t) => {
     assert.match(await restore(standby, 0, ['-dry-run', ofAuto]), /^kv\/ +kv +1 /m);
     assert.match(await restore(standby, 0, ['-force', ofAuto]), /Restored the snapshot/);
     await carriesOn(raft.sites, auto);
-    await hasVoters(raft, 3);
+    await settled(raft.sites);
   });
 
   await t.test("get a DR secondary, which Vault's recovery keys promote", async () => {

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { until } from '../../../tools/cluster/node.ts';
-import { inSync, promote, type Site, startPair } from '../site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { promote, type Site, startPair } from '../site.ts';
 import { DATABASES, type Database } from './servers.ts';
 
 const USERS = Number(process.env['USERS'] ?? 120);
@@ -92,7 +93,7 @@ test('after a crash failover every user ends, none ends early, and every passwor
   await issue(a, issued, USERS / 4 - 2 * CLIENTS);
   // Just before the cut, so that its lease lasts until its renewal.
   const renewed = await a.must('GET', 'database/creds/postgresql');
-  await inSync(a, b);
+  await settled(a, b);
   let cutTime = 0;
   await issue(a, issued, USERS / 4, () => {
     cutTime = Date.now();

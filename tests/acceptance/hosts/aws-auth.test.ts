@@ -7,10 +7,11 @@ import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer'
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needVault } from '../../../tools/need.ts';
 import { type Moto, startMoto } from '../moto.ts';
 import { Daemon } from '../platforms/daemon.ts';
-import { inSync, joinPerformanceSet, promote, rejoin, type Site, startPair, startSite } from '../site.ts';
+import { joinPerformanceSet, promote, rejoin, type Site, startPair, startSite } from '../site.ts';
 import { vaultServer } from './vault-server.ts';
 
 type Server = { must(method: string, path: string, body?: object): Promise<AnyJson> };
@@ -87,7 +88,7 @@ test('AWS logins', async (suite) => {
       return AccessKeyMetadata.member.AccessKeyId === access_key;
     });
     const denied = await tag(a, 1);
-    await inSync(a, b);
+    await settled(a, b);
     await b.node.stop('SIGKILL');
     await a.must(...ec2Login(1, 'lost'));
     await a.must('POST', `auth/aws/roletag-denylist/${btoa(denied)}`);

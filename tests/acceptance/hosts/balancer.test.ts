@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms } from '../../../tools/need.ts';
-import { type Cleanup, follow, get, inSync, promote, put, rejoin, type Site, startSite } from '../site.ts';
+import { type Cleanup, follow, get, promote, put, rejoin, type Site, startSite } from '../site.ts';
 
 /** Writes that are tried after the old primary has learnt of its successor. */
 const LATE_WRITES = 20;
@@ -113,7 +114,7 @@ async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Pro
   assert.deepEqual(status.known_primary_cluster_addrs, [address, ...own]);
 
   await put(a, 'kept', 'v');
-  await inSync(a, b);
+  await settled(a, b);
   for (const [lost, successor, round] of [
     [a, b, 1],
     [b, a, 2],

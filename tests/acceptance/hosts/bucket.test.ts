@@ -18,9 +18,10 @@ import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needMinio, needPrograms } from '../../../tools/need.ts';
-import { get, inSync, operationToken, promote, put, type Site, startPair, startSite } from '../site.ts';
+import { get, operationToken, promote, put, type Site, startPair, startSite } from '../site.ts';
 
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 
@@ -134,7 +135,7 @@ test('a pair rehearses, fails over and is lost; the bucket brings back a chosen 
   assert.ok(!(await dr(a, configure)).includes(AWS.AWS_SECRET_ACCESS_KEY));
   await put(a, 'app', 'first');
   assert.match(await dr(a, ['backup', 'verify']), /the checksum matches/);
-  await inSync(a, b);
+  await settled(a, b);
 
   const token = await operationToken(b);
   const drill = ['drill', `-dr-token=${token}`];

@@ -5,9 +5,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms } from '../../../tools/need.ts';
 import { followGuide } from '../docs-guide.ts';
-import { inSync, put, type Site, startSite, W1, W2, W3, W4, W5 } from '../site.ts';
+import { put, type Site, startSite, W1, W2, W3, W4, W5 } from '../site.ts';
 
 needPrograms('curl', 'openssl');
 
@@ -67,7 +68,7 @@ test('the guide by cURL', async (t) => {
   assert.deepEqual(second.json['warnings'], [W2]);
   b.keys = a.keys;
   b.rootToken = a.rootToken;
-  await inSync(a, b);
+  await settled(a, b);
 
   const otp = 'HenFLWmt0AgrjWJp/RECzQ==';
   const attempt = await curl(

@@ -2,17 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
-import {
-  activationToken,
-  get,
-  inSync,
-  promote,
-  put,
-  rejoin,
-  type Site,
-  startPair,
-  startSite,
-} from '../site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { activationToken, get, promote, put, rejoin, type Site, startPair, startSite } from '../site.ts';
 
 /** What `operator dr` prints, when it ends with `status`. */
 async function dr(site: Site, status: number, ...args: string[]): Promise<string> {
@@ -39,7 +30,7 @@ test('the doctor names the wrong hop, and leaves the token good for the enable',
   const sealed = await a.must('POST', 'sys/replication/dr/primary/secondary-token', { id: 'sealed', ...key });
   assert.match(await dr(b, 0, 'doctor', `token=${sealed.data.token}`), /Replication works without the API/);
   await b.must('POST', 'sys/replication/dr/secondary/enable', { token, ca_file: a.node.tls.caFile });
-  await inSync(a, b);
+  await settled(a, b);
   assert.match((await b.cli(['operator', 'dr', 'doctor'])).stderr, /pass a valid DR operation token/);
   assert.match((await b.cli(['operator', 'dr', 'put-back'])).stderr, /Run this on the primary/);
 });

@@ -13,9 +13,10 @@ import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms, needVault } from '../../../tools/need.ts';
 import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
-import { activate, activationToken, inSync, type Site, startPair } from '../site.ts';
+import { activate, activationToken, type Site, startPair } from '../site.ts';
 import { authoritiesOf, clientOf, Load, operatorOf } from '../switchover-load.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
@@ -256,7 +257,7 @@ test('nor between clusters of two nodes with a write lease, whose standby nodes 
   await activate(a.active, b.active, await activationToken(a.active, 'b'));
   b.active.useKeysOf(a.active);
   await unsealWithKeysOf(a.active, b.standby);
-  await inSync(a.active, b.active);
+  await settled(a.active, b.active);
   await switchUnderLoad(t, a.database, [a.standby, a.active], [b.standby, b.active]);
 
   await Promise.all([b.active, b.standby].map(({ node }) => node.stop('SIGKILL')));

@@ -11,7 +11,8 @@ import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import { inSync, joinPerformanceSet, promote, type Site, startPair, startSite } from '../site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { joinPerformanceSet, promote, type Site, startPair, startSite } from '../site.ts';
 import { BASE, ODD_NAME, PASSWORD, ROLE, startOpenLdap } from './servers.ts';
 
 type Directory = Awaited<ReturnType<typeof startOpenLdap>>;
@@ -137,7 +138,7 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
     const env = { ...a.node.clientEnv(''), VAULT_LDAP_PASSWORD: PASSWORD };
     const login = await runCli(['login', '-method=ldap', '-token-only', 'username=Ann'], { env });
     assert.equal(login.status, 0, login.stderr);
-    await inSync(a, b);
+    await settled(a, b);
     await b.node.stop('SIGTERM');
     for (const path of ['ldap/rotate-role/app', 'ldap/rotate-root', 'auth/ldap/config/rotate-root'])
       await a.must('POST', path, {});

@@ -7,10 +7,11 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needBundledEtcd, needVault } from '../../../tools/need.ts';
-import { inSync, type Site, startSite, staticSeal, transitSeal } from '../site.ts';
+import { type Site, startSite, staticSeal, transitSeal } from '../site.ts';
 import { assertIntact, leaderOf } from './handover.ts';
-import { becomesUnsealed, hasVoters, type RaftSites, sealStatus, startRaftNodes } from './raft-cluster.ts';
+import { becomesUnsealed, type RaftSites, sealStatus, startRaftNodes } from './raft-cluster.ts';
 
 const VAULT = needVault();
 
@@ -26,8 +27,7 @@ async function form(cluster: RaftSites): Promise<void> {
   const init = await vault(first, 'operator', 'init', '-recovery-shares=3', '-recovery-threshold=2');
   for (const site of cluster.sites)
     Object.assign(site, { keys: init.recovery_keys_b64, rootToken: init.root_token });
-  await hasVoters(cluster, 3);
-  await Promise.all(cluster.sites.map(becomesUnsealed));
+  await settled(cluster.sites);
 }
 
 async function operationToken(site: Site): Promise<string> {
@@ -70,7 +70,7 @@ test('the data survives the loss of a node, a site and a key service; only the l
   await primary.node.stop('SIGKILL');
   await hasAll(await a.active(), 'node');
   await assertIntact(a);
-  await inSync(await a.active(), await leaderOf(b));
+  await settled(a.sites, b.sites);
 
   await Promise.all(a.sites.map(({ node }) => node.stop('SIGKILL')));
   const promoted = await leaderOf(b);
@@ -81,7 +81,7 @@ test('the data survives the loss of a node, a site and a key service; only the l
     `dr_operation_token=${await operationToken(promoted)}`,
   );
   await hasAll(await b.active(), 'site');
-  await Promise.all(b.sites.map(becomesUnsealed));
+  await settled(b.sites);
 
   await Promise.all([service, ...b.sites].map(({ node }) => node.stop('SIGKILL')));
   await Promise.all(b.sites.map(({ node }) => node.start()));
@@ -92,6 +92,6 @@ test('the data survives the loss of a node, a site and a key service; only the l
     await becomesUnsealed(site);
   }
   await hasAll(await b.active(), 'key-service');
-  await hasVoters(b, 3);
+  await settled(b.sites);
   await assertIntact(b);
 });

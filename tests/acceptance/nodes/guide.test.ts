@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { countOf } from '../../../tools/campaign.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import {
   demotePrimary,
   disablePrimary,
@@ -9,11 +10,11 @@ import {
   enableSecondary,
   promoteSecondary,
 } from '../guide-steps.ts';
-import { inSync, promote, staticSeal } from '../site.ts';
+import { promote, staticSeal } from '../site.ts';
 import { insist } from './cluster.ts';
 import { assertIntact, handOver, leaderOf, restartAll } from './handover.ts';
 import { addUsers, disableUnderWrites, logIn, recoverUnderWrites, startBackups } from './mishaps.ts';
-import { hasVoters, type RaftSites, startRaftCluster } from './raft-cluster.ts';
+import { type RaftSites, startRaftCluster } from './raft-cluster.ts';
 import { readSecrets, type Secrets, writeSecrets } from './secrets.ts';
 
 const SECRETS = countOf('secrets in the guide on Raft', 20_000, 1_000);
@@ -66,7 +67,7 @@ test('the guide loses nothing, with recoveries under writes, and a key rotation 
 
   // This mount is lost on one site, and recovered on the other.
   const orders = await disableUnderWrites(a, token, 'orders');
-  await inSync(await a.active(), await leaderOf(b));
+  await settled(a.sites, b.sites);
   const untilPromotion = secrets;
   await promoteSecondary(await leaderOf(b));
   await rotateAndRestart(b);
@@ -91,6 +92,6 @@ test('the guide loses nothing, with recoveries under writes, and a key rotation 
       403,
     );
     await assertIntact(cluster);
-    await hasVoters(cluster, 3);
+    await settled(cluster.sites);
   }
 });

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import type { Site } from '../site.ts';
 import { insist, type Nodes, unseal } from './cluster.ts';
-import { becomesUnsealed, sealStatus } from './raft-cluster.ts';
+import { sealStatus } from './raft-cluster.ts';
 
 type Cluster = Pick<Nodes, 'sites'>;
 
@@ -22,7 +23,7 @@ export async function restartAll({ sites }: Cluster): Promise<Site> {
   for (const code of await Promise.all(sites.map(({ node }) => node.stop()))) assert.equal(code, 0);
   await Promise.all(sites.map(({ node }) => node.start()));
   for (const site of sites) if (!(await sealStatus(site)).recovery_seal) await unseal(site);
-  await Promise.all(sites.map(becomesUnsealed));
+  await settled(sites);
   return leaderOf({ sites });
 }
 

@@ -5,6 +5,7 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { Cluster } from '../../../tools/cluster/cluster.ts';
 import { activeOf, type ClusterNode, until } from '../../../tools/cluster/node.ts';
 import { createRaftNodes, type RaftOptions, voterCount } from '../../../tools/cluster/raft.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needEtcd } from '../../../tools/need.ts';
 import { type Cleanup, Site } from '../site.ts';
 import { insist } from './cluster.ts';
@@ -53,7 +54,7 @@ export async function startRaftCluster(
 ): Promise<RaftSites> {
   const raft = await startRaftNodes(t, cluster, count, options);
   await new Cluster(cluster, raft.sites).initialize();
-  await hasVoters(raft, count);
+  await settled(raft.sites);
   await insist(await raft.active(), 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   return raft;
 }

@@ -5,7 +5,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { healthOf, until } from '../../../tools/cluster/node.ts';
-import { follow, get, inSync, promote, type Site, startSite, staticSeal } from '../site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { follow, get, promote, type Site, startSite, staticSeal } from '../site.ts';
 import { insist } from './cluster.ts';
 import { becomesUnsealed, startRaftCluster, startRaftNodes } from './raft-cluster.ts';
 
@@ -32,7 +33,7 @@ test('copies of the disks of a DR pair leave the pair alone', async (t) => {
   await follow(await raft.active(), b);
   const isUnharmed = async (name: string) => {
     await write(await raft.active(), name);
-    await inSync(await raft.active(), b);
+    await settled(await raft.active(), b);
     assert.equal(await get(await raft.active(), 'of-the-copy'), undefined);
   };
 

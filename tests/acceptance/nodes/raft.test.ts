@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import type { Site } from '../site.ts';
-import { becomesStandby, goOn, initialize, insist, startWriters, unseal } from './cluster.ts';
+import { goOn, initialize, insist, startWriters, unseal } from './cluster.ts';
 import { assertIntact, handOver } from './handover.ts';
-import { becomesUnsealed, hasVoters, sealStatus, startRaftNodes } from './raft-cluster.ts';
+import { becomesUnsealed, sealStatus, startRaftNodes } from './raft-cluster.ts';
 import { readSecrets, writeSecrets } from './secrets.ts';
 
 const SECRET = 'secret/data/first';
@@ -55,7 +56,7 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
   await t.test('a node joins through a standby, and all three vote', async () => {
     assert.deepEqual((await join(third, second)).json, { joined: true });
     await unseal(third);
-    await hasVoters(raft, 3);
+    await settled(raft.sites);
     await readSecret(third);
     const { json } = await third.call('GET', 'sys/health');
     assert.partialDeepStrictEqual(json, { removed_from_cluster: false, ha_connection_healthy: true });
@@ -92,6 +93,7 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
       await unseal(site);
       await becomesUnsealed(site);
     }
+    await settled(raft.sites);
     for (const site of raft.sites) await readSecret(site);
     await assertIntact(raft);
   });
@@ -133,8 +135,8 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
     await removed.node.start();
     assert.deepEqual((await join(removed, active)).json, { joined: true });
     await unseal(removed);
-    await becomesStandby(removed);
-    await hasVoters(raft, 3);
+    await settled(raft.sites);
+    assert.equal((await removed.call('GET', 'sys/health')).status, 429);
   });
 
   await t.test('the next active node has all data', async () => {

@@ -2,19 +2,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import {
   activate,
   activationToken,
   follow,
   get,
-  inSync,
   operationToken,
   promote,
   rejoin,
   type Site,
   startSite,
 } from '../site.ts';
-import { becomesStandby, type Nodes, startNodes, unsealWithKeysOf } from './cluster.ts';
+import { type Nodes, startNodes, unsealWithKeysOf } from './cluster.ts';
 import { assertIntact, handOver } from './handover.ts';
 
 async function write(site: Site, value: string): Promise<void> {
@@ -34,10 +34,11 @@ test('each side follows the active node of the other, before and after a switcho
 
   await first.node.stop('SIGKILL');
   await write(second, 'after the first was killed');
-  await inSync(second, disk);
+  await settled(second, disk);
   await first.node.start();
   await first.unseal();
-  await becomesStandby(first);
+  await settled(sites, disk);
+  assert.equal((await first.call('GET', 'sys/health')).status, 429);
 
   await first.must('POST', 'sys/replication/dr/primary/demote');
   await promote(disk);
@@ -48,7 +49,7 @@ test('each side follows the active node of the other, before and after a switcho
     { token, ca_file: disk.node.tls.caFile, dr_operation_token: await operationToken(first) },
     { token: '' },
   );
-  await inSync(disk, first);
+  await settled(disk, first);
   // The nodes listen there themselves, for each other.
   const ports = await until('the cluster port was tried', async () => {
     const { data } = await first.must('GET', 'sys/replication/dr/status', undefined, { token: '' });
@@ -62,7 +63,7 @@ test('each side follows the active node of the other, before and after a switcho
   );
   await second.node.stop('SIGTERM');
   await write(disk, 'after the second was stopped');
-  await inSync(disk, first);
+  await settled(disk, first);
 });
 
 test('three nodes follow three: standbys take every order, and open with the keys of the primary', async (t) => {
@@ -81,7 +82,7 @@ test('three nodes follow three: standbys take every order, and open with the key
   // The token names the active node, and each node here has an authority of its own.
   await activate(await a.active(), successor, token);
   for (const site of followers) await unsealWithKeysOf(door, site);
-  await inSync(door, successor);
+  await settled(a.sites, b.sites);
 
   // HashiCorp's library waits for this after it enables a primary.
   const position = async () => (await door.must('GET', 'sys/leader')).performance_standby_last_remote_wal;
@@ -102,7 +103,7 @@ test('three nodes follow three: standbys take every order, and open with the key
   await leader.node.stop('SIGTERM');
   await door.must('PUT', 'sys/step-down');
   await write(door, 'after both sides changed their active node');
-  await inSync(door, successor);
+  await settled(a.sites, b.sites);
 
   await door.must('POST', 'sys/replication/dr/primary/demote');
   const order = { dr_operation_token: await operationToken(successor) };

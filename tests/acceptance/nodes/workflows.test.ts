@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
-import { activate, activationToken, get, inSync, operationToken, type Site } from '../site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { activate, activationToken, get, operationToken, type Site } from '../site.ts';
 import { type Nodes, startNodes, unseal, unsealWithKeysOf } from './cluster.ts';
 
 const DR = 'sys/replication/dr';
@@ -49,7 +50,7 @@ test('switchover, failover, follow and failback lose no synchronous write', asyn
   await activate(first, successor, await activationToken(first, 'b'));
   successor.useKeysOf(first);
   await unsealWithKeysOf(first, waiting);
-  await inSync(first, successor);
+  await settled(a.sites, b.sites);
   await write(a, 'first');
 
   await order(b, 'switchover');

@@ -4,8 +4,10 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
-import { type Cluster, eventually } from '../../../tools/cluster/cluster.ts';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import { type Deployment, startProduction } from '../../../tools/cluster/production.ts';
+import { settled, unsettled } from '../../../tools/cluster/settled.ts';
 import { insist, type Site } from '../../../tools/cluster/site.ts';
 import { needEtcd, needPrograms } from '../../../tools/need.ts';
 import { startSite, transitSeal } from '../../acceptance/site.ts';
@@ -94,6 +96,7 @@ config {
       token_policies: 'app',
     });
     pair.appToken = await deployment.logIn(APP.user, APP.password);
+    await settled(pair.primary, pair.secondary);
     await eventually(() => pair.ask('POST', `${DR}/auto-failover`, { mode: 'on', ...SETTINGS }));
     await pair.arm();
     return pair;
@@ -112,35 +115,27 @@ config {
     return insist(await this.primary.active(), path, body, method);
   }
 
-  /** Waits until all nodes are healthy and the pair is armed. Its only command ends the cooldown after a failover. */
+  /** Waits until the pair has settled and is armed. Its only command ends the cooldown after a failover. */
   async arm(): Promise<void> {
-    await eventually(async () => {
-      await Promise.all(this.#deployment.sites.map((site) => site.healthy()));
-      const statusOf = async (site: Cluster) => (await site.operate('GET', `${DR}/status`)).data;
-      const states = await Promise.all([this.primary, this.secondary].map(statusOf));
-      const text = JSON.stringify(
-        states.map(({ role, state, auto_failover }) => [role, state, auto_failover]),
-      );
-      assert.ok(
-        states.some((one) => one.state === 'stream-wals' && one.connection_state === 'ready'),
-        `no site follows the other: ${text}`,
-      );
-      if (states[0].mode !== 'primary') {
-        await this.secondary.operate('POST', `${DR}/auto-failover/resume`, {});
-        [this.primary, this.secondary] = [this.secondary, this.primary];
-      }
-      assert.ok(
-        states.every(({ auto_failover: { armed, witness } }) => armed && witness.state === 'reachable'),
-        `the pair is not armed: ${text}`,
-      );
-      for (const server of this.servers) {
-        const status = await server.must('GET', 'sys/seal-status');
-        assert.ok(
-          !status.sealed && !status.unfit,
-          `${server.node.name} has not recovered: ${JSON.stringify(status)}`,
-        );
-      }
-    });
+    const statusOf = async (site: Cluster) => (await site.operate('GET', `${DR}/status`)).data;
+    await eventually(
+      async () => {
+        const states = await Promise.all([this.primary, this.secondary].map(statusOf));
+        if (states[0].state === 'stream-wals' && states[0].connection_state === 'ready') {
+          await this.secondary.operate('POST', `${DR}/auto-failover/resume`, {});
+          [this.primary, this.secondary] = [this.secondary, this.primary];
+        }
+        const seals = await Promise.all(this.servers.map((server) => server.must('GET', 'sys/seal-status')));
+        return {
+          reasons: await unsettled(this.primary, this.secondary),
+          settings: states.map(({ auto_failover }) => auto_failover),
+          unfit: seals.flatMap(({ unfit }) => unfit ?? []),
+        };
+      },
+      ({ reasons, settings, unfit }) =>
+        reasons.length + unfit.length === 0 &&
+        settings.every(({ armed, witness }) => armed && witness.state === 'reachable'),
+    );
   }
 
   /** To HAProxy by default. */

@@ -2,7 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
-import { inSync, promote, put } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { promote, put } from '../../acceptance/site.ts';
 import { checkNothingLost, demand } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -32,7 +33,7 @@ export const clockScenario: Scenario = {
     const { a, b } = await world.pair();
     const setA = await withClock(a);
     const setB = await withClock(b);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     const history = world.history();
     const token = async (ttl: string): Promise<string> =>
       (await a.site.must('POST', 'auth/token/create', { ttl, policies: ['default'] })).auth.client_token;
@@ -46,7 +47,7 @@ export const clockScenario: Scenario = {
       setB(world.random.pick([-HOUR, HOUR, 0]));
       await load.reach(5);
       a.links.reset();
-      await inSync(a.site, b.site);
+      await settled(a.site, b.site);
       world.tally.cycles += 1;
       world.tally.comparisons += 1;
     }
@@ -64,7 +65,7 @@ export const clockScenario: Scenario = {
     await load.stop();
     await checkNothingLost(world, a.site, history);
     if (load.failed > 0) demand([`${load.failed} requests failed`]);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     setB(HOUR);
     await a.site.node.stop('SIGKILL');
     await promote(b.site);

@@ -4,7 +4,8 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { LAST_RUN_FILE } from '../../../server/src/raft/last-run.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { inSync, promote, put } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { promote, put } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost, demand } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -43,7 +44,7 @@ export const rollbackPrimaryScenario: Scenario = {
     await a.site.node.start();
     await a.site.unseal();
     await write(world, a, history, `after-${world.seed}`);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await a.site.node.stop('SIGKILL');
     putBack(a, saved);
     // Sometimes it writes alone before it meets the standby, even past the standby's head.
@@ -77,12 +78,12 @@ export const rollbackSecondaryScenario: Scenario = {
     await b.site.node.start();
     await b.site.unseal();
     await write(world, a, history, `after-${world.seed}`);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await b.site.node.stop('SIGKILL');
     putBack(b, saved);
     await b.site.node.start();
     await b.site.unseal();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await checkBoth(world, a.site, b.site, history);
     world.tally.cycles += 1;
     return 'caught up after the roll-back';
@@ -109,7 +110,7 @@ export const cloneSecondaryScenario: Scenario = {
     const twin = await clone(world, b);
     await b.site.node.start();
     await b.site.unseal();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await twin.site.node.start();
     await twin.site.unseal();
     const load = new Load(world, a, history, world.seed, { name: `twins-${world.seed}`, clients: 2 }).start();
@@ -117,10 +118,10 @@ export const cloneSecondaryScenario: Scenario = {
     await until('the twin is refused', async () => (await twin.site.drStatus()).last_error !== undefined);
     await load.stop();
     if (load.failed > 0) demand([`${load.failed} writes failed because the secondary runs twice`]);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     // When the first is gone the twin may take its place.
     await b.site.node.stop('SIGKILL');
-    await inSync(a.site, twin.site);
+    await settled(a.site, twin.site);
     await checkBoth(world, a.site, twin.site, history);
     world.tally.cycles += 1;
     return 'the twin was kept out and then took over';
@@ -137,16 +138,16 @@ export const clonePrimaryScenario: Scenario = {
     const { a, b } = await world.pair();
     const history = world.history();
     await write(world, a, history, `both-${world.seed}`);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await a.site.node.stop('SIGKILL');
     const twin = await clone(world, a);
     await a.site.node.start();
     await a.site.unseal();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await twin.site.node.start();
     await twin.site.unseal();
     await write(world, a, history, `a-${world.seed}`);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     const more = world.random.pick([0, 200]);
     const other = world.history();
     const load = new Load(world, twin, other, world.seed, { name: `twin-${world.seed}`, clients: 2 }).start();
@@ -158,7 +159,7 @@ export const clonePrimaryScenario: Scenario = {
     await fenced(twin);
     a.links.lead(a.site.node.clusterPort);
     a.links.reset();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await checkBoth(world, a.site, b.site, history);
     world.tally.cycles += 1;
     return `the twin wrote ${load.acknowledged} and was fenced on contact`;

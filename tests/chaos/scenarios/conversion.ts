@@ -4,7 +4,8 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
-import { follow, inSync, put, type Site, startSite } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { follow, put, type Site, startSite } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -56,7 +57,7 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
   };
   await writeSome(world, a, history);
   await restart(b.site, {});
-  await inSync(a.site, b.site);
+  await settled(a.site, b.site);
 
   await a.site.node.stop('SIGKILL');
   fill(a.site, SCARCE_BYTES);
@@ -71,7 +72,7 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
   await serve(old);
   await killInConversion(a.site);
   await serve({});
-  await inSync(a.site, b.site);
+  await settled(a.site, b.site);
 
   await assert.rejects(restart(a.site, old), /format 3, which this version cannot read/);
   await serve({});

@@ -2,7 +2,8 @@
 import { cpSync, rmSync } from 'node:fs';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { inSync, promote, type Site } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { promote, type Site } from '../../acceptance/site.ts';
 import { Broken, checkBoth, checkNothingLost, demand } from '../check.ts';
 import { type Damage, damage, type FileKind } from '../damage.ts';
 import type { History } from '../history.ts';
@@ -96,7 +97,7 @@ async function prepare(
   const load = new Load(world, a, history, world.seed, { name, clients: 4 }).start();
   await load.reach(writes);
   await load.stop();
-  await inSync(a.site, b.site);
+  await settled(a.site, b.site);
 }
 
 export const rotPrimaryScenario: Scenario = {

@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
-import { activate, activationToken, inSync, operationToken, put, rejoin } from '../../acceptance/site.ts';
+import { settled, unsettled } from '../../../tools/cluster/settled.ts';
+import { activate, activationToken, operationToken, put, rejoin } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost, demand } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -45,11 +46,9 @@ class Keeper {
     });
   }
 
-  async inSync(a: Place, b: Place): Promise<void> {
-    await this.until(`${b.name} follows ${a.name}`, [a, b], async () => {
-      const [one, two] = await Promise.all([a.site.drStatus(), b.site.drStatus()]);
-      return two.state === 'stream-wals' && one.merkle_root === two.merkle_root;
-    });
+  async settle(a: Place, b: Place): Promise<void> {
+    const hasSettled = async () => (await unsettled(a.site, b.site)).length === 0;
+    await this.until(`${b.name} follows ${a.name}`, [a, b], hasSettled);
   }
 }
 
@@ -137,7 +136,7 @@ export const diskFullScenario: Scenario = {
     const enable = async () => activate(a.site, b.site, await activationToken(a.site, `b${tries++}`));
     await bring('enable secondary', b, 'secondary', enable);
     b.site.useKeysOf(a.site);
-    await keeper.inSync(a, b);
+    await keeper.settle(a, b);
 
     // Steady state: the primary runs out of space under a writer.
     fill(a.site, 20_000_000);
@@ -156,7 +155,7 @@ export const diskFullScenario: Scenario = {
     }
     empty(a.site);
     await until('writes resume', async () => (await put(a.site, 'late', 2)).status === 200);
-    await keeper.inSync(a, b);
+    await keeper.settle(a, b);
     world.tally.cycles += 1;
     story.push(`steady state: answered ${status}`);
     await checkNothingLost(world, a.site, history);
@@ -169,7 +168,7 @@ export const diskFullScenario: Scenario = {
     await load.stop();
     if (load.failed > 0) demand([`a full secondary made ${load.failed} writes fail on the primary`]);
     empty(b.site);
-    await keeper.inSync(a, b);
+    await keeper.settle(a, b);
     world.tally.cycles += 1;
 
     await bring('demote', a, 'secondary', () => a.site.must('POST', 'sys/replication/dr/primary/demote', {}));
@@ -193,7 +192,7 @@ export const diskFullScenario: Scenario = {
       await rejoin(a.site, b.site, `again-${tries++}`);
       return true;
     });
-    await keeper.inSync(b, a);
+    await keeper.settle(b, a);
     await checkBoth(world, b.site, a.site, history);
     if (keeper.restarts > 0) demand([`a full disk ended a server ${keeper.restarts} times`]);
     return story.join('; ');
@@ -222,7 +221,7 @@ export const slowDiskScenario: Scenario = {
     await load.reach(60);
     await load.stop();
     if (load.failed > 0) demand([`${load.failed} requests failed on a slow disk`]);
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     const syncs =
       readFileSync(join(a.site.node.folder, 'strace.log'), 'utf8').match(/INJECTED|DELAYED/g) ?? [];
     if (syncs.length === 0) demand(['no sync was slowed: the fault did not happen']);
@@ -261,7 +260,7 @@ export const syncErrorScenario: Scenario = {
       node.mayExit = false;
       await node.start();
       await victim.site.unseal();
-      await inSync(a.site, b.site);
+      await settled(a.site, b.site);
     }
     await checkBoth(world, a.site, b.site, history);
     return 'each server ended at once with status 1';

@@ -1,6 +1,6 @@
 /** Enabling a standby while somebody watches: every question is answered, and the answers make sense (R9). */
 
-import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { activate, activationToken } from '../../acceptance/site.ts';
 import { checkEqual, demand } from '../check.ts';
 import type { Scenario } from '../scenario.ts';
@@ -36,7 +36,7 @@ export const watchedEnableScenario: Scenario = {
         answers += 4;
       });
       await activate(a.site, b.site, token);
-      await until('b follows', async () => (await b.site.drStatus()).state === 'stream-wals');
+      await settled(a.site, b.site);
       await stop();
       wire.close();
       await checkEqual(world, a.site, b.site);

@@ -1,7 +1,8 @@
 /** C6: a server that runs out of file descriptors. */
 import { connect, type Socket } from 'node:net';
 import { until } from '../../../tools/cluster/node.ts';
-import { inSync, put } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { put } from '../../acceptance/site.ts';
 import { checkBoth } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -45,7 +46,7 @@ export const fewFilesScenario: Scenario = {
     const { a, b } = await world.pair();
     a.site.node.launch = withFewFiles(FILES);
     await a.site.restart();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     const history = world.history();
     const load = new Load(world, a, history, world.seed, { name: `files-${world.seed}`, clients: 2 }).start();
     await load.reach(20);
@@ -67,7 +68,7 @@ export const fewFilesScenario: Scenario = {
     await until('the standby comes again', async () => a.links.connections > before);
     for (const socket of more) socket.destroy();
     await load.stop();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     world.tally.cycles += 2;
     await checkBoth(world, a.site, b.site, history);
     return `${load.failed} requests failed`;

@@ -2,8 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { needDescriptors } from '../../../tools/need.ts';
-import { inSync, put } from '../../acceptance/site.ts';
+import { put } from '../../acceptance/site.ts';
 import { checkBoth, checkEqual, demand } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -221,7 +222,7 @@ export const memoryScenario: Scenario = {
     const { a, b } = await world.pair();
     a.site.node.launch = squeezed(world, { memoryBytes: 256 * 1024 * 1024, processorShare: 1 });
     await a.site.restart();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     const history = world.history();
     const load = new Load(world, a, history, world.seed, {
       name: `tight-${world.seed}`,

@@ -1,6 +1,7 @@
 /** C3 and C4 on hosts of their own: packets are dropped, lost and shaped by the kernel, not by a relay. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { demoteDrained, follow, inSync, promote, rejoin, startSite } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { demoteDrained, follow, promote, rejoin, startSite } from '../../acceptance/site.ts';
 import { checkBoth, demand } from '../check.ts';
 import { runInside } from '../inside.ts';
 import { Load, type Target } from '../load.ts';
@@ -72,7 +73,7 @@ async function story(world: World, lan: Lan): Promise<string> {
     lan.heal('a');
     lan.heal('b');
     const begun = performance.now();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     world.tally.cycles += 1;
     world.tally.comparisons += 1;
     seen.push(`${fault.name} ${Math.round(performance.now() - begun)} ms`);

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { inSync } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { checkBoth, demand } from '../check.ts';
 import { Load } from '../load.ts';
 import { atDistance } from '../relay.ts';
@@ -133,7 +133,7 @@ function partition(cuts: readonly Cut[], name: string, about: string): Scenario 
           if (load.failed > 0)
             demand([`${load.failed} requests failed while the link was cut (${cut.name})`]);
           const begun = performance.now();
-          await inSync(a.site, b.site);
+          await settled(a.site, b.site);
           world.tally.cycles += 1;
           world.tally.comparisons += 1;
           seen.push(`${cut.name} ${Math.round(performance.now() - begun)} ms`);
@@ -180,7 +180,7 @@ export const clientPartitionScenario: Scenario = {
       a.clients.back.stalled = true;
       await until('every client waits', async () => load.waiting === CLIENTS);
       a.clients.partition();
-      await inSync(a.site, b.site);
+      await settled(a.site, b.site);
       a.clients.reset();
       await load.reachFailures(CLIENTS);
       a.clients.heal();
@@ -220,7 +220,7 @@ export const slowLinkScenario: Scenario = {
       }
       await load.stop();
       const begun = performance.now();
-      await inSync(a.site, b.site);
+      await settled(a.site, b.site);
       world.tally.cycles += 1;
       world.tally.comparisons += 1;
       seen.push(`${profile}: lag ${truth} records, equal after ${Math.round(performance.now() - begun)} ms`);
@@ -235,7 +235,7 @@ export const slowLinkScenario: Scenario = {
       return seconds > first + 1 ? seconds : undefined;
     });
     a.links.heal();
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
     await until('the lag is gone', async () => (await b.site.drStatus()).lag_records === 0);
     await checkBoth(world, a.site, b.site, history);
     return `${seen.join('; ')}; lag of a cut link grew to ${grown} s`;

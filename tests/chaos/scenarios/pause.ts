@@ -1,7 +1,8 @@
 /** C2: a process that stands still and goes on as if nothing had happened. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PROCESS_PAUSE_MS } from '@holdfast/core/base/limits';
-import { inSync, promote, put, rejoin } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { promote, put, rejoin } from '../../acceptance/site.ts';
 import { checkBoth, checkEqual, checkExactLoss, demand, strandedSetsOf } from '../check.ts';
 import { Load } from '../load.ts';
 import { demoteFenced, fenced } from '../orders.ts';
@@ -94,7 +95,7 @@ export const pauseScenario: Scenario = {
       stood += ms;
       world.tally.cycles += 1;
       if (load.failed > 0) demand([`${load.failed} requests failed although the primary was only slow`]);
-      await inSync(a.site, b.site);
+      await settled(a.site, b.site);
     }
     await checkBoth(world, a.site, b.site, history);
     return `${stood} ms of standing still`;

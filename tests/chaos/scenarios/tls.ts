@@ -4,7 +4,8 @@ import { connect } from 'node:tls';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { type TlsOptions, writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { activationToken, inSync, operationToken, put } from '../../acceptance/site.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { activationToken, operationToken, put } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost, demand } from '../check.ts';
 import { Load } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -122,7 +123,7 @@ export const tlsStrangersScenario: Scenario = {
     const enable = { token: used, ca_file: a.site.node.tls.caFile };
     await b.site.must('POST', 'sys/replication/dr/secondary/enable', enable);
     Object.assign(b.site, { keys: a.site.keys, rootToken: a.site.rootToken, threshold: a.site.threshold });
-    await inSync(a.site, b.site);
+    await settled(a.site, b.site);
 
     const strangerFiles = await writeTlsFiles(world.folder('stranger'));
     const knocks = await Promise.all([

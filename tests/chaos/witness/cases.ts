@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Workflow } from '@holdfast/api/failover';
+import { until } from '../../../tools/cluster/node.ts';
 import { unseal } from '../../acceptance/nodes/cluster.ts';
 import { sealStatus } from '../../acceptance/nodes/raft-cluster.ts';
 import { DR } from '../../acceptance/switchover-load.ts';
 import { CLIENTS } from '../inside.ts';
 import type { Episode, Script } from './episode.ts';
 import type { Settings } from './pair.ts';
-import { poll } from './poll.ts';
 import type { RaftSite } from './raft-site.ts';
 
 export type Case = Script & { readonly settings?: Partial<Settings> };
@@ -102,7 +102,7 @@ async function failOverByCommand(run: Episode): Promise<void> {
   await command(run, run.b, 'failover');
   await run.takeover();
   run.pair.heal();
-  await poll(
+  await until(
     () => 'A is fenced',
     async () => Boolean((await run.a.status())?.fenced),
   );
@@ -272,7 +272,7 @@ async function restartEachNode(run: Episode): Promise<void> {
 
 /** Each node that takes over is sealed in its turn. */
 async function sealA(run: Episode): Promise<void> {
-  await poll('every node is sealed', async () => {
+  await until('every node is sealed', async () => {
     for (const node of run.a.nodes) await node.call('PUT', 'sys/seal');
     const states = await Promise.all(run.a.nodes.map(sealStatus));
     return states.every(({ sealed }) => sealed);

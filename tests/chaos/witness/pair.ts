@@ -3,6 +3,7 @@ import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
 import { needBundledEtcd, needEtcd } from '../../../tools/need.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
@@ -11,7 +12,6 @@ import { DR } from '../../acceptance/switchover-load.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
 import { EtcdWitness, WITNESS_HOST } from './etcd-witness.ts';
-import { poll } from './poll.ts';
 import { RaftSite } from './raft-site.ts';
 import { READ_PATH } from './traffic.ts';
 
@@ -148,7 +148,7 @@ export class Pair {
   async #settled(isReady: (view: AnyJson) => boolean): Promise<void> {
     let states: readonly AnyJson[] = [];
     const brief = (state: AnyJson) => JSON.stringify([state?.mode, state?.state, state?.auto_failover]);
-    await poll(
+    await until(
       () => `the pair has settled: ${states.map(brief).join(' and ')}`,
       async () => {
         states = await Promise.all([this.primary.status(), this.secondary.status()]);

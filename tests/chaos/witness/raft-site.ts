@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
 import { must } from '../../../tools/need.ts';
 import { Daemon } from '../../acceptance/platforms/daemon.ts';
 import type { Site } from '../../acceptance/site.ts';
@@ -10,7 +11,6 @@ import { processesOf } from '../nodes/raft-cluster.ts';
 import { syncFaultFlags } from '../tool-launch.ts';
 import { type Wire, wireTo } from '../wire.ts';
 import type { World } from '../world.ts';
-import { poll } from './poll.ts';
 
 const STATUS_MS_MAX = 5000;
 
@@ -35,7 +35,7 @@ export class RaftSite {
   /** Waits until all nodes are unsealed and name the same active node. */
   active(): Promise<Site> {
     let views: readonly AnyJson[] = [];
-    return poll(
+    return until(
       () => `${this.name} has an active node: ${JSON.stringify(views)}`,
       async () => {
         views = await Promise.all(this.nodes.map((node) => this.#read(node, 'sys/leader')));
@@ -52,7 +52,7 @@ export class RaftSite {
   /** Waits until `auto_failover` in the status meets `condition`, and returns it. */
   reports(what: string, condition: (view: AnyJson) => boolean): Promise<AnyJson> {
     let view: AnyJson;
-    return poll(
+    return until(
       () => `${this.name} reports ${what}: ${JSON.stringify(view)}`,
       async () => {
         view = (await this.status())?.auto_failover;

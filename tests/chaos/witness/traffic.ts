@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
 import type { Answer } from '../../../tools/cluster/api.ts';
+import { until } from '../../../tools/cluster/node.ts';
 import { outcomeOf } from '../load.ts';
 import type { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
 import { isStored, type Request } from './judge.ts';
-import { poll } from './poll.ts';
 
 /** The way of one client into the pair. */
 export type Entrance = {
@@ -53,7 +53,7 @@ export class Traffic {
     const isServed = (requests: readonly Request[]) =>
       requests.slice(-KINDS.length).filter(({ outcome }) => outcome === 'acknowledged').length ===
       KINDS.length;
-    await poll(
+    await until(
       () => `${sites.join(' or ')} serves: ${views.map((since) => since().at(-1)?.answer)}`,
       async () => views.some((since) => isServed(since())),
     );
@@ -62,14 +62,16 @@ export class Traffic {
   /** Waits until `site` has acknowledged a key that is requested from now on. */
   async keyCreatedBy(site: string): Promise<void> {
     const since = this.#fromNow(site);
-    await poll(`${site} creates a key`, async () =>
+    await until(`${site} creates a key`, async () =>
       since().some((one) => one.kind === 'key' && isStored(one)),
     );
   }
 
   async refusedBy(site: string): Promise<void> {
     const since = this.#fromNow(site);
-    await poll(`${site} refuses a request`, async () => since().some(({ outcome }) => outcome === 'refused'));
+    await until(`${site} refuses a request`, async () =>
+      since().some(({ outcome }) => outcome === 'refused'),
+    );
   }
 
   /** Ends when every request has its outcome. */

@@ -1,6 +1,5 @@
 /** Withholds other mounts from the performance secondary, or none. */
 import { PERFORMANCE } from '../deployment.ts';
-import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export const changeFilter: Step = {
@@ -23,6 +22,7 @@ export const changeFilter: Step = {
     const affected = clients.model
       .all()
       .filter((one) => one.kind === 'secret' && filters.flat().includes(one.mount));
-    await eventually(() => deployment.verifyPerformance(affected));
+    await deployment.settle();
+    await deployment.verifyPerformance(affected);
   },
 };

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../server.ts';
+import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import type { Step } from '../step.ts';
 
 /** The bit is in the byte that follows `text` by `offset`, in every stored version. `logged` shows that it was found. */
@@ -33,15 +34,12 @@ export const damageMember: Step = {
       writeFileSync(path, bytes);
     }
     await primary.resume([server]);
-    await eventually(async () =>
-      assert.ok(repairs() > before, `${server.node.name} has not repaired ${files}`),
+    await until(`${server.node.name} has repaired ${files}`, () => repairs() > before);
+    await settled(primary);
+    const { data } = await primary.operate('POST', 'sys/replication/merkle-check', {});
+    assert.deepEqual(
+      Object.values(data.raft_nodes),
+      primary.servers.map(() => 'intact'),
     );
-    await eventually(async () => {
-      const { data } = await primary.operate('POST', 'sys/replication/merkle-check', {});
-      assert.deepEqual(
-        Object.values(data.raft_nodes),
-        primary.servers.map(() => 'intact'),
-      );
-    });
   },
 };

@@ -1,7 +1,8 @@
 /** Through any node, `operator dr doctor` finds every node of the DR pair, and no failure. It names a node that is down. */
 import assert from 'node:assert/strict';
 import type { DeploymentReport } from '@holdfast/api/doctor/report';
-import { eventually, type Server } from '../server.ts';
+import { eventually } from '../../../tools/cluster/eventually.ts';
+import type { Server } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export const doctor: Step = {
@@ -17,24 +18,22 @@ export const doctor: Step = {
     };
     const servers = [...primary.servers, ...other.servers];
     const entry = random.pick(servers);
-    await eventually(async () => {
-      const { nodes, findings } = await examine(entry);
-      assert.deepEqual(
-        findings.filter(({ state }) => state === 'stop'),
-        [],
-      );
-      assert.equal(nodes.length, servers.length, JSON.stringify(nodes));
-    });
+    // The doctor reports what the last heartbeats and checks have found.
+    await eventually(
+      () => examine(entry),
+      ({ nodes, findings }) =>
+        nodes.length === servers.length && findings.every(({ state }) => state !== 'stop'),
+    );
     if (!other.isRaft || other.servers.length < 3) return;
 
     const active = await other.active();
     const absent = random.pick(other.servers.filter((server) => server !== active));
     await other.stop(undefined, [absent]);
-    await eventually(async () => {
-      const { findings } = await examine(await primary.active());
-      const named = JSON.stringify(findings.filter(({ name }) => name === 'nodes'));
-      assert.ok(named.includes(absent.node.host), `${absent.label} is down: ${JSON.stringify(findings)}`);
-    });
+    await eventually(
+      async () => examine(await primary.active()),
+      ({ findings }) =>
+        JSON.stringify(findings.filter(({ name }) => name === 'nodes')).includes(absent.node.host),
+    );
     await other.resume([absent]);
   },
 };

@@ -1,7 +1,7 @@
 /** The former primary returns, is fenced, and becomes the DR secondary. */
-import assert from 'node:assert/strict';
+
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import type { Cluster } from '../cluster.ts';
-import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export function fencingOf({ name }: Cluster): RegExp {
@@ -19,10 +19,10 @@ export const follow: Step = {
   async run(deployment) {
     const { primary, other } = deployment;
     await other.resume();
-    await eventually(async () => {
-      const { role } = await (await other.active()).drStatus();
-      assert.ok(role === 'fenced', `${other.name} is not fenced, but ${role}`);
-    });
+    await eventually(
+      async () => (await other.active()).drStatus(),
+      ({ role }) => role === 'fenced',
+    );
     await deployment.workflow('follow', {
       primary_token: deployment.production?.onCallToken ?? primary.token,
     });

@@ -1,8 +1,8 @@
 /** The primary dies, the DR secondary promotes itself, and the former primary returns and follows. No command is given for either. */
-import assert from 'node:assert/strict';
+
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import { checkArmed, configure, obstacleUnlessArmed, TIMING, untilReported } from '../auto-failover.ts';
 import type { Cluster } from '../cluster.ts';
-import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 import { fencingOf } from './follow.ts';
 import { obstacleToTakeover } from './switchover.ts';
@@ -29,19 +29,16 @@ export const loseSite: Step = {
     await primary.resume();
     await becomes(primary, 'secondary');
     primary.drToken = deployment.batchToken;
-    await deployment.inSync();
+    await deployment.settle();
     await untilReported(deployment, { armed: false, last_failover: { from: primary.name, to: other.name } });
     // A write of the mode ends the cooldown.
     await configure(deployment, { ...TIMING, mode: 'on' });
   },
 };
 
-function becomes(cluster: Cluster, mode: string): Promise<void> {
-  return eventually(async () => {
-    const status = await (await cluster.active()).drStatus();
-    assert.ok(
-      status.mode === mode && status.role !== 'fenced',
-      `${cluster.name} is no ${mode}: ${JSON.stringify(status)}`,
-    );
-  });
+async function becomes(cluster: Cluster, mode: string): Promise<void> {
+  await eventually(
+    async () => (await cluster.active()).drStatus(),
+    (status) => status.mode === mode && status.role !== 'fenced',
+  );
 }

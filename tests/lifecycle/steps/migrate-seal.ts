@@ -1,7 +1,7 @@
 /** A cluster changes from Shamir to an auto seal, or from that to Shamir or another key, as docs/auto-unseal.md describes. */
-import assert from 'node:assert/strict';
+
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import { staticSeal } from '../../acceptance/site.ts';
-import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export const migrateSeal: Step = {
@@ -15,13 +15,10 @@ export const migrateSeal: Step = {
       const former = await cluster.restartStandbys();
       if (cluster.servers.length === 1) await cluster.restart();
       else if ((await cluster.active()) === former) await cluster.stepDown();
-      await eventually(async () => {
-        const status = await (await cluster.active()).must('GET', 'sys/seal-status');
-        assert.ok(
-          !status.migration && status.recovery_seal === (next !== ''),
-          `${cluster.name} has not migrated: ${JSON.stringify(status)}`,
-        );
-      });
+      await eventually(
+        async () => (await cluster.active()).must('GET', 'sys/seal-status'),
+        (status) => !status.migration && status.recovery_seal === (next !== ''),
+      );
       cluster.seal = next;
       if (cluster.servers.length > 1) await cluster.restart([former]);
     }),

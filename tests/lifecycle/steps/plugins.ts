@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readiness } from '@holdfast/api/failover';
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import { type Deployment, DR } from '../deployment.ts';
-import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export const plugins: Step = {
@@ -59,14 +59,11 @@ export async function revokePluginLeases({ primary, pluginMounts }: Deployment):
   }
 }
 
-function readinessNames({ primary }: Deployment, nodes: number): Promise<void> {
-  return eventually(async () => {
-    const { checks }: Readiness = (await primary.operate('GET', `${DR}/readiness`)).data;
-    const found = checks.filter(({ name }) => name === 'plugins');
-    assert.equal(
-      found.filter(({ reason }) => reason.includes('is missing')).length,
+async function readinessNames({ primary }: Deployment, nodes: number): Promise<void> {
+  await eventually<Readiness>(
+    async () => (await primary.operate('GET', `${DR}/readiness`)).data,
+    ({ checks }) =>
+      checks.filter(({ name, reason }) => name === 'plugins' && reason.includes('is missing')).length ===
       nodes,
-      JSON.stringify(found),
-    );
-  });
+  );
 }

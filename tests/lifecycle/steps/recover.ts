@@ -46,7 +46,7 @@ export const recover: Step = {
       await server.must('DELETE', path);
     await server.must('POST', `secret/data/${rotated.name}`, { data: { value: 'rotated' } });
     acknowledged(rotated, 'rotated');
-    await deployment.inSync();
+    await deployment.settle();
 
     const time = `-time=${new Date(second).toISOString().slice(11, 19)}Z`;
     const listed = await server.command('operator', 'dr', 'backup', 'changes', time, '-created=false');
@@ -71,7 +71,7 @@ export const recover: Step = {
       });
     assert.match(await server.command('kv', 'scan', `secret/${folder}`), /^deleted\nrotated$/m);
     await clients.verify(server, written);
-    await deployment.inSync();
+    await deployment.settle();
     await deployment.verifyPerformance(written);
   },
 };

@@ -2,10 +2,10 @@
  * A rolling upgrade, the active node last. From a release it moves one side of the DR pair to the build under test, secondaries
  * first. Otherwise the program stays the same, and autopilot sees a higher version.
  */
-import assert from 'node:assert/strict';
+
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Deployment } from '../deployment.ts';
-import { eventually } from '../server.ts';
 import type { Step } from '../step.ts';
 
 export const upgrade: Step = {
@@ -31,13 +31,15 @@ export const upgrade: Step = {
 };
 
 /** Only a node that keeps the data itself reports a store. */
-function isConverted(cluster: Cluster): Promise<void> {
-  return eventually(async () => {
-    assert.deepEqual((await cluster.operate('GET', 'sys/storage/raft/configuration')).warnings ?? [], []);
-    const { data } = await cluster.operate('GET', 'sys/storage/raft/autopilot/state');
-    for (const { node } of cluster.servers)
-      assert.equal(data.servers[node.name].store?.state, 'complete', node.name);
-  });
+async function isConverted(cluster: Cluster): Promise<void> {
+  await eventually(
+    () => cluster.operate('GET', 'sys/storage/raft/autopilot/state'),
+    ({ data }) => cluster.servers.every(({ node }) => data.servers[node.name]?.store?.state === 'complete'),
+  );
+  await eventually(
+    () => cluster.operate('GET', 'sys/storage/raft/configuration'),
+    ({ warnings }) => (warnings ?? []).length === 0,
+  );
 }
 
 function releasedNext(deployment: Deployment): readonly Cluster[] {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import { type OnCall, standbyOf } from '../on-call.ts';
-import { poll } from '../waiting.ts';
 
 const ON_BOTH_SITES: Readonly<Record<string, RegExp>> = {
   status: /^Sealed +false$/m,
@@ -35,11 +35,11 @@ export async function diagnostics(call: OnCall): Promise<void> {
       'diagnose',
       '-config=/etc/holdfast/holdfast.hcl',
     ];
-    await poll(async () => {
-      const { code = 0, stdout } = await promisify(execFile)(program, args).catch((error) => error);
+    await eventually(
+      () => promisify(execFile)(program, args).catch((error) => error),
       // Exit code 2 is for warnings, such as one about this machine's swap.
-      assert.ok([0, 2].includes(code) && /quorum/i.test(stdout), stdout);
-    });
+      ({ code = 0, stdout }) => [0, 2].includes(code) && /quorum/i.test(stdout),
+    );
   }
   await call.watch(primary, 'read sys/seal-backend-status', /^healthy +true$/m);
   assert.match(await call.run(primary, 'write -f sys/replication/merkle-check'), INTACT);

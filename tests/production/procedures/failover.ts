@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { eventually } from '../../../tools/cluster/eventually.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import type { OnCall } from '../on-call.ts';
-import { poll } from '../waiting.ts';
+import { untilOutput } from '../waiting.ts';
 
 export async function primaryIsDown(call: OnCall): Promise<void> {
   await call.primary.stop('SIGKILL');
@@ -16,7 +18,7 @@ export async function oldPrimaryIsBack(call: OnCall): Promise<void> {
   const { writers } = call;
   const token = await call.logIn();
   const kept = await writers.nextWrite();
-  await call.replicated();
+  await settled(call.primary, call.secondary);
   await call.secondary.stop('SIGKILL');
   const lost = await writers.nextWrite();
   await call.run(call.primary, 'token revoke -self', { token });
@@ -44,7 +46,7 @@ export async function automaticFailover(call: OnCall): Promise<void> {
   await call.writers.nextWrite();
   await call.watch(call.primary, 'operator dr report', /automatic/i);
   await call.secondary.resume();
-  await call.replicated();
+  await settled(call.primary, call.secondary);
   await recoverLostWrites(call);
   await call.run(call.primary, 'operator dr auto-failover resume');
   await call.watch(call.primary, 'operator dr auto-failover status -field=armed', /^true$/);
@@ -53,10 +55,11 @@ export async function automaticFailover(call: OnCall): Promise<void> {
 
 export async function whichIsPrimary(call: OnCall): Promise<void> {
   for (const server of [...call.primary.servers, ...call.secondary.servers]) {
-    await poll(async () => {
-      const { serving } = await call.json(server, 'operator dr serving');
-      assert.equal(serving.cluster_name, call.primary.name);
-    });
+    await call.watchJson(
+      server,
+      'operator dr serving',
+      ({ serving }) => serving?.cluster_name === call.primary.name,
+    );
   }
 }
 
@@ -79,18 +82,21 @@ async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'f
 }
 
 async function failOver(call: OnCall): Promise<void> {
-  await poll(async () => {
-    const { stdout, stderr } = await call.attempt(call.secondary, 'operator dr serving -format=json');
-    assert.match(stdout, /"serving": null/, stdout + stderr);
-  });
+  await untilOutput(
+    () => call.attempt(call.secondary, 'operator dr serving -format=json'),
+    ({ stdout }) => stdout.includes('"serving": null'),
+  );
   await changeRoles(call, 'failover');
 }
 
 async function rejoin(call: OnCall): Promise<void> {
   await call.secondary.resume();
-  await poll(async () => assert.equal((await call.status(call.secondary)).role, 'fenced'));
+  await eventually(
+    () => call.status(call.secondary),
+    ({ role }) => role === 'fenced',
+  );
   await call.run(call.secondary, 'operator dr follow');
-  await call.replicated();
+  await settled(call.primary, call.secondary);
 }
 
 /** `oldPrimaryIsBack` forces a stranded set. Otherwise there is one only if a write was in flight. */

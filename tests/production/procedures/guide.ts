@@ -5,9 +5,10 @@
 import assert from 'node:assert/strict';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
+import { eventually } from '../../../tools/cluster/eventually.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { insist } from '../../../tools/cluster/site.ts';
 import type { OnCall } from '../on-call.ts';
-import { poll } from '../waiting.ts';
 
 type Tenants = { readonly shop: string; readonly payroll: string };
 
@@ -18,7 +19,7 @@ const GENERATE = 'operator generate-root -dr-token';
 
 export async function guide(call: OnCall): Promise<void> {
   const tenants = await addTenants(call);
-  await call.replicated();
+  await settled(call.primary, call.secondary);
   await call.secondary.stop('SIGKILL');
   await call.askAdministrator('secrets move shop/secret payroll/secret');
   await call.run(call.primary, 'write payroll/secret/bank owner=payroll', { token: tenants.payroll });
@@ -33,7 +34,7 @@ export async function guide(call: OnCall): Promise<void> {
   await call.run(call.secondary, `write -f ${DR}/primary/demote`);
   await hasMode(call, call.secondary, 'secondary');
   await call.run(call.secondary, 'operator dr follow');
-  await call.replicated();
+  await settled(call.primary, call.secondary);
   await putBackAfterMove(call, tenants);
 
   // The on-call policy does not allow turning replication off or on.
@@ -71,7 +72,7 @@ async function addTenants(call: OnCall): Promise<Tenants> {
 async function putBackAfterMove(call: OnCall, tenants: Tenants): Promise<void> {
   const read = (tenant: keyof Tenants) =>
     call.attempt(call.primary, `read -field=owner ${tenant}/secret/bank`, { token: tenants[tenant] });
-  await poll(async () => assert.equal((await call.json(call.primary, 'operator dr revived')).complete, true));
+  await call.watchJson(call.primary, 'operator dr revived', ({ complete }) => complete === true);
   await call.attempt(call.primary, 'operator dr revived -revoke');
   const first = await call.attempt(call.primary, 'operator dr put-back -all');
   assert.match(first.stdout, /^payroll\/secret\/bank +conflict +it was written at payroll\/secret\//m);
@@ -98,7 +99,7 @@ export async function replaceSecondary(call: OnCall): Promise<void> {
   });
   secondary.use(primary.keys, primary.token, primary.threshold);
   await call.acceptedBy(secondary);
-  await call.replicated();
+  await settled(call.primary, call.secondary);
   await call.run(primary, `operator dr auto-failover configure -mode=observe -secondary=${secondary.name}`);
 }
 
@@ -109,7 +110,7 @@ export async function startEmpty({ deployment }: OnCall, site: Cluster): Promise
   await deployment.start(site);
   await site.initialize();
   site.drToken = site.token;
-  await site.healthy();
+  await settled(site);
   site.drToken = undefined;
   return site.token;
 }
@@ -123,6 +124,9 @@ async function generateOperationToken(call: OnCall): Promise<string> {
   return call.run(call.secondary, `${GENERATE} -decode=${JSON.parse(output).encoded_token} -otp=${otp}`);
 }
 
-function hasMode(call: OnCall, cluster: Cluster, mode: string): Promise<void> {
-  return poll(async () => assert.equal((await call.status(cluster)).mode, mode));
+async function hasMode(call: OnCall, cluster: Cluster, mode: string): Promise<void> {
+  await eventually(
+    () => call.status(cluster),
+    (status) => status.mode === mode,
+  );
 }

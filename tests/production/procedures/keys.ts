@@ -1,6 +1,7 @@
 /** Lost and leaked keys. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { staticSeal } from '../../acceptance/site.ts';
 import type { OnCall } from '../on-call.ts';
 import { replaceSecondary } from './guide.ts';
@@ -48,7 +49,7 @@ export async function keyHasLeaked(call: OnCall): Promise<void> {
   const { primary, secondary } = call;
   const leaked = call.shares;
   await replaceKeys(call);
-  await call.replicated();
+  await settled(call.primary, call.secondary);
   assert.equal(
     await call.run(primary, 'read -field=known_secondaries sys/replication/dr/status'),
     `[${secondary.name}]`,

@@ -1,7 +1,7 @@
 /** Outages that need no failover. */
 import assert from 'node:assert/strict';
 import type { OnCall } from '../on-call.ts';
-import { poll } from '../waiting.ts';
+import { untilOutput } from '../waiting.ts';
 
 export async function nodeIsDown(call: OnCall): Promise<void> {
   const { primary, secondary, writers } = call;
@@ -27,8 +27,9 @@ export async function secondaryIsBehind(call: OnCall): Promise<void> {
   await secondary.stop('SIGKILL');
   await writers.nextWrite();
   await call.isSentTo(primary, 'the-dr-secondary-is-behind-or-not-ready');
-  await poll(async () =>
-    assert.match((await call.attempt(primary, 'operator dr doctor')).stdout, /^readiness +stop/m),
+  await untilOutput(
+    () => call.attempt(primary, 'operator dr doctor'),
+    ({ stdout }) => /^readiness +stop/m.test(stdout),
   );
   await secondary.resume();
   await call.watch(primary, 'operator dr doctor', /^nodes +go/m);

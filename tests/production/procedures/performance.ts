@@ -4,6 +4,7 @@ import { chmodSync, copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { Deployment } from '../../../tools/cluster/production.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import type { Cleanup } from '../../acceptance/site.ts';
 import { type OnCall, PATIENT } from '../on-call.ts';
 
@@ -49,7 +50,7 @@ async function addRegion(call: OnCall, t: Cleanup): Promise<Cluster> {
   shipCa(deployment, region);
   await other.start(region);
   await region.initialize();
-  await region.healthy();
+  await settled(region);
 
   await call.askAdministrator(`write -f ${PERFORMANCE}/primary/enable`);
   const token = await call.askAdministrator(
@@ -61,7 +62,7 @@ async function addRegion(call: OnCall, t: Cleanup): Promise<Cluster> {
   region.use(primary.keys, deployment.onCallToken, primary.threshold);
   await call.acceptedBy(region);
   await streams(call, region);
-  await region.healthy();
+  await settled(primary, region);
   return region;
 }
 

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
+import { until } from '../../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../../tools/need.ts';
 import { isolationFile, readState } from './directory.ts';
 import { findEtcd } from './find-etcd.ts';
-import { eventually, form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
+import { form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
 
 const etcd = await findEtcd({ HOLDFAST_ETCD: needEtcd() });
 const WHOLE = 'a:voter b:voter c:voter';
@@ -18,7 +19,7 @@ const isShutOut = (node: TestNode) =>
 
 async function recover(...nodes: TestNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.recover(nodes)));
-  await eventually(() => nodes.every(isRecovered));
+  await until('the quorum is rebuilt', () => nodes.every(isRecovered));
 }
 
 async function production(t: TestContext) {
@@ -68,7 +69,7 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
     await t.test('copies of all nodes form a cluster of their own, and remove only each other', async () => {
       const [x, y, z] = [await copyOf(ofA), await copyOf(ofB), await copyOf(ofC)];
       for (const one of [x, y]) await one.recover([x, y, z]);
-      await eventually(() => isRecovered(x) && isRecovered(y));
+      await until('the quorum is rebuilt', () => isRecovered(x) && isRecovered(y));
       await x.put('of the copy');
       await z.recover([x, y, z]);
       await x.sees(WHOLE);
@@ -84,14 +85,16 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
         await resume(a, b);
         const copy = await copyOf(ofC);
         await copy.resume();
-        await eventually(() => copy.logged(/does not accept this node/));
+        await until('the copy is refused', () => copy.logged(/does not accept this node/));
         await isShutOut(copy);
         await copy.stop();
         const twin = Object.assign(await copyOf(ofC), { advertised: c.address });
         await twin.resume();
         // Without a leader, a searches its seeds and finds the twin.
         await b.stop();
-        await eventually(() => /does not respond at its cluster_addr/.test(JSON.stringify(a.env.log.lines)));
+        await until('the address is reported', () =>
+          /does not respond at its cluster_addr/.test(JSON.stringify(a.env.log.lines)),
+        );
         await b.resume();
         await a.put('without c');
         await isShutOut(twin);
@@ -118,7 +121,7 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
         await stop(a, b);
         a.env.log.lines.length = 0;
         await a.resume();
-        await eventually(() => a.logged(/refused a copy/));
+        await until('the copy is refused', () => a.logged(/refused a copy/));
         await resume(b, c);
         await isUnharmed();
         await copy.stop();
@@ -152,12 +155,12 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
       await c.stop();
       const copy = await copyOf(c);
       await copy.resume();
-      await eventually(async () => (await addresses()).includes(copy.address));
+      await until('the address is known', async () => (await addresses()).includes(copy.address));
       await a.sees(WHOLE);
       return copy;
     };
     const returns = async () => {
-      await eventually(async () => (await addresses()).includes(c.address));
+      await until('the address is known', async () => (await addresses()).includes(c.address));
       await isUnharmed();
       await c.sees(WHOLE);
     };
@@ -166,7 +169,7 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
       const copy = await moved();
       const before = (await readState(c.folder)).data?.memberId;
       await c.resume();
-      await eventually(() => c.logged(/does not accept this node/));
+      await until('the copy is refused', () => c.logged(/does not accept this node/));
       await isShutOut(c);
       await copy.stop();
       await returns();
@@ -185,7 +188,7 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
       await copy.resume();
       const knowsFork = async ({ folder }: TestNode) =>
         Object.values((await readState(folder)).seen ?? {}).some(({ forked }) => forked);
-      await eventually(async () => (await knowsFork(a)) && knowsFork(b));
+      await until('the fork is known', async () => (await knowsFork(a)) && knowsFork(b));
       await stop(a, b);
       await resume(a, b, c);
       await returns();
@@ -206,7 +209,7 @@ describe('copies of Raft members', { concurrency: 2 }, () => {
         await a.put('of the former majority');
         await survivor.resume();
         const isRemoved = async ({ folder }: TestNode) => (await readState(folder)).former !== undefined;
-        await eventually(async () => (await isRemoved(a)) && isRemoved(b));
+        await until('the nodes are removed', async () => (await isRemoved(a)) && isRemoved(b));
       },
     );
   });

@@ -7,6 +7,7 @@ import { describe, test } from 'node:test';
 import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { shareOf } from '../../../../tools/campaign.ts';
+import { until } from '../../../../tools/cluster/node.ts';
 import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
 import { etcdCommitLog } from '../log/commit-log.ts';
 import { foundLog } from '../log/format.ts';
@@ -14,7 +15,7 @@ import { MemoryCopy, readFiles } from '../log/testing/copies.ts';
 import { findEtcd } from './find-etcd.ts';
 import { openStoppedMember } from './offline.ts';
 import { ENTRY_BYTES } from './padding.ts';
-import { eventually, form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
+import { form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
 
 const [debian, bundled] = await Promise.all([
   findEtcd({ HOLDFAST_ETCD: needEtcd() }),
@@ -41,7 +42,7 @@ describe('Raft members', { concurrency: 2 }, () => {
 
       await t.test('leadership follows the active node', async () => {
         b.member.setActive(true);
-        await eventually(() => b.leads());
+        await until('b leads', () => b.leads());
       });
 
       await t.test('a large commit reaches the others, and its entries are padded', async () => {
@@ -49,7 +50,10 @@ describe('Raft members', { concurrency: 2 }, () => {
         await foundLog(b.member.client);
         const log = etcdCommitLog(b.member.client);
         await log.append(1, commit, await log.takeOver(), 'ordinary');
-        await eventually(async () => (await c.member.client.status('c')).raftAppliedIndex > 700);
+        await until(
+          'c has caught up',
+          async () => (await c.member.client.status('c')).raftAppliedIndex > 700,
+        );
         assert.deepEqual((await etcdCommitLog(c.member.client).read(1, 0, 'latest')).commits, [commit]);
       });
 
@@ -66,13 +70,13 @@ describe('Raft members', { concurrency: 2 }, () => {
         for (let i = 0; i < 4; i++) assert.deepEqual(await readFiles(await open()), files);
         await assert.rejects(open(), /4 copies already/);
         a.member.replicaPeers.serve(undefined);
-        await eventually(() => exports.every(({ isReleased }) => isReleased));
+        await until('the exports are released', () => exports.every(({ isReleased }) => isReleased));
         await assert.rejects(open(), /store is not open/);
       });
 
       await t.test('a killed etcd is restarted', async () => {
         process.kill(c.etcdPid, 'SIGKILL');
-        await eventually(() => c.logged(/etcd exited/));
+        await until('etcd has exited', () => c.logged(/etcd exited/));
         await a.sees('a:voter b:voter c:voter');
       });
 
@@ -85,7 +89,7 @@ describe('Raft members', { concurrency: 2 }, () => {
         const wal = join(c.folder, 'etcd/member/wal');
         for (const name of readdirSync(wal)) writeFileSync(join(wal, name), 'damaged '.repeat(1000));
         await c.resume();
-        await eventually(() => existsSync(join(c.folder, 'etcd.old/member/wal')));
+        await until('the old data is set aside', () => existsSync(join(c.folder, 'etcd.old/member/wal')));
         await a.sees('a:voter b:voter c:voter');
       });
 
@@ -100,7 +104,7 @@ describe('Raft members', { concurrency: 2 }, () => {
           'latin1',
         );
         await c.resume();
-        await eventually(() => existsSync(join(c.folder, 'etcd.old/member/wal')));
+        await until('the old data is set aside', () => existsSync(join(c.folder, 'etcd.old/member/wal')));
         await a.sees('a:voter b:voter c:voter');
         assert.doesNotMatch(readFileSync(join(c.folder, 'member.json'), 'utf8'), /"generation":1/);
       });
@@ -114,7 +118,7 @@ describe('Raft members', { concurrency: 2 }, () => {
         await b.put('with two voters');
         assert.equal(isLost, false);
         await b.stop();
-        await eventually(() => isLost);
+        await until('the loss is reported', () => isLost);
       });
 
       await t.test('all nodes move to other addresses at once', async () => {
@@ -123,7 +127,7 @@ describe('Raft members', { concurrency: 2 }, () => {
           [one.host, one.seeds] = [`127.0.0.${at + 2}`, ['127.0.0.2']];
         await Promise.all([a.resume(), b.resume(), c.resume()]);
         assert.ok(await c.has('first'));
-        await eventually(async () =>
+        await until('all addresses have changed', async () =>
           (await a.member.cluster.servers()).every(({ address }) => !address.startsWith('127.0.0.1:')),
         );
       });
@@ -159,7 +163,7 @@ describe('Raft members', { concurrency: 2 }, () => {
         await a.member.cluster.setVoter('c', false);
         await a.sees('a:voter b:voter c:learner');
         b.member.setActive(true);
-        await eventually(() => b.leads());
+        await until('b leads', () => b.leads());
         await b.member.cluster.remove('b');
         assert.equal(b.member.isVoter(), false);
         await b.member.removed;
@@ -187,7 +191,7 @@ describe('Raft members', { concurrency: 2 }, () => {
       await t.test('a quorum of survivors removes the others', async () => {
         await Promise.all([a.stop(), b.stop(), c.stop(), d.stop()]);
         await Promise.all([a, b].map((one) => one.recover([a, b, d])));
-        await eventually(() => isRecovered(a) && isRecovered(b));
+        await until('the quorum is rebuilt', () => isRecovered(a) && isRecovered(b));
         await a.member.cluster.setVoter('d', false);
         await d.resume();
         await a.sees('a:voter b:voter d:learner');
@@ -210,7 +214,7 @@ describe('Raft members', { concurrency: 2 }, () => {
 
         await Promise.all([b, d].map((one) => one.recover([b, d])));
         await d.sees('b:voter d:voter');
-        await eventually(() => isRecovered(b) && isRecovered(d));
+        await until('the quorum is rebuilt', () => isRecovered(b) && isRecovered(d));
         assert.ok(await d.has('acknowledged'));
       });
 
@@ -227,7 +231,7 @@ describe('Raft members', { concurrency: 2 }, () => {
         await b.stop();
         await d.stop();
         await d.recover([d]);
-        await eventually(() => isRecovered(d));
+        await until('the quorum is rebuilt', () => isRecovered(d));
         assert.ok(await d.has('later'));
         await d.stop();
         await d.resume();
@@ -247,7 +251,7 @@ describe('Raft members', { concurrency: 2 }, () => {
     const stray = join(a.folder, 'etcd/member/wal/0000000000000001-0000000000000001.wal');
     writeFileSync(stray, 'damaged '.repeat(1000));
     await a.resume();
-    await eventually(() => a.logged(/damaged or missing/));
+    await until('the damage is logged', () => a.logged(/damaged or missing/));
     rmSync(stray);
     assert.ok(await a.has('kept'));
   });
@@ -260,11 +264,11 @@ describe('Raft members', { concurrency: 2 }, () => {
     await a.sees('a:voter b:learner d:learner');
     await Promise.all([a.stop(), b.stop(), d.stop()]);
     await a.recover([a, b]);
-    await eventually(() => isRecovered(a));
+    await until('the quorum is rebuilt', () => isRecovered(a));
     await c.join(a, 'non-voter');
 
     await b.recover([a, b]);
-    await eventually(() => b.logged(/peers.json is outdated/));
+    await until('peers.json is refused', () => b.logged(/peers.json is outdated/));
     assert.ok(isRecovered(b));
     assert.deepEqual(
       (await a.member.cluster.servers()).map(({ id }) => id),

@@ -7,13 +7,14 @@ import { Replica } from '@holdfast/core/cluster/replica/replica';
 import { openMemberStore } from '@holdfast/core/storage/ledger/folder/member-store';
 import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import { contents, write } from '@holdfast/core/storage/ledger/testing/world';
+import { until } from '../../../../tools/cluster/node.ts';
 import { needBundledEtcd } from '../../../../tools/need.ts';
 import { openEmbeddedStore } from '../../storage/embedded.ts';
 import { etcdCommitLog } from '../log/commit-log.ts';
 import { cutLog, foundLog } from '../log/format.ts';
 import { dataFolder } from './directory.ts';
 import { findEtcd } from './find-etcd.ts';
-import { eventually, form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
+import { form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
 import { BEHIND, CURRENT, writeStores } from './testing/stores.ts';
 
 const etcd = await findEtcd({ HOLDFAST_ETCD: needBundledEtcd() });
@@ -43,9 +44,9 @@ async function openStore(node: TestNode, opened: AsyncDisposableStack): Promise<
 }
 
 async function leading(node: TestNode, replica: Replica): Promise<StandbyLedger> {
-  await eventually(() => isRecovered(node));
+  await until('the quorum is rebuilt', () => isRecovered(node));
   const ledger = await replica.openLedger(AbortSignal.timeout(WAIT_MS_MAX));
-  await eventually(() => ledger.catchUp([]).then(Boolean, () => false));
+  await until('the ledger has caught up', () => ledger.catchUp([]).then(Boolean, () => false));
   await ledger.write(await replica.acquire());
   await write(ledger, { 'local/recovered': 'yes' });
   return ledger;

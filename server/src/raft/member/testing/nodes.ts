@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../../../../tools/cluster/node.ts';
 import { freePort } from '../../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../../cluster/port.ts';
 import { systemEnv } from '../../../testing/system-env.ts';
@@ -111,7 +111,7 @@ export class TestNode {
         .join(' ');
       return seen === expected;
     };
-    await eventually(matches, () => `${this.id} sees "${seen}", not "${expected}"`);
+    await until(() => `${this.id} sees "${seen}", not "${expected}"`, matches);
   }
 
   async leads(): Promise<boolean> {
@@ -157,13 +157,4 @@ export async function form(first: TestNode, ...others: readonly TestNode[]): Pro
 
 export function isRecovered(node: TestNode): boolean {
   return !existsSync(join(node.folder, 'peers.json'));
-}
-
-export async function eventually(
-  holds: () => boolean | Promise<boolean>,
-  failure = () => String(holds),
-): Promise<void> {
-  for (const begun = performance.now(); !(await holds()); await sleep(50)) {
-    if (performance.now() - begun > WAIT_MS_MAX) throw new Error(`timed out: ${failure()}`);
-  }
 }
