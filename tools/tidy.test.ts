@@ -11,6 +11,7 @@ import {
   leftovers,
   MODULE_STATE_ALLOWED,
   moduleState,
+  oneShotAssertions,
   privateFormulas,
   unusedFiles,
 } from './tidy.ts';
@@ -103,6 +104,33 @@ test('nothing is silenced or left over', () => {
 test('every file is used', () => {
   assert.equal(unusedFiles(bad('core/src/x.ts', '')).length, 1);
   assert.deepEqual(unusedFiles(code), []);
+});
+
+test('browser tests use waiting assertions', () => {
+  const count = (text: string) => oneShotAssertions(bad('web/e2e/x.test.ts', text)).length;
+  for (const once of [
+    'assert.equal(await rows.count(), 0);',
+    "assert.match(\n  (await page.locator('main').textContent()) ?? '',\n  /a/,\n);",
+    'assert.ok(!(await page.content()).includes(secret));',
+    "assert.equal(visitor.path, '/');",
+    "assert.equal(await page.evaluate('document.activeElement.name'), 'a');",
+    'expect(await button.isVisible()).toBe(true);',
+    '  const said = await dialog.innerText();\n\n  assert.match(said, /a/);',
+    "const typed = () =>\n  field.inputValue();\nassert.deepEqual([await typed()], ['a']);",
+    'assert.ok(await links());\nasync function links() {\n  return all.allInnerTexts();\n}',
+  ])
+    assert.equal(count(once), 1, once);
+  for (const waiting of [
+    'await expect(rows).toHaveCount(0);',
+    'await expect.poll(() => row.textContent()).toBe(name);',
+    'const tag = await row.innerText();\nassert.deepEqual(await listed(), [tag]);',
+    '{\n  const text = await row.innerText();\n}\n{\n  const text = await listed();\n  assert.ok(text);\n}',
+  ])
+    assert.equal(count(waiting), 0, waiting);
+  const elsewhere = "import { Visitor } from '../../web/e2e/visitor.ts';\nassert.ok(await rows.count());";
+  assert.equal(oneShotAssertions(bad('tests/production/x.test.ts', elsewhere)).length, 1);
+  assert.equal(oneShotAssertions(bad('core/src/x.test.ts', 'assert.ok(await rows.count());')).length, 0);
+  assert.deepEqual(oneShotAssertions(code), []);
 });
 
 test('every test asserts something', () => {

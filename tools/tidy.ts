@@ -195,8 +195,49 @@ export function unusedFiles(files: readonly File[]): readonly string[] {
     .map((f) => `${f.path}: nobody imports it`);
 }
 
+/** Playwright's methods that read the page once. `evaluate` counts only for the focus: no matcher covers its other uses. */
+const PAGE_READ =
+  /\.(?:count|innerText|innerHTML|textContent|inputValue|getAttribute|allInnerTexts|allTextContents|boundingBox|ariaSnapshot|is(?:Visible|Hidden|Checked|Disabled|Enabled|Editable))\(|\bpage\.(?:url|title|content)\(|\bdocument\.activeElement\b/;
+
+/** Assertions of browser tests that read the page once, directly or through a constant or function of the same file. */
+export function oneShotAssertions(files: readonly File[]): readonly string[] {
+  const found: string[] = [];
+  for (const { path, text } of files) {
+    if (!path.startsWith('web/e2e/') && !/^import .*\/web\/e2e\//m.test(text)) continue;
+    const readers = pageReaders(text);
+    for (const { 0: call, 1: checked = '', 2: given = '', index } of text.matchAll(
+      /\bassert(?:\.\w+)?\((.*?)\);$|\bexpect\((.*?)\)\s*\.(?:not|to)/gms,
+    )) {
+      const values = checked + given;
+      const [, subject = '', member] = /^[\s[(!]*(?:await )?(\w+)(\.path\b(?!\())?/.exec(values) ?? [];
+      const isRead = readers.some(
+        ({ name, start, end }) => name === subject && start <= index && index < end,
+      );
+      if (isRead || member !== undefined || PAGE_READ.test(values))
+        found.push(`${path}: reads the page once; use expect.ts or absence.ts: ${call.replace(/\s+/g, ' ')}`);
+    }
+  }
+  return found;
+}
+
+/** The constants that hold a read of the page and the functions that return one, each with the offsets of its scope. */
+function pageReaders(text: string) {
+  return [...text.matchAll(/^( *)(?:export )?(?:async )?(const|let|function) (\w+)/gm)].flatMap(
+    ({ 1: indent = '', 2: keyword, 3: name, index }) => {
+      const rest = text.slice(index);
+      // The formatter indents the continuation of a declaration, and ends a block further to the left.
+      const declaration = rest.slice(0, rest.search(new RegExp(`\\n(?!${indent}[ )\\]}]|\\n)|$`)));
+      const hasBody = keyword === 'function' || /=> \{$/m.test(declaration);
+      const value = hasBody ? (declaration.match(/\breturn\b.*?;$/gms) ?? []).join() : declaration;
+      if (!PAGE_READ.test(value)) return [];
+      if (indent === '') return [{ name, start: 0, end: text.length }];
+      return [{ name, start: index, end: index + rest.search(new RegExp(`\\n(?!${indent}|\\n)|$`)) }];
+    },
+  );
+}
+
 /** `until` fails the test when its condition never comes about, and so do a browser's waits for what shows. */
-const ASSERTS = /\bassert\b|\buntil\(|\b(?:visitor|[ab])\.(?:see|heading)\(/;
+const ASSERTS = /\bassert\b|\bawait expect\b|\buntil\(|\b(?:visitor|[ab])\.(?:see|heading)\(/;
 
 /** Names in `file` whose use is an assertion: functions that assert, here or in a file it imports from. */
 function assertingNames(file: File, all: ReadonlyMap<string, File>): ReadonlySet<string> {

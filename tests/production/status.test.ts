@@ -9,6 +9,7 @@ import { startProduction } from '../../tools/cluster/production.ts';
 import { insist, type Site } from '../../tools/cluster/site.ts';
 import { violations } from '../../web/e2e/accessibility.ts';
 import { openChromium } from '../../web/e2e/chromium.ts';
+import { expect } from '../../web/e2e/expect.ts';
 import { Visitor } from '../../web/e2e/visitor.ts';
 import { PATIENT, standbyOf } from './on-call.ts';
 import { untilOutput } from './waiting.ts';
@@ -72,7 +73,7 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   const button = visitor.page
     .getByRole('region', { name: 'Deployment' })
     .getByRole('link', { name: 'Fail over' });
-  assert.equal(await button.getAttribute('href'), '/ui/dr/failover');
+  await expect(button).toHaveAttribute('href', '/ui/dr/failover');
   assert.deepEqual([await violations(visitor), visitor.complaints], [[], []]);
   await visitor.close();
 

@@ -5,10 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
+import { assertNotInMarkup } from './absence.ts';
 import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { Visitor } from './visitor.ts';
 
 type Data = Readonly<Record<string, unknown>>;
@@ -52,9 +55,9 @@ describe('access', () => {
       // KV has a card for each of its versions, and openldap is an alias of ldap.
       const count =
         new Set(types.map((type) => (type === 'openldap' ? 'ldap' : type))).size + (types === secret ? 1 : 0);
-      await cards.nth(count - 1).waitFor();
-      assert.equal(await cards.count(), count);
-      for (const text of await cards.locator('.help').allTextContents()) assert.notEqual(text, '', path);
+      await settled(visitor);
+      await expect(cards).toHaveCount(count);
+      await expect(cards.locator('.help').filter({ hasNotText: /./s }), path).toHaveCount(0);
     }
   });
 
@@ -70,7 +73,7 @@ describe('access', () => {
     await visitor.see(/checksums did not match/);
     await visitor.follow('Enable an auth method');
     await visitor.page.getByRole('radio', { name: /^badge.*v1\.2\.0/ }).check();
-    assert.equal(await visitor.page.getByLabel('Path', { exact: true }).inputValue(), 'badge');
+    await expect(visitor.page.getByLabel('Path', { exact: true })).toHaveValue('badge');
     await visitor.press('Enable method');
     await visitor.see(/plugin "badge" failed to start/);
     await visitor.page.getByRole('radio', { name: /^Username/ }).check();
@@ -79,7 +82,7 @@ describe('access', () => {
   test('AppRole: enabled, a role created by its declared fields, and a secret id that is shown once', async () => {
     await visitor.go('/auth/enable');
     await visitor.page.getByRole('radio', { name: /^AppRole/ }).check();
-    assert.equal(await visitor.page.getByLabel('Path', { exact: true }).inputValue(), 'approle');
+    await expect(visitor.page.getByLabel('Path', { exact: true })).toHaveValue('approle');
     await visitor.press('Enable method');
     await visitor.heading('approle/');
     await visitor.follow('Create role');
@@ -106,7 +109,8 @@ describe('access', () => {
     assert.equal(Object(found['data']).secret_id_num_uses, 3);
     assert.deepEqual(await violationsEverywhere(visitor), []);
     await visitor.press('Done');
-    assert.equal((await visitor.page.content()).includes(secretId), false, 'it has left the page');
+    await expect(visitor.button('New secret ID')).toBeVisible();
+    await assertNotInMarkup(visitor.page, secretId);
     await visitor.press('Destroy');
     await visitor.confirm('Destroy');
     await visitor.see('There are no valid secret IDs.');
@@ -165,8 +169,7 @@ describe('access', () => {
     await visitor.heading('ann miller');
     await visitor.press('Merge another entity into this');
     const other = visitor.dialog.getByLabel('Entity to merge and delete');
-    const label = (await other.locator('option').allTextContents()).find((text) => text.includes('(ann2)'));
-    assert.ok(label);
+    const label = (await other.locator('option', { hasText: '(ann2)' }).textContent()) ?? '';
     await other.selectOption({ label });
     await visitor.dialog.getByLabel('Alias to keep on userpass/').selectOption({ label: 'ann2' });
     await visitor.confirm('Merge');
@@ -199,15 +202,24 @@ describe('access', () => {
     const other = await Visitor.open(browser, server.address, '/');
     await logIn(other, String(Object(made['auth']).client_token));
     const entries = other.page.getByRole('navigation', { name: 'Areas' }).getByRole('link');
-    await entries.filter({ hasText: 'Auth methods' }).waitFor();
-    const shown = await entries.allTextContents();
-    assert.deepEqual(shown, ['Overview', 'Secrets', 'Auth methods', 'Console', 'Wrapping', 'Cubbyhole']);
+    await settled(other);
+    await expect(entries).toHaveText([
+      'Overview',
+      'Secrets',
+      'Auth methods',
+      'Console',
+      'Wrapping',
+      'Cubbyhole',
+    ]);
     await other.follow('Auth methods');
-    assert.equal(await other.page.getByRole('link', { name: 'Enable a method' }).count(), 0);
+    await other.heading('Auth methods');
+    await settled(other);
+    await expect(other.page.getByRole('link', { name: 'Enable a method' })).toHaveCount(0);
     await other.follow('userpass/');
     await other.follow('ann');
     await other.see('Your token lacks the capability "update" on auth/userpass/users/ann.');
-    assert.equal(await other.button('Edit').count(), 0);
+    await settled(other);
+    await expect(other.button('Edit')).toHaveCount(0);
     assert.deepEqual(other.complaints, []);
     await other.close();
     assert.deepEqual(visitor.complaints, []);

@@ -5,6 +5,7 @@ import { WitnessBucket } from '../../server/src/witness/testing/bucket.ts';
 import { follow, operationToken, startSite } from '../../tests/acceptance/site.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { openChromium } from './chromium.ts';
+import { expect } from './expect.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -26,7 +27,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await atA.fill('Delay', '1s');
   await atA.fill('Maximum loss (RPO)', '0');
   await atA.press('Save');
-  assert.match(await atA.alert.innerText(), /delay.*ttl/s);
+  await expect(atA.alert).toHaveText(/delay.*ttl/s, { useInnerText: true });
   await atA.fill('Delay', '4s');
   await atA.press('Save');
   await atA.see('Saved.');

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { follow, type Site, startUninitialized, staticSeal } from '../../tests/acceptance/site.ts';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -69,7 +72,7 @@ test('an auto seal in the browser: init, rekey, a lost key service, a migration 
   await isAccessible();
   await enter(operator, 'New recovery key', 'Submit key', keys);
   await operator.see('The new recovery keys are active.');
-  assert.equal(await operator.button('Start a rekey').count(), 0);
+  await assertAbsent(operator.button('Start a rekey'));
   await operator.press('I have saved all keys');
   await operator.button('Start a rekey').waitFor();
 
@@ -85,7 +88,8 @@ test('an auto seal in the browser: init, rekey, a lost key service, a migration 
   const second = staticSeal();
   await restartWith(site, second);
   await operator.heading('Waiting for the key service');
-  assert.equal(await operator.page.getByLabel('Recovery key', { exact: true }).count(), 0);
+  await settled(operator);
+  await expect(operator.page.getByLabel('Recovery key', { exact: true })).toHaveCount(0);
   await operator.page.getByLabel('Unseal with the recovery keys').check();
   await operator.fill('Recovery key', initial.keys[0] ?? '');
   await operator.press('Unseal');

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { signedLogin } from '@holdfast/api/aws-login';
 import { DIGESTS } from '@holdfast/core/backends/auth/aws/testing/signer';
 import { arnOf, identityXml } from '@holdfast/core/testing/backends/aws-auth';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
@@ -87,7 +88,7 @@ test('an operator configures the method, denies a role tag and clears a nonce, a
   await visitor.walk('/auth/mount/aws/identity-accesslist');
   await visitor.follow('i-1');
   await visitor.see('Pending time');
-  assert.equal(await visitor.page.getByText('hidden', { exact: true }).count(), 0);
+  await assertAbsent(visitor.page.getByText('hidden', { exact: true }));
   await look(visitor, 'instance');
   await visitor.press('Delete instance');
   await visitor.confirm('Delete', 'i-1');

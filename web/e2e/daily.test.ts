@@ -7,12 +7,15 @@ import { Collector } from '../../server/src/testing/collector.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { ROWS_PER_PAGE } from '../src/components/filter.ts';
 import { fromUrl } from '../src/places.ts';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect, withPath } from './expect.ts';
 import { HOSTILE } from './hostile-texts.ts';
 import { intact } from './intact.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { Visitor } from './visitor.ts';
 
 type Data = Readonly<Record<string, unknown>>;
@@ -21,6 +24,10 @@ function dataOf(answer: Data): Data {
   const data = answer['data'];
   assert.ok(typeof data === 'object' && data !== null);
   return { ...data };
+}
+
+async function top(part: Locator): Promise<number> {
+  return Number((await part.boundingBox())?.y);
 }
 
 describe('daily work', () => {
@@ -47,8 +54,7 @@ describe('daily work', () => {
 
   /** What stands on the page has no violation, at a desk and on a phone, where nothing sticks out either. */
   async function accessible(): Promise<void> {
-    await visitor.page.locator('main h1').waitFor();
-    await until('everything is read', async () => (await visitor.page.locator('.loading').count()) === 0);
+    await settled(visitor);
     assert.deepEqual(await violations(visitor), []);
     await visitor.page.setViewportSize({ width: 420, height: 800 });
     const width = await visitor.page.evaluate('document.documentElement.scrollWidth');
@@ -80,11 +86,11 @@ describe('daily work', () => {
     await visitor.press('Create');
     await visitor.heading('db');
     await visitor.see('Version 1');
-    assert.equal(await visitor.page.getByText('second line').count(), 0, 'the value is masked');
+    await assertAbsent(visitor.page.getByText('second line'), 'the value is masked');
     await accessible();
     await visitor.press('Show certificate');
     await visitor.see('second line');
-    assert.equal(await visitor.page.getByText('shop', { exact: true }).count(), 0, 'only that one is shown');
+    await assertAbsent(visitor.page.getByText('shop', { exact: true }), 'only that one is shown');
     assert.deepEqual((await read('secret/data/app/db'))['data'], {
       user: 'shop',
       certificate: 'first line\nsecond line',
@@ -112,7 +118,7 @@ describe('daily work', () => {
     await accessible();
     await visitor.fill('Secret as JSON', '{"user": "shop2", "port": 5432, "tls": {"verify": true}}');
     await visitor.press('Rows');
-    assert.equal(await visitor.page.getByLabel('Type 2').inputValue(), 'json');
+    await expect(visitor.page.getByLabel('Type 2')).toHaveValue('json');
     await visitor.press('Save');
     await visitor.see('Version 2');
     assert.deepEqual((await read('secret/data/app/db'))['data'], {
@@ -183,11 +189,11 @@ describe('daily work', () => {
     await visitor.walk('/secrets/kv/secret/edit/env');
     await paste('Key 1', 'A=1\r\nA=2');
     await visitor.see('Lines 1 and 2 give A different values.');
-    assert.deepEqual(await visitor.page.locator('.line-numbers mark').allTextContents(), ['1', '2']);
+    await expect(visitor.page.locator('.line-numbers mark')).toHaveText(['1', '2']);
     await accessible();
     await visitor.press('Show the text at line 2');
-    assert.equal(await visitor.page.evaluate('document.activeElement.selectionStart'), 4);
-    assert.equal(await visitor.page.locator('.paste-box .masked').count(), 0);
+    await expect(visitor.page.locator(':focus')).toHaveJSProperty('selectionStart', 4);
+    await expect(visitor.page.locator('.paste-box .masked')).toHaveCount(0);
     await visitor.page.keyboard.press('Control+A');
     await paste('Text of a .env or JSON file', '\ufeff# app\r\nexport A=007\r\nB="x\r\ny"\r\nC=p #q\r\n');
     await visitor.press('Add keys');
@@ -203,15 +209,15 @@ describe('daily work', () => {
     await visitor.walk('/secrets/kv/secret/edit/env');
     await paste('Key 1', Array.from({ length: 30 }, (_, at) => `K${at}=v`).join('\n'));
     await visitor.see('Pasted 30 keys.');
-    const top = async (part: Locator): Promise<number> => Number((await part.boundingBox())?.y);
-    assert.ok((await top(visitor.button('Save'))) < 900);
+
+    await expect.poll(() => top(visitor.button('Save'))).toBeLessThan(900);
     const key = page.getByLabel('Key 20');
     await page.evaluate(`scrollBy(0, ${await top(key)} - 855)`);
     await key.focus();
-    assert.ok((await top(key)) < (await top(page.locator('.pinned'))));
+    await expect.poll(async () => (await top(page.locator('.pinned'))) - (await top(key))).toBeGreaterThan(0);
     await rawSecret('env', '{}');
     await key.press('Enter');
-    assert.ok((await top(visitor.alert)) < 900);
+    await expect.poll(() => top(visitor.alert)).toBeLessThan(900);
   });
 
   test('the header stays in view, and covers neither the focus nor the menu', async () => {
@@ -221,14 +227,16 @@ describe('daily work', () => {
       await page.setViewportSize({ width, height: 400 });
       const key = page.getByLabel('Key 1');
       await visitor.button('Save').focus();
-      await page.evaluate(`scrollBy(0, ${(await key.boundingBox())?.y} - 5)`);
+      await page.evaluate(`scrollBy(0, ${await top(key)} - 5)`);
       await key.focus();
-      const header = await page.getByRole('banner').boundingBox();
-      assert.equal(header?.y, 0);
-      assert.ok(Number((await key.boundingBox())?.y) >= header.height);
+      const header = page.getByRole('banner');
+      await expect.poll(() => top(header)).toBe(0);
+      await expect
+        .poll(async () => (await top(key)) - Number((await header.boundingBox())?.height))
+        .toBeGreaterThanOrEqual(0);
     }
     await visitor.press('Menu');
-    assert.ok(Number((await page.locator('#navigation').boundingBox())?.y) > 0);
+    await expect.poll(() => top(page.locator('#navigation'))).toBeGreaterThan(0);
     await visitor.press('Menu');
     await page.setViewportSize({ width: 1280, height: 900 });
   });
@@ -315,7 +323,7 @@ describe('daily work', () => {
     await visitor.follow('Compare with 1');
     await visitor.see('4 keys differ');
     await visitor.see('Removed');
-    assert.equal(await visitor.page.getByText('shop2').count(), 0, 'values are masked');
+    await assertAbsent(visitor.page.getByText('shop2'), 'values are masked');
     await visitor.press('Show all values');
     await visitor.see('− shop');
     await visitor.see('+ shop2');
@@ -337,14 +345,16 @@ describe('daily work', () => {
     await visitor.follow('Versions');
     await row.getByRole('button', { name: 'Destroy' }).click();
     const button = visitor.dialog.getByRole('button', { name: 'Destroy', exact: true });
-    assert.equal(await button.getAttribute('aria-disabled'), 'true', 'nothing is typed yet');
+    await expect(button, 'nothing is typed yet').toHaveAttribute('aria-disabled', 'true');
     await visitor.confirm('Destroy', 'destroy 2');
     await row.getByText('Its data was destroyed').waitFor();
-    assert.equal(await visitor.page.getByRole('link', { name: 'Compare with 2' }).count(), 0);
+    await settled(visitor);
+    await expect(visitor.page.getByRole('link', { name: 'Compare with 2' })).toHaveCount(0);
     await row.getByRole('link', { name: 'Version 2' }).click();
     await visitor.see('Version 2 is destroyed');
     await visitor.page.getByRole('link', { name: 'Show the current version' }).waitFor();
-    assert.equal(await visitor.page.getByRole('link', { name: 'Edit from this version' }).count(), 0);
+    await settled(visitor);
+    await expect(visitor.page.getByRole('link', { name: 'Edit from this version' })).toHaveCount(0);
     await visitor.go('/secrets/kv/secret/diff/app/db?from=2&to=3');
     await visitor.see('Version 2 is destroyed');
     const { versions } = await read('secret/metadata/app/db');
@@ -363,8 +373,8 @@ describe('daily work', () => {
     await accessible();
     await visitor.dialog.getByRole('button', { name: 'Stay' }).click();
     await visitor.dialog.waitFor({ state: 'detached' });
-    assert.equal(visitor.path, '/secrets/kv/secret/edit/app/db');
-    assert.equal(await visitor.page.getByLabel('Value 1', { exact: true }).inputValue(), 'typed with care');
+    await expect(visitor.page).toHaveURL(withPath('/secrets/kv/secret/edit/app/db'));
+    await expect(visitor.page.getByLabel('Value 1', { exact: true })).toHaveValue('typed with care');
     await visitor.follow('Policies');
     await visitor.confirm('Leave');
     await visitor.heading('Policies');
@@ -416,7 +426,7 @@ describe('daily work', () => {
     await accessible();
     await visitor.page.reload();
     await visitor.press('Edit');
-    assert.equal(await visitor.page.getByLabel(/^Delete version after/).inputValue(), '720h0m0s');
+    await expect(visitor.page.getByLabel(/^Delete version after/)).toHaveValue('720h0m0s');
     await visitor.fill(/^Maximum number of versions/, '');
     await visitor.fill(/^Delete version after/, '');
     await visitor.page.getByLabel('Require check-and-set').uncheck();
@@ -518,13 +528,12 @@ describe('daily work', () => {
     await visitor.press('Create policy');
     await visitor.see('Line 3:');
     await visitor.see('invalid capability "lsit"');
-    const chosen = String(
-      await visitor.page.evaluate(`(() => {
+    const lineOfCursor = () =>
+      visitor.page.evaluate(`(() => {
         const { anchorNode: node } = document.activeElement.shadowRoot.getSelection();
         return (node.closest ? node : node.parentElement).closest('.cm-line').textContent;
-      })()`),
-    );
-    assert.match(chosen, /^ {2}capabilities/, 'the cursor is at that line');
+      })()`);
+    await expect.poll(lineOfCursor, 'the cursor is at that line').toMatch(/^ {2}capabilities/);
     await accessible();
     await visitor.fill('Policy', policy.replace('lsit"]', 'list"'));
     await visitor.press('Create policy');
@@ -579,10 +588,8 @@ describe('daily work', () => {
     await bob.heading('Overview');
     await bob.go('/secrets/kv/secret/show/shared');
     await bob.see('Keys and values');
-    assert.equal(
-      await bob.page.getByText(/^(?:Delete this version|Create new version|Versions)$/).count(),
-      0,
-    );
+    await settled(bob);
+    await expect(bob.page.getByText(/^(?:Delete this version|Create new version|Versions)$/)).toHaveCount(0);
     await bob.go('/secrets/kv/secret/edit/shared');
     await bob.see('Your token lacks the capability "update" on secret/data/shared.');
     await bob.go('/policies');
@@ -755,17 +762,16 @@ describe('daily work', () => {
     const { data } = await read('secret/data/hostile');
     assert.deepEqual(Object.entries({ ...Object(data) }).sort(), Object.entries(document).sort());
 
-    const texts = (place: string): Promise<string[]> =>
-      visitor.page.locator(`.secret-values ${place}`).allTextContents();
-    await until('all keys show', async () => (await texts('.secret-key')).length === HOSTILE.length);
-    assert.deepEqual((await texts('.secret-key')).sort(), [...HOSTILE].sort());
+    // Unlike toHaveText, this keeps white space as it is.
+    const texts = async (place: string): Promise<string[]> =>
+      (await visitor.page.locator(`.secret-values ${place}`).allTextContents()).sort();
+    await expect.poll(() => texts('.secret-key')).toEqual(HOSTILE.toSorted());
     await visitor.press('Show all values');
-    await visitor.page.locator('code.secret-text').first().waitFor();
-    assert.deepEqual((await texts('code.secret-text')).sort(), [...HOSTILE].sort());
+    await expect.poll(() => texts('code.secret-text')).toEqual(HOSTILE.toSorted());
     await intact(visitor);
     await visitor.press('JSON');
-    const json = await visitor.page.locator('.json-text').textContent();
-    assert.deepEqual(JSON.parse(json ?? ''), document);
+    const json = visitor.page.locator('.json-text');
+    await expect.poll(async () => JSON.parse((await json.textContent()) ?? '')).toStrictEqual(document);
     await intact(visitor);
 
     await server.call('POST', 'secret/data/hostile', { data: {} });
@@ -778,6 +784,7 @@ describe('daily work', () => {
 
   async function onEveryPage(look: () => Promise<void>): Promise<void> {
     for (;;) {
+      await settled(visitor);
       await look();
       await intact(visitor);
       if (await visitor.button('Next').isDisabled()) return;
@@ -817,16 +824,15 @@ describe('daily work', () => {
       assert.equal(fromUrl(decodeURIComponent(last)).replace(/\/$/, ''), name, place);
     }
     for (const name of named.filter((_, at) => at % 6 === 0)) {
-      const page = Math.floor([...places.keys()].indexOf(`${name}/`) / ROWS_PER_PAGE) + 1;
+      const row = [...places.keys()].indexOf(`${name}/`);
+      const page = Math.floor(row / ROWS_PER_PAGE) + 1;
       await visitor.walk(`/secrets/kv/secret/list/names?page=${page}`);
-      await list.waitFor();
-      await list
-        .getByRole('link')
-        .nth(await indexOf(list, `${name}/`))
-        .click();
+      const link = list.getByRole('link').nth(row % ROWS_PER_PAGE);
+      await expect.poll(() => link.textContent()).toBe(`${name}/`);
+      await link.click();
       await visitor.page.getByRole('link', { name: 'x', exact: true }).click();
       await visitor.press('Show name');
-      assert.equal(await visitor.page.locator('code.secret-text').textContent(), name);
+      await expect.poll(() => visitor.page.locator('code.secret-text').textContent()).toBe(name);
       await intact(visitor);
     }
   });
@@ -908,14 +914,3 @@ describe('daily work', () => {
     assert.deepEqual(visitor.complaints, []);
   });
 });
-
-type Texts = { getByRole(role: 'link'): { allTextContents(): Promise<string[]> } };
-
-async function indexOf(list: Texts, text: string): Promise<number> {
-  let at = -1;
-  await until(`${JSON.stringify(text)} is listed`, async () => {
-    at = (await list.getByRole('link').allTextContents()).indexOf(text);
-    return at >= 0;
-  });
-  return at;
-}

@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { follow, get, operationToken, put, type Site } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
+import { assertAbsent } from './absence.ts';
+import { expect } from './expect.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -63,7 +65,7 @@ async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): 
   await frankfurt.node.stop('SIGKILL');
   await Promise.all([dublin, lisbon].map((site) => site.node.start().then(() => site.unseal())));
   const link = watcher.page.getByRole('link', { name: 'fail over to dublin' });
-  assert.equal(await link.getAttribute('href'), `${dublin.node.address}/ui/dr/failover`);
+  await expect(link).toHaveAttribute('href', `${dublin.node.address}/ui/dr/failover`);
   await look('dead-primary', watcher);
   await watcher.close();
   return token;
@@ -82,8 +84,8 @@ async function openTheWrongStandby({ pair, lisbon, look }: Story): Promise<void>
   await givePrepared(operator, await operationToken(lisbon));
   await operator.press('Promote lisbon');
   await operator.fill(/^Type "/, 'lisbon');
-  assert.equal(await operator.dialog.getByLabel('I know that dublin has newer data').isChecked(), false);
-  assert.equal(await operator.dialog.getByRole('button', { name: 'Promote lisbon' }).isDisabled(), true);
+  await expect(operator.dialog.getByLabel('I know that dublin has newer data')).not.toBeChecked();
+  await expect(operator.dialog.getByRole('button', { name: 'Promote lisbon' })).toBeDisabled();
   await operator.close();
 }
 
@@ -119,14 +121,14 @@ async function bringFrankfurtBack({ pair, frankfurt, dublin, look }: Story): Pro
   await frankfurt.node.start();
   const operator = await pair.visit(frankfurt);
   await operator.see('dublin is the active primary.');
-  assert.equal(await operator.page.locator('.banners a').getAttribute('href'), `${dublin.node.address}/ui/`);
+  await expect(operator.page.locator('.banners a')).toHaveAttribute('href', `${dublin.node.address}/ui/`);
   await look('sealed-old-primary', operator);
   await frankfurt.unseal();
   await operator.follow('Rejoin dublin');
   await operator.fill('Token of dublin', dublin.rootToken);
   await givePrepared(operator, 'hvs.mistyped');
   await operator.see('This cluster refuses the token.');
-  assert.equal(await operator.page.getByText('Operation token accepted').count(), 0);
+  await assertAbsent(operator.page.getByText('Operation token accepted'));
   await operator.press('Use another');
   await givePrepared(operator, await operationToken(frankfurt));
   await operator.see('Operation token accepted');
@@ -205,7 +207,7 @@ async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: 
   await operator.fill(/^Token for the checks/, dublin.rootToken);
   await operator.press('Start the drill');
   await operator.see(/^Valid$/);
-  assert.equal(await operator.page.getByText('Failed', { exact: true }).count(), 0);
+  await assertAbsent(operator.page.getByText('Failed', { exact: true }));
   await look('drill', operator);
   await operator.follow('Doctor');
   await operator.press('Check the connection');

@@ -1,10 +1,14 @@
 /** A primary is lost and comes back while browsers are open on both sides. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import type { Locator } from 'playwright';
 import { operationToken, put } from '../../tests/acceptance/site.ts';
-import { until } from '../../tools/cluster/node.ts';
+import { assertAbsent } from './absence.ts';
 import { primaryButtons, violations } from './accessibility.ts';
+import { expect } from './expect.ts';
 import { logIn, operationToken as makeToken } from './pair.ts';
+import { settled } from './pending.ts';
 import { roleTime, type Shown } from './role-time.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -35,14 +39,8 @@ describe('a failover with open browsers', () => {
   });
   after(() => pair[Symbol.asyncDispose]());
 
-  /** Of a page whose server is silent: the first link of its notice, and the colours of its tags. */
-  async function lastValues({ page }: Visitor): Promise<{ link: string | null; colours: readonly string[] }> {
-    const colours: unknown = await page.evaluate(
-      `[...new Set([...document.querySelectorAll('main .page .tag')].map((tag) => getComputedStyle(tag).color))]`,
-    );
-    assert.ok(Array.isArray(colours));
-    return { link: await page.locator('.under-way a').first().getAttribute('href'), colours };
-  }
+  /** The first link in the notice of a page whose server is not responding. */
+  const suggestion = ({ page }: Visitor): Locator => page.locator('.under-way a').first();
 
   function prompt(what: string, { ms, late }: Shown): void {
     console.log(`${what}: shown ${ms.toFixed(0)} ms after the page was told, ${late} answers late`);
@@ -54,6 +52,7 @@ describe('a failover with open browsers', () => {
     const { page } = visitor;
     const area = page.getByRole('navigation', { name: 'Replication pages' });
     await area.getByRole('link', { name: 'Details' }).waitFor();
+    await settled(visitor);
     const entries = await area.getByRole('link').allInnerTexts();
     const titles = new Set<string>();
     // Backwards, so that it ends at Details.
@@ -61,9 +60,9 @@ describe('a failover with open browsers', () => {
       const before = await page.title();
       await area.getByRole('link', { name, exact: true }).press('Enter');
       await area.locator('[aria-current=page]', { hasText: name }).waitFor();
-      await until(`${name} has a title of its own`, async () => (await page.title()) !== before);
+      await expect(page, `${name} has a title of its own`).not.toHaveTitle(before);
       titles.add(await page.title());
-      assert.deepEqual(await area.getByRole('link').allInnerTexts(), entries, name);
+      await expect(area.getByRole('link'), name).toHaveText(entries, { useInnerText: true });
       assert.ok((await primaryButtons(visitor)).length <= 1, name);
     }
     assert.equal(titles.size, entries.length);
@@ -80,12 +79,9 @@ describe('a failover with open browsers', () => {
     );
     await a.see('Equal');
     await b.see('Equal');
-    assert.equal(await b.page.getByRole('navigation').count(), 1);
+    await expect(b.page.getByRole('navigation')).toHaveCount(1);
     for (const fact of [/^Merkle root/, /WAL entry/])
-      await until(
-        `${fact} is shown once`,
-        async () => (await b.page.locator('dt', { hasText: fact }).count()) === 1,
-      );
+      await expect(b.page.locator('dt', { hasText: fact })).toHaveCount(1);
   });
 
   test('the search finds "Fail over" on the primary, whose page leads to the secondary', async () => {
@@ -94,7 +90,7 @@ describe('a failover with open browsers', () => {
     await a.page.getByRole('option').first().filter({ hasText: 'Failover' }).click();
     await a.see('A failover runs on the DR secondary.');
     const link = a.page.locator('.notice').getByRole('link', { name: /^Fail over to/ });
-    assert.equal(await link.getAttribute('href'), `${pair.b.node.address}/ui/dr/failover`);
+    await expect(link).toHaveAttribute('href', `${pair.b.node.address}/ui/dr/failover`);
     await a.follow('Details');
     await a.see('Equal');
   });
@@ -106,25 +102,33 @@ describe('a failover with open browsers', () => {
       /This page is as of \d\d:\d\d:\d\d UTC, .* ago\. It keeps retrying and resumes automatically\./,
     );
     await a.see('No reachable cluster is an active primary.');
-    const { link, colours } = await lastValues(a);
-    assert.equal(link, `${pair.b.node.address}/ui/`, 'it says where to look now');
-    assert.equal(colours.length, 1, 'what was green is grey, as everything else');
+    await expect(suggestion(a), 'it says where to look now').toHaveAttribute(
+      'href',
+      `${pair.b.node.address}/ui/`,
+    );
+    const colours = () =>
+      a.page.evaluate(
+        `[...new Set([...document.querySelectorAll('main .page .tag')].map((tag) => getComputedStyle(tag).color))]`,
+      );
+    await expect.poll(colours, 'what was green is grey, as everything else').toHaveLength(1);
     const runbook = a.page.getByRole('link', { name: 'Runbook', exact: true });
-    assert.equal(await runbook.getAttribute('href'), `${pair.b.node.address}/ui/manual/runbook.html`);
+    await expect(runbook).toHaveAttribute('href', `${pair.b.node.address}/ui/manual/runbook.html`);
     await a.see('No response');
     await b.see(/is not responding\. dublin last had contact with it at \d\d:\d\d:\d\d UTC, .* ago/);
     await a.heading('Outage: the state of frankfurt is unknown');
     await b.heading('Outage: frankfurt is unreachable');
     await b.see(/^Unknown since \d\d:\d\d:\d\d UTC/);
-    assert.equal(await b.page.locator('.verdict.success').count(), 0);
+    await assertAbsent(b.page.locator('.verdict.success'));
     await b.see('Interrupted');
     await b.see('If the primary is permanently lost');
-    assert.match(await b.page.locator('.figure', { hasText: 'RPO' }).locator('dd').innerText(), /^unknown/);
+    await expect(b.page.locator('.figure', { hasText: 'RPO' }).locator('dd')).toHaveText(/^unknown/, {
+      useInnerText: true,
+    });
     await b.see('Lag (WAL entries)');
     const legend = b.page.getByRole('list', { name: 'Events in the chart' });
     await legend.getByRole('button', { name: /^\d \d\d:\d\d:\d\d UTC .*Link down/ }).press('Enter');
     await legend.getByText(/The primary .*frankfurt.* is unreachable\./).waitFor();
-    assert.equal(await b.page.locator('.chart svg .marker.chosen.level-error').count(), 1);
+    await expect(b.page.locator('.chart svg .marker.chosen.level-error')).toHaveCount(1);
     assert.deepEqual(await violations(a), []);
     assert.deepEqual(await violations(b), []);
   });
@@ -145,10 +149,10 @@ describe('a failover with open browsers', () => {
     prompt('the new primary, where it was ordered', mine);
     prompt('the new primary, in another browser', others);
     await a.see('dublin is the active primary.');
-    assert.equal((await lastValues(a)).link, `${pair.b.node.address}/ui/`);
+    await expect(suggestion(a)).toHaveAttribute('href', `${pair.b.node.address}/ui/`);
     await b.heading('Log in');
     await other.heading('Log in');
-    assert.equal(await b.page.getByText(token).count(), 0, 'the operation token is off the page');
+    await assertAbsent(b.page.getByText(token), 'the operation token is off the page');
     await other.close();
     await logIn(b, pair.b.rootToken);
     await b.go('/secrets');
@@ -183,18 +187,19 @@ describe('a failover with open browsers', () => {
     assert.deepEqual(await violations(a), []);
     await a.press('Use it to demote');
     await a.press('Demote cluster');
-    assert.equal(await a.dialog.getByLabel('Token', { exact: true }).inputValue(), token);
+    await expect(a.dialog.getByLabel('Token', { exact: true })).toHaveValue(token);
     await a.confirm('Demote cluster', 'frankfurt');
     await a.heading('Disaster Recovery Secondary is enabled');
     await a.see('This secondary has no primary.');
     await a.see(/Do not promote it while another cluster of the set is the primary/);
-    assert.equal(await a.page.getByText('Compared with the primary').count(), 0, 'there is none');
+    await settled(a);
+    await expect(a.page.getByText('Compared with the primary'), 'there is none').toHaveCount(0);
 
     const { wrap_info: made } = await pair.b.must('POST', 'sys/replication/dr/primary/secondary-token', {
       id: 'frankfurt',
     });
     await a.follow('Update Primary');
-    assert.equal(await a.page.getByLabel('DR Operation Token', { exact: true }).inputValue(), token);
+    await expect(a.page.getByLabel('DR Operation Token', { exact: true })).toHaveValue(token);
     await a.fill(/^Secondary activation token/, made.token);
     await a.fill(/^CA file/, pair.b.node.tls.caFile);
     await a.press('Update');

@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
-import { until } from '../../tools/cluster/node.ts';
 import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect, withPath } from './expect.ts';
 import { HOSTILE } from './hostile-texts.ts';
 import { intact } from './intact.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { Visitor } from './visitor.ts';
 
 const SECRETS = 1_000;
@@ -47,12 +48,13 @@ describe('a filter for long lists', () => {
   });
 
   const links = (list: string) => visitor.page.getByRole('list', { name: list }).getByRole('link');
-  const focused = (): Promise<unknown> => visitor.page.evaluate('document.activeElement.textContent');
+  const focused = () => visitor.page.locator(':focus');
 
   test('a short list has none', async () => {
     await visitor.go('/secrets/kv/secret/list');
     await visitor.see('many/');
-    assert.equal(await visitor.page.getByLabel('Filter').count(), 0);
+    await settled(visitor);
+    await expect(visitor.page.getByLabel('Filter')).toHaveCount(0);
   });
 
   test('one of a thousand secrets is found, also on a page that was not read yet', async () => {
@@ -60,7 +62,7 @@ describe('a filter for long lists', () => {
     await visitor.see('500 loaded so far');
     await visitor.fill('Filter', 'SERVICE 099');
     await visitor.see(`11 of ${SECRETS.toLocaleString('en-US')}`);
-    assert.equal(await links('Contents').count(), 11);
+    await expect(links('Contents')).toHaveCount(11);
     assert.deepEqual(await violationsEverywhere(visitor), []);
     await visitor.fill('Filter', 'no such thing');
     await visitor.see('Nothing in Contents matches the filter.');
@@ -76,23 +78,23 @@ describe('a filter for long lists', () => {
     await keyboard.type('service-00');
     await visitor.see('100 of 1,000');
     await keyboard.press('ArrowDown');
-    assert.equal(await focused(), 'service-0000');
+    await expect(focused()).toHaveText('service-0000');
     await keyboard.press('ArrowDown');
-    assert.equal(await focused(), 'service-0001');
+    await expect(focused()).toHaveText('service-0001');
     await keyboard.press('ArrowUp');
     await keyboard.press('ArrowUp');
-    assert.equal(await visitor.page.evaluate('document.activeElement.type'), 'search');
+    await expect(focused()).toHaveJSProperty('type', 'search');
     await keyboard.press('Escape');
     await visitor.see(/^1,000$/);
-    assert.equal(await box.inputValue(), '');
+    await expect(box).toHaveValue('');
     await keyboard.type('service-0777');
     await visitor.see('1 of 1,000');
-    await until('the address holds it', async () => visitor.page.url().endsWith('?filter=service-0777'));
+    await expect(visitor.page).toHaveURL(/\?filter=service-0777$/);
     await keyboard.press('Enter');
     await visitor.heading('service-0777');
     await visitor.page.goBack();
     await visitor.see('1 of 1,000');
-    assert.equal(await box.inputValue(), 'service-0777', 'who comes back finds the list as it was');
+    await expect(box, 'who comes back finds the list as it was').toHaveValue('service-0777');
   });
 
   test('pages are turned by keyboard, stand in the address, and begin anew with a filter', async () => {
@@ -101,9 +103,9 @@ describe('a filter for long lists', () => {
     await visitor.see('476–500 of 500+');
     await visitor.button('Next').press('Enter');
     await visitor.see('501–525 of 1,000');
-    assert.equal(await focused(), 'Next');
-    assert.equal(await links('Contents').first().textContent(), 'service-0500');
-    await until('the address holds it', async () => page.url().endsWith('?page=21'));
+    await expect(focused()).toHaveText('Next');
+    await expect(links('Contents').first()).toHaveText('service-0500');
+    await expect(page).toHaveURL(/\?page=21$/);
     await visitor.press('Previous');
     await visitor.follow('service-0499');
     await visitor.heading('service-0499');
@@ -113,7 +115,7 @@ describe('a filter for long lists', () => {
     await visitor.see('1–25 of 100');
     await visitor.go('/secrets/kv/secret/list/many?page=999');
     await visitor.see('976–1,000 of 1,000');
-    assert.ok(await visitor.button('Next').isDisabled());
+    await expect(visitor.button('Next')).toBeDisabled();
   });
 
   test('the last of 100,000 names is found in few requests, and the list says while it is incomplete', async () => {
@@ -138,13 +140,13 @@ describe('a filter for long lists', () => {
     assert.equal(requests, 1);
     await visitor.fill('Filter', 'key-099999');
     await visitor.see('0 of 500 loaded so far. Searching the rest…');
-    assert.equal(await page.getByText('Nothing in Contents').count(), 0);
+    await expect(page.getByText('Nothing in Contents')).toHaveCount(0);
     held.resolve();
     await visitor.see(/^1 of 100,000$/);
-    assert.deepEqual(await links('Contents').allTextContents(), ['key-099999']);
+    await expect(links('Contents')).toHaveText(['key-099999']);
     await visitor.fill('Filter', 'key');
     await visitor.see('1–25 of 100,000');
-    assert.equal(await links('Contents').count(), 25);
+    await expect(links('Contents')).toHaveCount(25);
     assert.equal(requests, 11);
     isRefused = true;
     await visitor.go('/secrets/kv/secret/list/huge?filter=key-099999');
@@ -159,7 +161,7 @@ describe('a filter for long lists', () => {
       await visitor.go(path);
       await visitor.fill('Filter', filter);
       await visitor.see(count);
-      assert.equal(await links(label).count(), 6);
+      await expect(links(label)).toHaveCount(6);
     });
   }
 
@@ -168,13 +170,12 @@ describe('a filter for long lists', () => {
     const rows = visitor.page.locator('tbody tr');
     await visitor.fill('Filter', 'team 24');
     await visitor.see(/^1 of \d+$/);
-    assert.match((await rows.first().textContent()) ?? '', /^store-24\//);
+    await expect(rows.first()).toHaveText(/^store-24\//);
     await visitor.fill('Filter', 'CUBBYHOLE');
     await visitor.see(/^1 of \d+$/);
     await visitor.fill('Filter', 'version secret/');
-    await until('another one is left', async () => (await rows.first().textContent())?.startsWith('secret/'));
+    await expect(rows).toHaveText([/^secret\//]);
     await visitor.see(/^1 of \d+$/);
-    assert.match((await rows.first().textContent()) ?? '', /^secret\//);
     assert.deepEqual(await violationsEverywhere(visitor), []);
     await visitor.go('/auth');
     await visitor.fill('Filter', 'people-1');
@@ -192,11 +193,11 @@ describe('a filter for long lists', () => {
     await visitor.fill('Filter', 'version secret/');
     await page.getByLabel('Filter').press('Enter');
     await visitor.heading('secret/');
-    assert.equal(visitor.path, '/secrets/kv/secret/list');
+    await expect(visitor.page).toHaveURL(withPath('/secrets/kv/secret/list'));
     await page.unroute(/\/assets\/folder-/);
     await page.goBack();
     await visitor.see(/^1 of \d+$/);
-    assert.equal(await page.getByLabel('Filter').inputValue(), 'version secret/');
+    await expect(page.getByLabel('Filter')).toHaveValue('version secret/');
   });
 
   test('a hundred hostile texts to look for', async () => {
@@ -213,12 +214,11 @@ describe('a filter for long lists', () => {
     await visitor.go('/');
     const manifest = readFileSync(new URL('../../server/package.json', import.meta.url), 'utf8');
     const seal = await server.call('GET', 'sys/seal-status');
-    const shown = async (term: string): Promise<string> => {
-      const row = visitor.page.locator('dl.rows > div', { hasText: term });
-      return (await row.locator('dd').textContent()) ?? '';
-    };
-    assert.equal(await shown('Holdfast version'), JSON.parse(manifest).version);
-    assert.ok((await shown('Vault API level')).startsWith(String(seal['version'])));
+    const shown = (term: string) => visitor.page.locator('dl.rows > div', { hasText: term }).locator('dd');
+    await expect(shown('Holdfast version')).toHaveText(JSON.parse(manifest).version);
+    await expect(shown('Vault API level')).toHaveText(
+      new RegExp(`^${String(seal['version']).replace(/[.+]/g, '\\$&')}`),
+    );
   });
 
   test('the browser had nothing to complain about', () => {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { get, put, startSite } from '../../tests/acceptance/site.ts';
+import { assertLacks, assertNotInMarkup } from './absence.ts';
 import { openChromium } from './chromium.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { runLine } from './terminal.ts';
 import { Visitor } from './visitor.ts';
@@ -44,9 +46,9 @@ test('daily work across folders, terminals and tabs', async (t) => {
   await t.test("the user's menu copies the token and keeps the theme", async () => {
     await visitor.press(/^root/);
     assert.equal(await visitor.copy('Copy my token'), site.rootToken);
-    assert.ok(!(await visitor.page.content()).includes(site.rootToken));
+    await assertNotInMarkup(visitor.page, site.rootToken);
     await visitor.press('Dark');
-    assert.equal(await visitor.page.locator('html').getAttribute('data-theme'), 'dark');
+    await expect(visitor.page.locator('html')).toHaveAttribute('data-theme', 'dark');
     await visitor.press('System');
     await visitor.page.keyboard.press('Escape');
     await visitor.dialog.waitFor({ state: 'detached' });
@@ -70,7 +72,7 @@ test('daily work across folders, terminals and tabs', async (t) => {
       assert.match(await run(button), /c \$\(false\)/);
       await put(site, encodeURI(PATH), 'changed');
       await visitor.press('Write');
-      assert.doesNotMatch(await visitor.dialog.innerText(), /\$\(false\)/);
+      await assertLacks(visitor.dialog, /\$\(false\)/);
       await run(button);
       assert.equal(await get(site, encodeURI(PATH)), VALUE);
     }

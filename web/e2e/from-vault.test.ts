@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { saveSnapshot, startSource } from '../../tests/acceptance/convert/source.ts';
 import { operationToken, startSite } from '../../tests/acceptance/site.ts';
+import { assertLacks } from './absence.ts';
 import { violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { logIn } from './pair.ts';
@@ -79,7 +80,7 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.follow('Details');
     await visitor.see('Behind the source');
     for (const part of ['main', '#navigation'])
-      assert.doesNotMatch(await visitor.page.locator(part).innerText(), /WAL|null|Update Primary/);
+      await assertLacks(visitor.page.locator(part), /WAL|null|Update Primary/);
 
     await source.must('POST', 'kv/app', { value: 'two' });
     await visitor.follow('Switch over to dublin');

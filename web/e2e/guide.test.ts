@@ -1,7 +1,9 @@
 /** Every Web UI section of the disaster-recovery guide, from the first click to the last. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
+import { expect } from './expect.ts';
 import { initialise, type Keys, logIn, operationToken, unseal } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -31,7 +33,7 @@ describe('the guide in a browser', () => {
     await accessible(a);
     await unseal(a, keys);
     await a.heading('Log in');
-    assert.equal(await a.page.getByText(keys.rootToken).count(), 0);
+    await assertAbsent(a.page.getByText(keys.rootToken));
     keysOfB = await initialise(b);
     await unseal(b, keysOfB);
     await accessible(a);
@@ -94,7 +96,7 @@ describe('the guide in a browser', () => {
     const token = await operationToken(b, [b, second, third], keys);
     await accessible(b, third);
     await b.press('Use it to promote');
-    assert.equal(await b.page.getByLabel('DR Operation Token', { exact: true }).inputValue(), token);
+    await expect(b.page.getByLabel('DR Operation Token', { exact: true })).toHaveValue(token);
     await accessible(b);
     await b.press('Promote cluster');
     await b.see('Promote dublin?');
@@ -105,7 +107,7 @@ describe('the guide in a browser', () => {
     await b.see('DR primary');
     await a.heading('This cluster was replaced as primary');
     await accessible(a, b);
-    assert.equal(await b.page.getByText(token).count(), 0, 'secrets are gone');
+    await assertAbsent(b.page.getByText(token), 'secrets are gone');
   });
 
   test('step 4: the old primary is demoted and follows the new one', async () => {
@@ -156,7 +158,7 @@ describe('the guide in a browser', () => {
     await b.see('You are logged out.');
     assert.equal(await b.page.evaluate('sessionStorage.length'), 0);
     assert.equal(await b.page.evaluate('Object.keys(localStorage).join()'), '');
-    assert.equal(await b.page.getByText(keys.rootToken).count(), 0);
+    await assertAbsent(b.page.getByText(keys.rootToken));
   });
 
   test('no browser complained: no script failed, and the content security policy stopped nothing', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { shareOf } from '../../tools/campaign.ts';
-import { until } from '../../tools/cluster/node.ts';
+import { expect, withPath } from './expect.ts';
 import { HOSTILE } from './hostile-texts.ts';
 import { intact } from './intact.ts';
 import { initialise, type Keys, logIn, unseal } from './pair.ts';
@@ -55,7 +55,7 @@ describe('hostile texts', () => {
     }
     await visitor.page.goto(`${visitor.address}/ui/login?next=${encodeURIComponent('//evil.example/')}`);
     await logIn(visitor, keys.rootToken);
-    assert.equal(visitor.path, '/');
+    await expect(visitor.page).toHaveURL(withPath('/'));
   });
 
   for (const mode of ['primary', 'secondary'] as const) {
@@ -135,8 +135,8 @@ function hostileStatus(mode: 'primary' | 'secondary', text: string): unknown {
 
 /** Waits until `text` stands, as it is, in the element. */
 async function shown(visitor: Visitor, place: string, text: string): Promise<void> {
-  await until(`${JSON.stringify(text)} shows`, async () => {
-    const all = await visitor.page.locator(place).allTextContents();
-    return all.some((content) => content.includes(text));
-  });
+  // Unlike toContainText, this keeps white space as it is.
+  await expect
+    .poll(() => visitor.page.locator(place).allTextContents(), { intervals: [25] })
+    .toContainEqual(expect.stringContaining(text));
 }

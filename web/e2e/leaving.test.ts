@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
-import { until } from '../../tools/cluster/node.ts';
+import { assertEmpty, assertNotInMarkup } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect, withPath } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -36,8 +37,7 @@ describe('leaving a page', () => {
   });
 
   const back = (): Promise<unknown> => visitor.page.evaluate('history.back()');
-  const typedIn = (label: string): Promise<string> =>
-    visitor.page.getByLabel(label, { exact: true }).inputValue();
+  const field = (label: string, at = visitor) => at.page.getByLabel(label, { exact: true });
 
   async function stay(): Promise<void> {
     await visitor.dialog.getByRole('button', { name: 'Stay', exact: true }).click();
@@ -54,17 +54,17 @@ describe('leaving a page', () => {
       await back();
       await visitor.see('Leave without saving?');
       await stay();
-      assert.equal(await typedIn('Name'), 'careful');
-      await until('the address is that of the page', async () => visitor.path === '/policies/create');
+      await expect(field('Name')).toHaveValue('careful');
+      await expect(visitor.page).toHaveURL(withPath('/policies/create'));
     }
     assert.deepEqual(await violations(visitor), []);
     await back();
     await visitor.confirm('Leave');
     await visitor.heading('Policies');
-    assert.equal(visitor.path, '/policies');
+    await expect(visitor.page).toHaveURL(withPath('/policies'));
     await visitor.page.evaluate('history.forward()');
     await visitor.heading('Create policy');
-    assert.equal(await typedIn('Name'), '', 'what was typed is gone');
+    await expect(field('Name'), 'what was typed is gone').toHaveValue('');
     await back();
     await visitor.heading('Policies');
   });
@@ -105,7 +105,7 @@ describe('leaving a page', () => {
     answer();
     await done;
     await visitor.caughtUp();
-    assert.equal(visitor.path, '/tokens');
+    await expect(visitor.page).toHaveURL(withPath('/tokens'));
     await page.unroute(/policies\/acl\/slow$/);
     await visitor.follow('Policies');
     await visitor.see('slow');
@@ -135,7 +135,7 @@ describe('leaving a page', () => {
     await visitor.press('Edit');
     await policies.fill('first');
     await saveAnd(() => policies.fill('writer'));
-    assert.equal(await policies.inputValue(), 'writer');
+    await expect(policies).toHaveValue('writer');
     await saveAnd(async () => undefined);
     const { data } = await server.call('GET', 'auth/userpass/users/bob');
     assert.deepEqual(data, { ...Object(data), token_policies: ['writer'] });
@@ -159,7 +159,7 @@ describe('leaving a page', () => {
     await other.page.close({ runBeforeUnload: true });
     assert.equal(await asked, 'beforeunload');
     assert.equal(other.page.isClosed(), false);
-    assert.equal(await other.page.getByLabel('Username').inputValue(), 'carla');
+    await expect(other.page.getByLabel('Username')).toHaveValue('carla');
     await other.close();
   });
 
@@ -229,25 +229,20 @@ describe('leaving a page', () => {
       {},
       { 'holdfast-login': 'userpass auth/userpass/' },
     ]);
-    assert.equal(
-      String(await ann.page.evaluate('document.documentElement.outerHTML')).includes('care'),
-      false,
-    );
+    await assertNotInMarkup(ann.page, 'care');
     await logInAs('ann', ann);
     await ann.see('Your text from before the session expired was restored.');
-    assert.equal(ann.path, '/secrets/kv/secret/create');
-    const value = (label: string) => ann.page.getByLabel(label, { exact: true }).inputValue();
-    assert.deepEqual(
-      [await value('Path'), await value('Key 1'), await value('Value 1')],
-      ['half/written', 'word', 'typed with care'],
-    );
+    await expect(ann.page).toHaveURL(withPath('/secrets/kv/secret/create'));
+    await expect(field('Path', ann)).toHaveValue('half/written');
+    await expect(field('Key 1', ann)).toHaveValue('word');
+    await expect(field('Value 1', ann)).toHaveValue('typed with care');
     assert.deepEqual(await violations(ann), []);
     await ann.press('Create');
     await ann.heading('written');
     await ann.follow('Secrets');
     await ann.follow('secret/');
     await ann.follow('Create secret');
-    assert.equal(await value('Path'), '', 'it came back once');
+    await assertEmpty(field('Path', ann), 'it came back once');
     assert.deepEqual(ann.complaints, []);
     await ann.close();
   });
@@ -265,7 +260,7 @@ describe('leaving a page', () => {
     await server.call('POST', 'secret/data/half/written', { data: { word: 'of another' } });
     await logInAs('ann', ann);
     await ann.see('expired was restored.');
-    assert.equal(await ann.page.getByLabel('Value 1', { exact: true }).inputValue(), 'the word of ann');
+    await expect(field('Value 1', ann)).toHaveValue('the word of ann');
     await ann.press('Save');
     await ann.see('check-and-set parameter did not match the current version');
     await ann.close();
@@ -290,14 +285,8 @@ describe('leaving a page', () => {
         await ann.follow('secret/');
         await ann.follow('Create secret');
       }
-      await ann.page.getByLabel('Value 1', { exact: true }).waitFor();
-      for (const label of ['Path', 'Key 1', 'Value 1']) {
-        assert.equal(
-          await ann.page.getByLabel(label, { exact: true }).inputValue(),
-          '',
-          `${means}: ${label}`,
-        );
-      }
+      await expect(field('Value 1', ann)).toBeVisible();
+      for (const label of ['Path', 'Key 1', 'Value 1']) await assertEmpty(field(label, ann), means);
       await ann.close();
     }
   });

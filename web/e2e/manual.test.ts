@@ -7,6 +7,7 @@ import { startUninitialized } from '../../tests/acceptance/site.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { PHONE, violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
+import { expect } from './expect.ts';
 import { Visitor } from './visitor.ts';
 
 test('the manual can be read and searched on a sealed server, and from disk', async (t) => {
@@ -29,16 +30,14 @@ test('the manual can be read and searched on a sealed server, and from disk', as
   await page.waitForURL(/runbook.html#a-server-is-sealed$/);
   await visitor.button('Copy').first().click();
   await visitor.see(/^Copied$/);
-  assert.equal(
-    await page.evaluate('navigator.clipboard.readText()'),
-    await page.locator('pre').first().textContent(),
-  );
+  const copied = await page.evaluate('navigator.clipboard.readText()');
+  await expect(page.locator('pre').first()).toHaveJSProperty('textContent', copied);
   assert.deepEqual(await violationsEverywhere(visitor), []);
 
   await visitor.press('Switch between light and dark');
   assert.equal((await page.goto(`${node.address}/ui/manual/no/such.html`))?.status(), 404);
   await visitor.heading('Page not found');
-  assert.equal(await page.locator('html').getAttribute('data-theme'), 'dark');
+  await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
   assert.deepEqual(visitor.complaints, []);
 
   const home = pathToFileURL(join(ROOT, 'web', 'dist', 'manual', 'index.html')).href;

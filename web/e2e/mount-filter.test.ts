@@ -1,9 +1,13 @@
 /** The Web UI steps of Vault's Mount Filter guide, then a filter change, an outage and a promotion. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import type { Locator } from 'playwright';
 import type { Site } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { assertLacks } from './absence.ts';
 import { violations } from './accessibility.ts';
+import { expect } from './expect.ts';
 import { logIn, unseal } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -64,15 +68,16 @@ describe('the Mount Filter guide in a browser', () => {
     await visitor.button(/james/).waitFor();
   }
 
-  async function engines(visitor: Visitor): Promise<string> {
+  async function engines(visitor: Visitor): Promise<Locator> {
     await visitor.walk('/secrets');
-    return visitor.page.getByRole('table').innerText();
+    await visitor.heading('Secrets');
+    return visitor.page.getByRole('table');
   }
 
   test('step 1: two engines on the primary', async () => {
     await enableEngine(eu, 'EU_GDPR_data');
     await enableEngine(eu, 'US_NON_GDPR_data');
-    assert.match(await engines(eu), /EU_GDPR_data.*US_NON_GDPR_data/s);
+    await expect(await engines(eu)).toHaveText(/EU_GDPR_data.*US_NON_GDPR_data/s, { useInnerText: true });
   });
 
   test('step 2: the filter is part of the form for the token', async () => {
@@ -120,7 +125,7 @@ describe('the Mount Filter guide in a browser', () => {
     await createSecret(eu, 'EU_GDPR_data', 'pswd');
     await createSecret(eu, 'US_NON_GDPR_data', 'apikey');
     await us.caughtUp();
-    assert.doesNotMatch(await engines(us), /EU_GDPR_data/);
+    await assertLacks(await engines(us), /EU_GDPR_data/);
     await us.follow('US_NON_GDPR_data/');
     await us.follow('secret');
     await us.see('apikey');
@@ -128,8 +133,8 @@ describe('the Mount Filter guide in a browser', () => {
 
   test('step 4: a local engine stays on the secondary', async () => {
     await enableEngine(us, 'US_ONLY_data', true);
-    assert.match(await engines(us), /US_ONLY_data\/\s+KV version 2 Local/);
-    assert.doesNotMatch(await engines(eu), /US_ONLY_data/);
+    await expect(await engines(us)).toHaveText(/US_ONLY_data\/\s+KV version 2 Local/, { useInnerText: true });
+    await assertLacks(await engines(eu), /US_ONLY_data/);
   });
 
   test('a filter change shows its dry run, and is saved only after that', async () => {
@@ -139,9 +144,9 @@ describe('the Mount Filter guide in a browser', () => {
     await eu.page.getByLabel('EU_GDPR_data').uncheck();
     await eu.page.getByLabel('US_NON_GDPR_data').check();
     await eu.press('Review the change');
-    const effect = await eu.dialog.getByRole('table').innerText();
-    assert.match(effect, /EU_GDPR_data\/\s+Added/);
-    assert.match(effect, /US_NON_GDPR_data\/\s+Removed/);
+    const effect = eu.dialog.getByRole('table');
+    await expect(effect).toHaveText(/EU_GDPR_data\/\s+Added/, { useInnerText: true });
+    await expect(effect).toHaveText(/US_NON_GDPR_data\/\s+Removed/, { useInnerText: true });
     await eu.see(/^The secondary deletes its copy of a removed mount/);
     assert.deepEqual((await pair.a.must('GET', FILTER)).data.paths, ['EU_GDPR_data/']);
     await accessible(eu);
@@ -153,7 +158,7 @@ describe('the Mount Filter guide in a browser', () => {
     await eu.press('Review the change');
     await eu.confirm('Save filter');
     await eu.see('None: all mounts');
-    await until('both engines are there', async () => /EU_GDPR_data.*US_NON_GDPR/s.test(await engines(us)));
+    await expect.poll(async () => (await engines(us)).innerText()).toMatch(/EU_GDPR_data.*US_NON_GDPR/s);
   });
 
   test('a secondary that is cut off says so, and is promoted after its readiness was shown', async () => {

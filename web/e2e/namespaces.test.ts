@@ -5,10 +5,13 @@ import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/is
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import { assertAbsent, assertLacks } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect, withParameter } from './expect.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { Visitor } from './visitor.ts';
 
 const chrooted = `127.0.0.1:${await freePort()}`;
@@ -19,10 +22,6 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 const admin = await Visitor.open(browser, server.address, '/?namespace=shop');
-
-function namespaceOf({ page }: Visitor): string | null {
-  return new URL(page.url()).searchParams.get('namespace');
-}
 
 async function switchTo(visitor: Visitor, typed: string): Promise<void> {
   await visitor.press(/^Namespace /);
@@ -53,7 +52,8 @@ test('a cluster without namespaces does not pass off its root as one', async () 
   await admin.heading('Namespace not found');
   await admin.follow('Go to root');
   await admin.heading('Overview');
-  assert.equal(await admin.button(/^Namespace /).count(), 0);
+  await settled(admin);
+  await expect(admin.button(/^Namespace /)).toHaveCount(0);
 });
 
 test('a namespace and its child are created, and metadata is edited', async () => {
@@ -72,7 +72,7 @@ test('a namespace and its child are created, and metadata is edited', async () =
     await admin.follow('Open namespace');
     await admin.heading('Overview');
   }
-  assert.equal(namespaceOf(admin), 'shop/pay');
+  await expect(admin.page).toHaveURL(withParameter('namespace', 'shop/pay'));
   assert.partialDeepStrictEqual(await server.call('GET', 'shop/sys/namespaces/pay'), {
     data: { custom_metadata: { owner: 'pay team' } },
   });
@@ -93,9 +93,9 @@ test('the same address shows the secret of each namespace, also after Back', asy
   await admin.press('Close');
   await admin.page.evaluate('history.go(-2)');
   await admin.see('key of shop.');
-  assert.equal(await admin.page.getByText('key of shop/pay.').count(), 0);
+  await assertAbsent(admin.page.getByText('key of shop/pay.'));
   const link = admin.page.getByRole('link', { name: 'Policies', exact: true });
-  assert.equal(await link.getAttribute('href'), '/ui/policies?namespace=shop');
+  await expect(link).toHaveAttribute('href', '/ui/policies?namespace=shop');
 });
 
 test('an action that is under way ends in its own namespace', async () => {
@@ -126,16 +126,16 @@ test('a namespace offers nothing of the whole cluster, and none of its pages get
     const isEmptyList = response.status() === 404 && response.url().includes('list=true');
     if (response.status() >= 400 && !isEmptyList) refused.push(response.url());
   });
-  const areas = await admin.page.getByRole('navigation', { name: 'Areas' }).getByRole('link').allInnerTexts();
+  const areas = admin.page.getByRole('navigation', { name: 'Areas' });
+  await settled(admin);
   for (const area of ['Replication', 'Backups', 'Seal', 'Audit devices'])
-    assert.ok(!areas.includes(area), area);
-  for (const area of areas) {
+    await expect(areas.getByRole('link', { name: area, exact: true })).toHaveCount(0);
+  for (const area of await areas.getByRole('link').allInnerTexts()) {
     await admin.follow(area);
-    await admin.page.locator('main:has(h1):not(:has(.loading))').waitFor();
-    assert.doesNotMatch(
-      await admin.page.locator('main').innerText(),
+    await settled(admin);
+    await assertLacks(
+      admin.page.locator('main'),
       /ns_|request failed|server refused|cannot be (?:read|listed)/,
-      area,
     );
   }
   await admin.walk('/audit?namespace=shop');
@@ -157,16 +157,17 @@ test("a user logs in to a namespace, and works in its child with the parent's to
   await ann.press('Log in');
   await ann.see('key of shop/pay.');
   await ann.see('Keys and values');
-  assert.equal(await ann.button(/^Delete/).count(), 0);
+  await settled(ann);
+  await expect(ann.button(/^Delete/)).toHaveCount(0);
   await ann.page.getByRole('link', { name: 'Policies', exact: true }).waitFor({ state: 'detached' });
   await ann.press(/^Namespace /);
-  assert.deepEqual(await ann.dialog.getByRole('link').allInnerTexts(), ['shop', 'shop/pay']);
+  await expect(ann.dialog.getByRole('link')).toHaveText(['shop', 'shop/pay'], { useInnerText: true });
   assert.deepEqual(await violations(ann), []);
   await ann.page.keyboard.press('Escape');
   await ann.press(/^userpass-ann|-userpass-ann/);
   await ann.press('Log out');
   await ann.heading('Log in');
-  assert.equal(namespaceOf(ann), 'shop');
+  await expect(ann.page).toHaveURL(withParameter('namespace', 'shop'));
 
   const { auth } = (await server.call('POST', 'shop/auth/userpass/login/ann', { password: 'of-ann' })) as {
     auth: { client_token: string };
@@ -174,7 +175,7 @@ test("a user logs in to a namespace, and works in its child with the parent's to
   await ann.go('/');
   await logIn(ann, auth.client_token);
   await ann.see('Logged in to');
-  assert.equal(namespaceOf(ann), 'shop');
+  await expect(ann.page).toHaveURL(withParameter('namespace', 'shop'));
   assert.deepEqual(ann.complaints, []);
   await ann.close();
 });
@@ -325,7 +326,8 @@ test("a provider's login page sends a user of another namespace to its own", asy
   assert.deepEqual(await violations(visitor), []);
   await visitor.press('Log in to shop');
   const field = visitor.page.getByLabel('Namespace', { exact: true });
-  assert.deepEqual([await field.inputValue(), await field.isEditable()], ['shop', false]);
+  await expect(field).toHaveValue('shop');
+  await expect(field).not.toBeEditable();
   await visitor.page.getByLabel('Method').selectOption('userpass');
   await logInByPassword(visitor, 'ann');
   await visitor.page.waitForURL(`${redirect_uri}?code=*`);
@@ -364,9 +366,9 @@ test('a listener with a chroot shows that namespace and its children, also to a 
   await server.call('POST', 'kiosk/till/sys/mounts/receipts', { type: 'kv' });
   await logIn(visitor, server.rootToken);
   await visitor.heading('Overview');
-  assert.equal(namespaceOf(visitor), 'kiosk');
+  await expect(visitor.page).toHaveURL(withParameter('namespace', 'kiosk'));
   await switchTo(visitor, 'till');
-  assert.equal(namespaceOf(visitor), 'kiosk/till');
+  await expect(visitor.page).toHaveURL(withParameter('namespace', 'kiosk/till'));
   await visitor.walk('/secrets?namespace=kiosk/till');
   await visitor.see('receipts');
   await visitor.close();

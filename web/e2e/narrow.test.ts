@@ -5,13 +5,15 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
-import type { Browser } from 'playwright';
+import type { Browser, Locator } from 'playwright';
 import { serveOutside } from '../../tests/acceptance/outside.ts';
 import { shareOf } from '../../tools/campaign.ts';
 import { FILTER_FROM } from '../src/components/filter.ts';
+import { assertAbsent, assertLacks } from './absence.ts';
 import { DESK, PHONE, violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { settled } from './pending.ts';
 import { followEveryLink } from './tour.ts';
@@ -86,9 +88,10 @@ async function arriveWithoutDefault(rules: Rules): Promise<void> {
   await logIn(visitor, Object(auth).client_token);
 }
 
-async function links(within: string): Promise<readonly string[]> {
+/** A page that is still loading may show the expected links before it shows more. */
+async function assertLinks(within: string, names: readonly string[]): Promise<void> {
   await settled(visitor);
-  return visitor.page.locator(`${within} a`).allInnerTexts();
+  await expect(visitor.page.locator(`${within} a`)).toHaveText(names, { useInnerText: true });
 }
 
 const AUDITED_THIRDS = shareOf("thirds of the narrow users' layouts audited by axe", [0, 1, 2], 3, () => [
@@ -107,9 +110,9 @@ async function auditNewLayout({ page }: Visitor): Promise<readonly string[]> {
   return AUDITED_THIRDS.includes(layouts.size % 3) ? violationsEverywhere(visitor) : [];
 }
 
-async function mainText(): Promise<string> {
+async function loadedMain(): Promise<Locator> {
   await settled(visitor);
-  return visitor.page.locator('main').innerText();
+  return visitor.page.locator('main');
 }
 
 async function assertNoRefusal(): Promise<void> {
@@ -130,20 +133,20 @@ test('a developer finds folders and secrets of own, templated and group policies
     'kv/build-*': 'read list',
   };
   await arrive('ann', rules, (id) => write('identity/group', { policies: 'team', member_entity_ids: id }));
-  assert.deepEqual(await links('.task-cards'), [
+  await assertLinks('.task-cards', [
     'kv/build-*',
     'secret/apps/+/dev/',
     'secret/shared/smtp',
     'secret/team/',
     'secret/users/ann/',
   ]);
-  assert.deepEqual(await links('#navigation'), ['Overview', 'Secrets', 'Console', 'Wrapping', 'Cubbyhole']);
-  assert.doesNotMatch(await visitor.page.locator('body').innerText(), /lost|replicat/i);
+  await assertLinks('#navigation', ['Overview', 'Secrets', 'Console', 'Wrapping', 'Cubbyhole']);
+  await assertLacks(visitor.page.locator('body'), /lost|replicat/i);
   assert.deepEqual(await violationsEverywhere(visitor), []);
   await visitor.follow('secret/team/');
-  assert.deepEqual(await links('.names'), ['ledger']);
+  await assertLinks('.names', ['ledger']);
   await visitor.follow('secret');
-  assert.deepEqual(await links('.names'), ['apps/', 'shared/smtp', 'team/', 'users/ann/']);
+  await assertLinks('.names', ['apps/', 'shared/smtp', 'team/', 'users/ann/']);
   for (const [mount, typed, shown] of [
     ['secret', 'team', 'ledger'],
     ['secret', 'team/', 'ledger'],
@@ -157,7 +160,7 @@ test('a developer finds folders and secrets of own, templated and group policies
     await visitor.see(shown);
   }
   await visitor.walk('/secrets/search?q=smtp');
-  assert.deepEqual(await links('td:first-child'), ['smtp-test', 'smtp']);
+  await assertLinks('td:first-child', ['smtp-test', 'smtp']);
   await assertNoRefusal();
 });
 
@@ -173,14 +176,14 @@ test('a search is not finished before the secrets that only a policy names are k
   await slow.page.route(/ui\/mounts$/, (route) => mounts.promise.then(() => route.continue()));
   await Promise.all([slow.page.waitForResponse(/sys\/search/), slow.walk('/secrets/search?q=smtp')]);
   await slow.caughtUp();
-  assert.equal(await status.innerText(), 'Searching, 0 secrets so far');
+  await expect(status).toHaveText('Searching, 0 secrets so far', { useInnerText: true });
   mounts.resolve();
   await settled(slow);
-  assert.equal(await status.innerText(), '1 secret found');
+  await expect(status).toHaveText('1 secret found', { useInnerText: true });
   await slow.page.route(/ui\/mounts$/, (route) => route.fulfill({ status: 429, json: { errors: [] } }));
   await slow.walk('/secrets/search?q=smtp');
   await slow.see('The search failed');
-  assert.equal(await status.innerText(), '');
+  await expect(status).toHaveText('', { useInnerText: true });
 });
 
 test('roles and keys can be used without listing or reading them', async () => {
@@ -196,7 +199,7 @@ test('roles and keys can be used without listing or reading them', async () => {
     'transit/encrypt/orders': 'update',
     'transit/decrypt/orders': 'update',
   });
-  assert.deepEqual(await links('.task-cards'), [
+  await assertLinks('.task-cards', [
     'aws/deploy',
     'database/reader',
     'database/app-*',
@@ -207,7 +210,7 @@ test('roles and keys can be used without listing or reading them', async () => {
     'transit/orders',
   ]);
   await visitor.follow('transit/orders');
-  assert.deepEqual(await links('.tabs'), ['Encrypt', 'Decrypt']);
+  await assertLinks('.tabs', ['Encrypt', 'Decrypt']);
   await visitor.fill('Plaintext', 'card');
   await visitor.press('Encrypt');
   await visitor.see('vault:v1:');
@@ -223,7 +226,7 @@ test('a secret ID, a password and a token of a role need no right on the role or
     'auth/userpass/users/jo/password': 'update',
     'auth/token/create/ci': 'update',
   });
-  assert.deepEqual(await links('.task-cards'), ['auth/approle/ci', 'auth/token/ci', 'auth/userpass/jo']);
+  await assertLinks('.task-cards', ['auth/approle/ci', 'auth/token/ci', 'auth/userpass/jo']);
   await visitor.follow('auth/approle/ci');
   await visitor.see(Object((await server.call('GET', 'auth/approle/role/ci/role-id'))['data']).role_id);
   await visitor.press('New secret ID');
@@ -231,7 +234,7 @@ test('a secret ID, a password and a token of a role need no right on the role or
   await visitor.copy('Copy secret ID');
   await visitor.press('Done');
   await visitor.follow('approle/');
-  assert.deepEqual(await links('.card'), ['ci']);
+  await assertLinks('.card', ['ci']);
   await visitor.follow('Overview');
   await visitor.follow('auth/userpass/jo');
   await visitor.fill('New password', 'another one');
@@ -261,7 +264,7 @@ test('a request goes to the path that names the granted issuer, algorithm or kin
     'transit/sign/releases/sha2-512': 'update',
     'transit/datakey/wrapped/orders': 'update',
   });
-  assert.deepEqual(await links('.task-cards'), ['pki/web', 'transit/orders', 'transit/releases']);
+  await assertLinks('.task-cards', ['pki/web', 'transit/orders', 'transit/releases']);
   await visitor.follow('transit/releases');
   await visitor.fill('Data', 'v1');
   await visitor.press('Sign');
@@ -304,7 +307,7 @@ test('a link that is opened before the rules have loaded leads to the same form'
   await late.go('/secrets/pki/pki/new/issue/web');
   await late.page.getByLabel('Issuer', { exact: true }).waitFor();
   await late.go('/tokens/create');
-  assert.equal(await late.page.getByLabel('Role').first().inputValue(), 'ci');
+  await expect(late.page.getByLabel('Role').first()).toHaveValue('ci');
 });
 
 test('a token that only reads or tunes a part of the cluster gets no warning and no task', async () => {
@@ -315,12 +318,12 @@ test('a token that only reads or tunes a part of the cluster gets no warning and
     'sys/mounts/secret/tune': 'read update',
     'sys/policies/acl/crew': 'update',
   });
-  assert.deepEqual(await links('main'), ['Find a secret', 'secret/team/']);
-  assert.doesNotMatch(await mainText(), /lost|Protection/);
-  assert.ok(!(await links('#navigation')).includes('Tasks'));
+  await assertLinks('main', ['Find a secret', 'secret/team/']);
+  await assertLacks(await loadedMain(), /lost|Protection/);
+  await expect(visitor.page.locator('#navigation a', { hasText: 'Tasks' })).toHaveCount(0);
   for (const rules of [watching, { ...TEAM, 'sys/replication/dr/primary/enable': 'update sudo' }]) {
     await arrive('lea', rules);
-    assert.match(await mainText(), /Protection/);
+    await expect(await loadedMain()).toHaveText(/Protection/, { useInnerText: true });
   }
 });
 
@@ -332,12 +335,12 @@ test('the settings of a mount open without a rule inside it, and are offered onl
     await arrive('max', { 'sys/*': rights });
     await visitor.follow('Auth methods');
     await settled(visitor);
-    assert.equal(await visitor.page.locator('main a[href$="/approle/settings"]').count(), Number(isOffered));
+    await expect(visitor.page.locator('main a[href$="/approle/settings"]')).toHaveCount(Number(isOffered));
   }
   for (const place of ['/auth/mount/approle/settings', '/secrets/mount/transit']) {
     await visitor.walk(place);
-    assert.match(await mainText(), /Accessor/);
-    assert.equal(await visitor.alert.count(), 0);
+    await expect(await loadedMain()).toHaveText(/Accessor/, { useInnerText: true });
+    await assertAbsent(visitor.alert);
   }
 });
 
@@ -352,7 +355,7 @@ test("a refusal in KV names what is missing, and the token's own folder", async 
     'lacks the capability "create" on secret/data/other/*. You can create secrets at secret/team/.',
   );
   await visitor.fill('Path', 'team');
-  assert.doesNotMatch(await mainText(), /lacks/);
+  await assertLacks(await loadedMain(), /lacks/);
   await visitor.press('Create');
   await visitor.alert.getByText('lacks the capability "create" on secret/data/team.').waitFor();
   await visitor.fill('Path', 'other/');
@@ -391,15 +394,15 @@ test('the pages of a folder explain what does not show, and lead on from a confl
   await visitor.press('Save');
   await visitor.press('Compare with the new version');
   await visitor.see('From version 1 to 2');
-  assert.equal(await visitor.page.getByLabel('Value 1', { exact: true }).inputValue(), 'mine');
+  await expect(visitor.page.getByLabel('Value 1', { exact: true })).toHaveValue('mine');
   assert.deepEqual(await violationsEverywhere(visitor), []);
   await visitor.page.setViewportSize(PHONE);
-  assert.deepEqual((await visitor.page.locator('.pair-head').innerText()).split('\n'), ['Key', 'Type']);
+  await expect(visitor.page.locator('.pair-head')).toHaveText(/^Key\nType$/, { useInnerText: true });
   await visitor.fill('Value 1', ' x ');
   await visitor.follow('Versions');
   await visitor.see('Compare with 1');
-  assert.equal(await visitor.page.locator('td[data-column=Actions]').count(), 2);
-  assert.equal(await visitor.page.locator('td[data-column=Actions]:visible').count(), 0);
+  await expect(visitor.page.locator('td[data-column=Actions]')).toHaveCount(2);
+  await expect(visitor.page.locator('td[data-column=Actions]:visible')).toHaveCount(0);
   await visitor.page.setViewportSize(DESK);
 });
 
@@ -428,9 +431,9 @@ test('a token finds what its policies and groups grant in a child namespace', as
   await arrive('dora', { 'shop/kv/web/*': 'read list' }, (id) =>
     write('shop/identity/group', { policies: 'tills', member_entity_ids: id }),
   );
-  assert.deepEqual(await links('.task-cards'), ['shop']);
+  await assertLinks('.task-cards', ['shop']);
   await visitor.follow('shop');
-  assert.deepEqual(await links('.task-cards'), ['kv/tills/', 'kv/web/']);
+  await assertLinks('.task-cards', ['kv/tills/', 'kv/web/']);
   await assertNoRefusal();
 });
 
@@ -444,8 +447,10 @@ test('a token without the default policy logs in, and finds its folder', async (
     'identity/oidc/token/app': 'read',
     'auth/approle/role/app/secret-id': 'update',
   });
-  assert.ok((await links('.task-cards')).includes('secret/team/'));
-  assert.deepEqual(await links('#navigation'), ['Overview', 'Secrets', 'Console']);
+  await expect(visitor.page.locator('.task-cards a')).toContainText([/^secret\/team\/$/], {
+    useInnerText: true,
+  });
+  await assertLinks('#navigation', ['Overview', 'Secrets', 'Console']);
   await assertNoRefusal();
 });
 
@@ -457,17 +462,10 @@ test('a token without the default policy gets the administrative pages that it c
     'auth/token/create': 'update',
   };
   await arriveWithoutDefault(rules);
-  assert.deepEqual(await links('#navigation'), ['Overview', 'Secrets', 'Auth methods', 'Quotas', 'Console']);
+  await assertLinks('#navigation', ['Overview', 'Secrets', 'Auth methods', 'Quotas', 'Console']);
   await assertNoRefusal();
   await arriveWithoutDefault({ ...rules, 'sys/capabilities-self': 'update' });
-  assert.deepEqual(await links('#navigation'), [
-    'Overview',
-    'Secrets',
-    'Auth methods',
-    'Tokens',
-    'Quotas',
-    'Console',
-  ]);
+  await assertLinks('#navigation', ['Overview', 'Secrets', 'Auth methods', 'Tokens', 'Quotas', 'Console']);
   await assertNoRefusal();
 });
 
@@ -496,7 +494,7 @@ test('a user of a namespace gets the folders that match a +, or fills it in', as
   await visitor.fill('Password', 'narrow');
   await visitor.press('Log in');
   await visitor.heading('Overview');
-  assert.deepEqual(await links('.task-cards'), ['eu/kv/apps/shop/dev/', 'eu/kv/jobs/+/dev/']);
+  await assertLinks('.task-cards', ['eu/kv/apps/shop/dev/', 'eu/kv/jobs/+/dev/']);
   await visitor.follow('eu/kv/jobs/+/dev/');
   await visitor.see('Enter the name that replaces + in eu/kv/jobs/+/dev/');
   await visitor.fill('Path', 'night');
@@ -565,7 +563,7 @@ test('a token that is being typed stays when the listed methods arrive, and is t
   await late.page.route(/ui\/mounts$/, (route) => typed.promise.then(() => route.continue()));
   const assertTokenChosen = async (): Promise<void> => {
     await late.page.locator('option[value="userpass/"]').waitFor({ state: 'attached' });
-    assert.equal(await late.page.getByLabel('Method').inputValue(), 'token');
+    await expect(late.page.getByLabel('Method')).toHaveValue('token');
   };
   await late.go('/');
   await late.fill('Token', server.rootToken);
@@ -582,7 +580,7 @@ test('partial rights on replication lead only to pages that open', async () => {
   await arrive('hana', reader);
   await visitor.page.getByRole('banner').getByText('Not replicated').waitFor();
   await visitor.follow('Replication');
-  assert.deepEqual(await links('main'), ['History']);
+  await assertLinks('main', ['History']);
   for (const type of ['performance', 'dr']) {
     await write(`sys/replication/${type}/primary/enable`);
     await write(`sys/replication/${type}/primary/secondary-token`, { id: 'far' });

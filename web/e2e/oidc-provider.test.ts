@@ -7,9 +7,11 @@ import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
 import type { AnyJson } from '../../tools/cluster/api.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { assertNotInMarkup } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect, withParameter } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -59,12 +61,12 @@ describe('the OIDC provider', () => {
     await user.press('Log in');
   }
 
-  /** The query with which the browser arrives at the application. */
-  async function returned(): Promise<Readonly<Record<string, string>>> {
+  /** Waits until the browser arrives at the application, and returns that query parameter. */
+  async function returned(name: string, pattern = /./): Promise<string> {
     await user.page.waitForURL(`${callback}?*`);
-    const { state, ...result } = Object.fromEntries(new URL(user.page.url()).searchParams);
-    assert.equal(state, 'a b*&c');
-    return result;
+    await expect(user.page).toHaveURL(withParameter('state', 'a b*&c'));
+    await expect(user.page).toHaveURL((url) => pattern.test(url.searchParams.get(name) ?? ''));
+    return new URL(user.page.url()).searchParams.get(name) ?? '';
   }
 
   test('an operator creates a scope, an assignment and a client, and changes the provider', async () => {
@@ -94,7 +96,7 @@ describe('the OIDC provider', () => {
     });
     client = await read('identity/oidc/client/wiki');
     await operator.see(`${server.address}/v1/${PROVIDER}`);
-    assert.ok(!(await operator.page.content()).includes(client.client_secret));
+    await assertNotInMarkup(operator.page, client.client_secret);
     await operator.press('Show Client secret');
     await operator.see(client.client_secret);
     assert.deepEqual(await violations(operator), []);
@@ -123,7 +125,7 @@ describe('the OIDC provider', () => {
 
   test('without a session, prompt=none returns login_required, but never to an unregistered address', async () => {
     await authorize({ prompt: 'none' });
-    assert.equal((await returned())['error'], 'login_required');
+    await returned('error', /^login_required$/);
     await authorize({ prompt: 'none', redirect_uri: `${callback}/other` });
     await user.see('redirect_uri is not allowed for the client');
     await server.call('POST', 'identity/oidc/client/script', { redirect_uris: 'javascript:void 0' });
@@ -137,7 +139,7 @@ describe('the OIDC provider', () => {
     await user.heading('Log in');
     assert.deepEqual(await violations(user), []);
     await logInAsAnn();
-    const { code } = await returned();
+    const code = await returned('code');
     const { client_id, client_secret } = client;
     const grant = {
       code,
@@ -156,21 +158,23 @@ describe('the OIDC provider', () => {
     const sent = user.page.waitForRequest(`${server.address}/v1/${PROVIDER}/authorize`);
     await authorize({ prompt: 'none', namespace: 'root' });
     assert.equal((await sent).headers()['x-vault-namespace'], 'root');
-    assert.ok((await returned())['code']);
+    await returned('code');
     await authorize({ response_type: 'token' });
-    assert.equal((await returned())['error'], 'unsupported_response_type');
+    await returned('error', /^unsupported_response_type$/);
   });
 
   test('prompt=login and an exceeded max_age ask for a new login', async () => {
     await authorize({ prompt: 'login' });
     await user.see('The application needs a new login.');
     await logInAsAnn();
-    assert.ok((await returned())['code']);
+    await returned('code');
     // The session is too old for it as soon as a second has passed.
     await until('the session is too old', async () => {
       await authorize({ prompt: 'none', max_age: '1' });
-      return (await returned())['error'] === 'login_required';
+      await user.page.waitForURL(`${callback}?*`);
+      return new URL(user.page.url()).searchParams.has('error');
     });
+    await returned('error', /^login_required$/);
     await authorize({ max_age: '1' });
     await user.see('The application needs a new login.');
     assert.deepEqual(

@@ -1,10 +1,10 @@
 /** The engines for SSH and TOTP in a real browser. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -24,13 +24,11 @@ async function enable(type: string): Promise<void> {
   await visitor.see(/^There are no \w+ yet/);
 }
 
-/** The value under that name, on a page that everybody can use. */
-async function shown(name: string): Promise<string> {
-  const text = await visitor.page
-    .locator('.secret-value')
-    .filter({ hasText: name })
-    .locator('code')
-    .textContent();
+/** Returns the value with that label once it matches `pattern`, and audits the page's accessibility. */
+async function shown(name: string, pattern = /./): Promise<string> {
+  const value = visitor.page.locator('.secret-value').filter({ hasText: name }).locator('code');
+  await expect(value).toHaveText(pattern);
+  const text = await value.textContent();
   assert.deepEqual(await violations(visitor), []);
   return text ?? '';
 }
@@ -47,7 +45,7 @@ test('an authority and roles are made, and give a certificate and a password', a
   await visitor.press('Create role');
   await visitor.fill('Public key', `${publicKey.trim()} alice@home\n`);
   await visitor.press('Sign key');
-  assert.match(await shown('Certificate'), /^ssh-ed25519-cert-v01@openssh\.com /);
+  await shown('Certificate', /^ssh-ed25519-cert-v01@openssh\.com /);
   await server.call('POST', 'ssh/roles/otp', {
     key_type: 'otp',
     default_user: 'bob',
@@ -89,11 +87,8 @@ test('a TOTP key shows its QR code, gives a code, and validates it once', async 
   await visitor.follow('Create key');
   for (const label of ['Name', 'Issuer', 'Account name']) await visitor.fill(label, 'shop');
   await visitor.press('Create key');
-  await until('the code is drawn', () =>
-    visitor.page.evaluate<boolean>(
-      "document.querySelector('canvas')?.getContext('2d')?.getImageData(0, 0, 1, 1).data[0] === 255",
-    ),
-  );
+  const corner = "document.querySelector('canvas')?.getContext('2d')?.getImageData(0, 0, 1, 1).data[0]";
+  await expect.poll(() => visitor.page.evaluate(corner), 'the code is drawn').toBe(255);
   await visitor.press('Done');
   await visitor.press('Get code');
   await visitor.fill('Code', await shown('Current code'));

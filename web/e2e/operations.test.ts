@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Locator } from 'playwright';
 import type { Site } from '../../tests/acceptance/site.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { SitePair } from './site-pair.ts';
 import { runLine } from './terminal.ts';
 import type { Visitor } from './visitor.ts';
@@ -75,8 +77,8 @@ describe('the tasks of an operator', () => {
     await use(a.button('Create drill token'), 'Enter');
     const token = await copied(a.button('Copy drill token'));
     assert.match(await runLine(await commandOf('A token for scheduled drills'), pair.a), /hvb\./);
-    const link = await a.page.getByRole('link', { name: 'Open Drills on dr-secondary' }).getAttribute('href');
-    assert.equal(link, `${pair.b.node.address}/ui/dr/drills`);
+    const link = a.page.getByRole('link', { name: 'Open Drills on dr-secondary' });
+    await expect(link).toHaveAttribute('href', `${pair.b.node.address}/ui/dr/drills`);
     const b = await pair.visit(pair.b, '/dr/drills');
     await use(b.page.getByText('I already have a token'), 'Enter');
     await type(b, /^DR Operation Token/, token);
@@ -105,6 +107,7 @@ describe('the tasks of an operator', () => {
 
   test('the first backup is taken and verified, and the commands work', async () => {
     await a.walk('/tasks/backups');
+    await settled(a);
     // Where the package is installed, the proposal is a directory outside of this test's.
     if ((await a.page.getByLabel('Directory').inputValue()).startsWith('/var/backups/'))
       await type(a, /^Directory/, `${pair.a.node.folder}/backups`);

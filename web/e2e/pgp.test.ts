@@ -8,6 +8,7 @@ import { decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
 import { activate, activationToken } from '../../tests/acceptance/site.ts';
 import { Cluster } from '../../tools/cluster/cluster.ts';
 import { violations } from './accessibility.ts';
+import { expect, withPath } from './expect.ts';
 import { logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -68,7 +69,7 @@ describe('OpenPGP', () => {
     await a.page.route('**/v1/sys/init', async (route) => {
       const answer = await route.fetch();
       await a.caughtUp();
-      assert.equal(a.path, '/init');
+      await expect(a.page).toHaveURL(withPath('/init'));
       await route.fulfill({ response: answer });
     });
     await a.press('Initialize');
@@ -91,11 +92,11 @@ describe('OpenPGP', () => {
     assert.ok(Number(scrolled) > 0, 'the page is longer than the window');
     await a.caughtUp();
     assert.equal(await a.page.evaluate('scrollY'), scrolled, 'the page does not jump while it is read');
-    assert.equal(a.path, '/init');
+    await expect(a.page).toHaveURL(withPath('/init'));
     await saved.check();
     await a.press('Continue to unseal');
     await a.heading('Unseal');
-    assert.equal(a.path, '/unseal');
+    await expect(a.page).toHaveURL(withPath('/unseal'));
   });
 
   test('a wrong key is refused at once, and the page tells of one that came by the API', async () => {

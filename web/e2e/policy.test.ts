@@ -2,9 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { HOSTILE } from './hostile-texts.ts';
 import { intact } from './intact.ts';
 import { logIn } from './pair.ts';
@@ -35,29 +37,29 @@ describe('the policy editor', () => {
 
   const editor = () => visitor.page.getByRole('textbox', { name: 'Policy', exact: true });
   const stored = async () => Object((await server.call('GET', 'sys/policies/acl/team'))['data']).policy;
-  async function check(path: string): Promise<string> {
+  async function check(path: string, capabilities: readonly string[]): Promise<void> {
     await visitor.fill('On this path', path);
     await visitor.page.keyboard.press('Enter');
     await visitor.see(`Capabilities on ${path}`);
-    return (await visitor.page.locator('.policy-answer .tag').allTextContents()).join();
+    await expect(visitor.page.locator('.policy-answer .tag')).toHaveText(capabilities);
   }
 
   test('a policy opens highlighted and read-only, and says what it allows', async () => {
     await visitor.heading('team');
-    assert.equal(await editor().getAttribute('aria-readonly'), 'true');
+    await expect(editor()).toHaveAttribute('aria-readonly', 'true');
     const colors = [];
     for (const text of ["# The team's secrets", 'path', '"update"']) {
       const token = editor().getByText(text, { exact: true }).first();
       colors.push(await token.evaluate((span) => Reflect.get(globalThis, 'getComputedStyle')(span).color));
     }
     assert.equal(new Set(colors).size, 3, 'the styles apply');
-    assert.equal(await check('secret/team/db'), 'deny');
+    await check('secret/team/db', ['deny']);
     await visitor.see('No rule matches');
     assert.deepEqual(await violations(visitor), []);
     await visitor.press('Check secret/data/team/db');
     await visitor.see('secret/data/team/*, line 2');
     await visitor.see('Templated rules were not evaluated');
-    assert.equal(await check('secret/data/team/db/root'), 'read,update');
+    await check('secret/data/team/db/root', ['read', 'update']);
   });
 
   test('typed text is checked before it is saved, is guarded, and Tab leaves the editor', async () => {
@@ -66,7 +68,7 @@ describe('the policy editor', () => {
     await visitor.heading('Edit team');
     await editor().press('Control+End');
     await keyboard.type(DENIAL);
-    assert.equal(await check('secret/data/team/db/root'), 'deny');
+    await check('secret/data/team/db/root', ['deny']);
     await visitor.see('secret/data/team/+/root, line 4');
     assert.equal(await stored(), TEAM);
     await visitor.follow('Back to the policy');
@@ -87,7 +89,7 @@ describe('the policy editor', () => {
     await visitor.press('Save');
     await visitor.see('Line 2:');
     const marked = visitor.page.locator('.cm-gutterElement.wrong');
-    assert.equal(await marked.textContent(), '2');
+    await expect(marked).toHaveText('2');
     assert.deepEqual(await violations(visitor), []);
     await visitor.page.keyboard.press('Control+a');
     await visitor.page.keyboard.press('Delete');
@@ -97,7 +99,7 @@ describe('the policy editor', () => {
   test('hostile texts stay text', async () => {
     await editor().fill(HOSTILE.slice(0, 20).join('\n'));
     await intact(visitor);
-    assert.equal(await editor().locator('img, iframe, script, a, svg').count(), 0);
+    await assertAbsent(editor().locator('img, iframe, script, a, svg'));
   });
 
   test('the browser had nothing to complain about', () => {

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { operationToken, type Site } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { assertAbsent } from './absence.ts';
 import { violations, violationsEverywhere } from './accessibility.ts';
+import { expect, withPath } from './expect.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import { runLine } from './terminal.ts';
@@ -65,8 +67,10 @@ describe('replication', () => {
     await visitor.press('Enable replication');
     await visitor.confirm('Enable replication', 'lisbon');
     const alert = visitor.dialog.getByRole('alert');
-    await alert.waitFor();
-    assert.match(await alert.innerText(), /error response unwrapping secondary token; status code is 400/);
+
+    await expect(alert).toHaveText(/error response unwrapping secondary token; status code is 400/, {
+      useInnerText: true,
+    });
     assert.deepEqual(await violations(visitor), []);
     assert.equal((await lisbon.drStatus()).mode, 'disabled', 'nothing was changed');
     await visitor.close();
@@ -77,7 +81,7 @@ describe('replication', () => {
     await a.fill(/^CA file/, pair.a.node.tls.caFile);
     const command = await a.copy('Copy CLI command');
     assert.match(command, /^holdfast write sys\/replication\/dr\/secondary\/enable - <</);
-    assert.equal(await a.page.getByText(command).count(), 0, 'the token is masked on the page');
+    await assertAbsent(a.page.getByText(command), 'the token is masked on the page');
     await runLine(command, pair.b);
     await b.heading('Disaster Recovery Secondary is enabled');
     await b.see('Streaming');
@@ -108,7 +112,7 @@ describe('replication', () => {
     await row('dublin').getByRole('button', { name: 'Revoke' }).click();
     const button = a.dialog.getByRole('button', { name: 'Revoke', exact: true });
     await a.dialog.getByLabel(/^Type "/).fill('dubli');
-    assert.equal(await button.getAttribute('aria-disabled'), 'true');
+    await expect(button).toHaveAttribute('aria-disabled', 'true');
     await a.confirm('Revoke', 'dublin');
     await row('dublin').waitFor({ state: 'detached' });
     await b.see('Server message');
@@ -130,7 +134,7 @@ describe('replication', () => {
     await b.press('Update');
     await b.confirm('Update');
     await b.see('Compared with the primary');
-    assert.equal(b.path, '/dr-secondary', 'the progress shows under Details');
+    await expect(b.page, 'the progress shows under Details').toHaveURL(withPath('/dr-secondary'));
     await b.see('Streaming');
     await b.see('Equal');
   });
@@ -143,7 +147,7 @@ describe('replication', () => {
       return lines.join(' ').split(' ').length;
     };
     await a.go('/replication/dr');
-    await until('some points are drawn', async () => (await drawn()) >= 6);
+    await expect.poll(drawn, 'some points are drawn').toBeGreaterThanOrEqual(6);
     await a.follow('Manage');
     await a.see('Role of this cluster');
     await a.follow('Secrets');
@@ -162,7 +166,7 @@ describe('replication', () => {
     await a.dialog.waitFor({ state: 'detached' });
     // What was begun as ordered is no warning.
     await a.page.locator('main .notice.success', { hasText: 'Server message' }).waitFor();
-    assert.equal(await a.page.locator('main .notice.warning').count(), 0);
+    await assertAbsent(a.page.locator('main .notice.warning'));
     await a.press('Reindex');
     await a.see('Are you sure you want to initiate cluster reindex?');
     await a.confirm('Reindex');
@@ -182,10 +186,9 @@ describe('replication', () => {
     const token = await operationToken(pair.b);
     await b.follow('Manage');
     await b.see('Role of this cluster');
-    assert.match(
-      (await b.page.locator('main').innerText()).replaceAll('\n', ' '),
-      /A DR operation token is required/,
-    );
+    await expect(b.page.locator('main')).toContainText('A DR operation token is required', {
+      useInnerText: true,
+    });
     await b.fill('DR Operation Token', token);
     for (const [button, confirm] of [
       ['Recover', 'Recover'],
@@ -211,7 +214,7 @@ describe('replication', () => {
     await b.press('Delete token');
     await b.confirm('Delete');
     await b.dialog.waitFor({ state: 'detached' });
-    assert.equal(await b.page.getByLabel('DR Operation Token', { exact: true }).inputValue(), '');
+    await expect(b.page.getByLabel('DR Operation Token', { exact: true })).toHaveValue('');
     const refused = await pair.b.call(
       'POST',
       'sys/replication/dr/secondary/recover',
@@ -283,7 +286,7 @@ describe('replication', () => {
     await second.see(/The last key was entered/);
     await first.see('The last key was entered in another browser');
     await first.fill('Encoded Operation Token', encoded);
-    for (const { page } of [first, third]) assert.equal(await page.getByText('Use it to promote').count(), 0);
+    for (const { page } of [first, third]) await assertAbsent(page.getByText('Use it to promote'));
     const commands: string[] = [];
     for (const program of ['holdfast', 'vault'] as const) {
       await first.press(program);
@@ -316,7 +319,7 @@ describe('replication', () => {
     await visitor.page.route(STATUS, (route) => route.abort(), { times: 1 });
     await visitor.go('/dr-secondary/promote');
     await visitor.see('Promote dublin');
-    assert.equal(visitor.path, '/dr-secondary/promote');
+    await expect(visitor.page).toHaveURL(withPath('/dr-secondary/promote'));
     await visitor.close();
   });
 
@@ -359,22 +362,22 @@ describe('replication', () => {
     await visitor.see('Syncing');
     done = 990;
     await visitor.see(/99 % of/);
-    assert.equal(await visitor.page.getByRole('progressbar').getAttribute('value'), '990');
+    await expect(visitor.page.getByRole('progressbar')).toHaveAttribute('value', '990');
     assert.deepEqual(await violations(visitor), []);
 
     await visitor.follow('Promote');
     const token = await operationToken(pair.b);
     await visitor.fill('DR Operation Token', token);
     await visitor.see('data is being synchronized; force is needed');
-    const focused = (): Promise<unknown> => visitor.page.evaluate('document.activeElement.textContent');
+
     await visitor.button('Promote cluster').focus();
     allowed = true;
     await visitor.page.getByText('force is needed').waitFor({ state: 'detached' });
-    assert.equal(await focused(), 'Promote cluster', 'a reason that goes leaves the focus');
+    await expect(visitor.button('Promote cluster'), 'a reason that goes leaves the focus').toBeFocused();
     allowed = false;
     await visitor.see('data is being synchronized; force is needed');
-    assert.equal(await focused(), 'Promote cluster', 'a reason that comes leaves the focus');
-    assert.equal(await visitor.button('Promote cluster').getAttribute('aria-disabled'), 'true');
+    await expect(visitor.button('Promote cluster'), 'a reason that comes leaves the focus').toBeFocused();
+    await expect(visitor.button('Promote cluster')).toHaveAttribute('aria-disabled', 'true');
     await visitor.page.getByLabel('Force promotion of this cluster').check();
     await visitor.press('Force promotion');
     await visitor.see('The number of writes that are missing here is unknown.');
@@ -401,7 +404,7 @@ describe('replication', () => {
     await visitor.confirm('Enable replication', 'lisbon');
     await visitor.see('The cluster is initializing replication');
     await visitor.see('It may take a while.');
-    assert.equal(await visitor.page.getByRole('link', { name: 'Enable' }).count(), 0);
+    await assertAbsent(visitor.page.getByRole('link', { name: 'Enable' }));
     await visitor.press('Do not wait');
     await visitor.see('Disaster Recovery replication is not enabled');
     await visitor.close();
@@ -442,7 +445,7 @@ describe('replication', () => {
     if ((await token.count()) > 0) await token.fill(pair.a.rootToken);
     await a.dialog.getByLabel(/^Type "/).fill('frankfurt');
     const button = a.dialog.getByRole('button', { name: 'Disable replication', exact: true });
-    assert.equal(await button.getAttribute('aria-disabled'), 'true', 'the name alone is not enough');
+    await expect(button, 'the name alone is not enough').toHaveAttribute('aria-disabled', 'true');
     await a.confirm('Disable replication', 'frankfurt', /^Run frankfurt alongside /);
     await until('it is alone', async () => (await pair.a.drStatus()).mode === 'disabled');
     await a.see('Not replicated');

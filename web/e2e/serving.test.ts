@@ -5,6 +5,7 @@ import type { Browser } from 'playwright';
 import { startUninitialized } from '../../tests/acceptance/site.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect, withPath } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -24,7 +25,7 @@ describe('serving the interface', () => {
     const visitor = await Visitor.open(browser, server.address);
     await visitor.page.goto(`${server.address}/`);
     await visitor.heading('Log in');
-    assert.equal(new URL(visitor.page.url()).pathname, '/ui/login');
+    await expect(visitor.page).toHaveURL(withPath('/login'));
     await visitor.close();
   });
 

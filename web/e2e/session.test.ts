@@ -1,8 +1,9 @@
 /** What a browser keeps of a session, how long, and that everything can be done by keyboard. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../tools/cluster/node.ts';
+import { assertAbsent, assertEmpty } from './absence.ts';
 import { violations } from './accessibility.ts';
+import { expect, withParameter, withPath } from './expect.ts';
 import { initialise, type Keys, logIn, unseal } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -90,7 +91,7 @@ describe('a session', () => {
     await other.heading('Audit devices');
     await other.press('Log out');
     await other.see('You are logged out.');
-    assert.equal(other.path, '/login');
+    await expect(other.page).toHaveURL(withPath('/login'));
     await other.close();
   });
 
@@ -122,8 +123,8 @@ describe('a session', () => {
     listing.resolve();
     // The listing names the mount, and takes nothing from a visitor who was faster.
     await visitor.page.getByLabel('Mount path').waitFor({ state: 'detached' });
-    assert.equal(await visitor.page.getByLabel('Username', { exact: true }).inputValue(), 'ann');
-    assert.equal(await visitor.page.evaluate('document.activeElement.value'), 'ann', 'the focus stays');
+    await expect(visitor.page.getByLabel('Username', { exact: true })).toHaveValue('ann');
+    await expect(visitor.page.getByLabel('Username', { exact: true }), 'the focus stays').toBeFocused();
     await visitor.fill('Password', ' two words ');
     await visitor.press('Log in');
     await visitor.heading('Overview');
@@ -133,7 +134,7 @@ describe('a session', () => {
     assert.equal((await renewed).status(), 200);
     await visitor.see('Your session');
     await visitor.page.locator('button[aria-busy]').waitFor({ state: 'detached' });
-    assert.equal(await visitor.alert.count(), 0);
+    await assertAbsent(visitor.alert);
     assert.deepEqual(await violations(visitor), []);
     await visitor.page.keyboard.press('Escape');
   });
@@ -141,7 +142,7 @@ describe('a session', () => {
   test('what the token may not do is said beside the button', async () => {
     await visitor.walk('/replication/enable');
     await visitor.see('The token you are using is not authorized to enable primary replication.');
-    assert.equal(await visitor.button('Enable replication').getAttribute('aria-disabled'), 'true');
+    await expect(visitor.button('Enable replication')).toHaveAttribute('aria-disabled', 'true');
   });
 
   test('a token that is revoked elsewhere ends the session at the next call', async () => {
@@ -155,7 +156,7 @@ describe('a session', () => {
     await visitor.see('Your token has expired or was revoked.');
     // The next login begins where the last one did.
     await visitor.page.getByLabel('Password', { exact: true }).waitFor();
-    assert.equal(await visitor.page.getByLabel('Username', { exact: true }).inputValue(), '');
+    await assertEmpty(visitor.page.getByLabel('Username', { exact: true }));
   });
 
   test('so it does on the page of the engines, of which everybody may ask', async () => {
@@ -180,7 +181,7 @@ describe('a session', () => {
     await visitor.heading('Unseal');
     await unseal(visitor, keys);
     await visitor.heading('Log in');
-    assert.equal(new URL(visitor.page.url()).searchParams.get('next'), '/secrets');
+    await expect(visitor.page).toHaveURL(withParameter('next', '/secrets'));
   });
 
   test('by keyboard alone: log in, go to a page, open a dialog, and leave it', async () => {
@@ -224,10 +225,10 @@ describe('a session', () => {
     await tabTo(/^Demote cluster$/);
     await keyboard.press('Enter');
     await visitor.see(/^Demote .* to a secondary\?$/);
-    await until('the dialog has the focus', async () => /^Type "\w+"/.test(String(await focused())));
+    await expect(visitor.dialog.getByLabel(/^Type "\w+"/)).toBeFocused();
     await keyboard.press('Escape');
     await visitor.dialog.waitFor({ state: 'detached' });
-    await until('the focus is back where it was', async () => (await focused()) === 'Demote cluster');
+    await expect(visitor.button('Demote cluster')).toBeFocused();
   });
 
   test('copying works where the browser does not lend its clipboard, as without TLS', async () => {
@@ -241,6 +242,7 @@ describe('a session', () => {
     await visitor.press('Copy token');
     await visitor.see('Copied!');
     await visitor.press('Show Token');
+    await expect(page.locator('.secret-text')).toHaveText(/^hvs\./);
     const shown = await page.locator('.secret-text').textContent();
     await visitor.go('/');
     assert.equal(await page.evaluate('navigator.clipboard.readText()'), shown);

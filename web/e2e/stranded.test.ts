@@ -5,7 +5,9 @@ import { after, before, describe, test } from 'node:test';
 import { operationToken, promote, put, rejoin } from '../../tests/acceptance/site.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import { runLine } from './terminal.ts';
@@ -70,7 +72,7 @@ describe('stranded writes', () => {
     await a.follow(set);
     await a.see(/^Version 1 of secret\/only\/here/);
     await a.see('Delete');
-    assert.equal(await a.page.getByText(VALUE).count(), 0);
+    await assertAbsent(a.page.getByText(VALUE));
     assert.deepEqual(await violations(a), []);
 
     await a.press('Export values');
@@ -91,13 +93,9 @@ describe('stranded writes', () => {
         .map((line) => JSON.parse(line));
     assert.deepEqual(records(exported), records(printed), 'what the command line writes');
     const said = a.page.getByRole('status').filter({ hasText: /^The file contains \d+ entries\.$/ });
-    await said.waitFor();
-    assert.notEqual(
-      await said.evaluate('(notice) => getComputedStyle(notice).paddingLeft'),
-      '0px',
-      'it is a box with a margin inside',
-    );
-    assert.equal(await a.page.getByText(VALUE).count(), 0, 'nothing of it is on the page');
+    await expect(said).toBeVisible();
+    await expect(said, 'it is a box with a margin inside').not.toHaveCSS('padding-left', '0px');
+    await assertAbsent(a.page.getByText(VALUE), 'nothing of it is on the page');
 
     await a.press('Drop set');
     await a.see('permanently lost');
@@ -199,7 +197,7 @@ describe('stranded writes', () => {
     const looker = await pair.visit(b, `/replication/dr/stranded?set=${id}`);
     await logIn(looker, made.auth.client_token);
     await looker.see(/Your token lacks the capability "read" and "sudo" on sys\/replication\/dr\/stranded/);
-    assert.equal(await looker.button('Export values').getAttribute('aria-disabled'), 'true');
+    await expect(looker.button('Export values')).toHaveAttribute('aria-disabled', 'true');
     await looker.close();
 
     await visitor.press('Drop set');

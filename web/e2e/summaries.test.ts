@@ -5,7 +5,9 @@ import type { Browser, Locator } from 'playwright';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
+import { settled } from './pending.ts';
 import { Visitor } from './visitor.ts';
 
 const ROLE = 'auth/approle/role/shop';
@@ -40,8 +42,9 @@ describe('summaries and pickers', () => {
     await visitor.walk(PLACE);
     await visitor.see('1 h 30 min');
     await visitor.see('gone does not exist');
-    assert.equal(await settings().locator('input').count(), 0);
-    assert.equal(await settings().getByText('Token period').isVisible(), false);
+    await settled(visitor);
+    await expect(settings().locator('input')).toHaveCount(0);
+    await expect(settings().getByText('Token period')).toBeHidden();
     assert.deepEqual(await violations(visitor), []);
   });
 
@@ -49,22 +52,23 @@ describe('summaries and pickers', () => {
     const { page } = visitor;
     await visitor.button('Edit').press('Enter');
     await settings().locator('input:focus').waitFor();
-    assert.equal(new URL(page.url()).search, '?edit=settings');
+    await expect(page).toHaveURL((url) => url.search === '?edit=settings');
     await policies().fill('default, shpo');
     await visitor.see('There is no policy named "shpo".');
-    assert.equal(await settings().locator('datalist option').getAttribute('value'), 'default, shop');
+    await expect(settings().locator('datalist option')).toHaveAttribute('value', 'default, shop');
     assert.deepEqual(await violations(visitor), []);
     for (const key of ['Backspace', 'Backspace', 'o', 'p', 'Enter']) await page.keyboard.press(key);
     await settings().getByRole('link', { name: 'shop' }).waitFor();
     await page.locator('button:focus', { hasText: 'Edit' }).waitFor();
-    assert.deepEqual([await stored(), new URL(page.url()).search], [['default', 'shop'], '']);
+    assert.deepEqual(await stored(), ['default', 'shop']);
+    await expect(page).toHaveURL((url) => url.search === '');
   });
 
   test('Cancel asks before it drops a change', async () => {
     await visitor.press('Edit');
     await policies().fill('');
     await visitor.press('Choose shop');
-    assert.equal(await policies().inputValue(), 'shop');
+    await expect(policies()).toHaveValue('shop');
     await visitor.press('Cancel');
     await visitor.confirm('Leave');
     await settings().getByRole('link', { name: 'default' }).waitFor();
@@ -79,7 +83,8 @@ describe('summaries and pickers', () => {
     await other.walk(`${PLACE}?edit=settings`);
     assert.equal((await refused).status(), 403);
     await policies(other).fill('later, shop');
-    assert.equal(await other.page.getByText('There is no policy').count(), 0);
+    await settled(other);
+    await expect(other.page.getByText('There is no policy')).toHaveCount(0);
     await other.press('Save');
     await other.see('Saved.');
     assert.deepEqual(await stored(), ['later', 'shop']);

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
-import { until } from '../../tools/cluster/node.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -41,7 +41,7 @@ describe('token roles', () => {
     await visitor.fill(/^Period/, 'soon');
     await visitor.press('Create role');
     await visitor.see('Enter a duration');
-    assert.equal(await visitor.page.evaluate('document.activeElement.name'), 'token_period');
+    await expect(visitor.page.locator('[name=token_period]')).toBeFocused();
     await visitor.fill(/^Period/, '2h');
     await visitor.press('Create role');
     await visitor.heading('build & ship');
@@ -79,10 +79,9 @@ describe('token roles', () => {
     assert.ok(Number(await visitor.page.evaluate('scrollY')) > 0);
     await visitor.page.getByRole('link', { name: 'Roles', exact: true }).press('Enter');
     await visitor.see('A role lets users create tokens');
-    const place = '[document.activeElement.id, scrollY, document.title].join()';
-    await until('the page is arrived at', async () => {
-      return (await visitor.page.evaluate(place)) === 'main,0,Roles · Tokens · Holdfast';
-    });
+    await expect(visitor.page).toHaveTitle('Roles · Tokens · Holdfast');
+    await expect(visitor.page.locator('#main')).toBeFocused();
+    await expect.poll(() => visitor.page.evaluate('scrollY')).toBe(0);
     await visitor.page.locator('[aria-live]', { hasText: 'Roles · Tokens' }).waitFor({ state: 'attached' });
   });
 

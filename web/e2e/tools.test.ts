@@ -1,9 +1,11 @@
 /** Response wrapping, the cubbyhole, the console and the seal, on one dev server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -37,7 +39,7 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   await visitor.see('wrapping token is not valid');
   await enter('Wrapping token', second);
   assert.deepEqual(JSON.parse(await visitor.copy('Copy as JSON')), { password: 'hunter2' });
-  assert.equal(await page.getByText('hunter2').count(), 0);
+  await assertAbsent(page.getByText('hunter2'));
 
   await visitor.follow('Cubbyhole');
   await visitor.follow('Create secret');
@@ -53,13 +55,13 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   assert.equal(await visitor.copy('Copy'), 'mine');
   await enter('Command', 'kv get secret/app');
   await page.getByRole('log').getByText('user', { exact: true }).waitFor();
-  assert.equal(await page.getByText('ann', { exact: true }).count(), 0);
+  await assertAbsent(page.getByText('ann', { exact: true }));
   await enter('Command', 'write cubbyhole/other a="b c"');
   await visitor.see('Success! Data written to: cubbyhole/other');
   assert.deepEqual((await server.call('GET', 'cubbyhole/other'))['data'], { a: 'b c' });
   await page.keyboard.press('ArrowUp');
   await page.keyboard.press('ArrowUp');
-  assert.equal(await page.getByLabel('Command', { exact: true }).inputValue(), 'kv get secret/app');
+  await expect(page.getByLabel('Command', { exact: true })).toHaveValue('kv get secret/app');
   await enter('Command', 'list cubbyhole');
   await visitor.see(/note\s+other/);
   await server.call('POST', 'secret/data/team/db', { data: {} });
@@ -77,7 +79,7 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   await visitor.see('Nothing was pasted');
   await enter('Command', 'kv put secret/app password=hunter3');
   await visitor.see('"kv put" is not available in the console.');
-  assert.equal(await page.getByText('hunter3').count(), 0);
+  await assertAbsent(page.getByText('hunter3'));
   await page.getByLabel('Show all values').check();
   await page.getByText('ann', { exact: true }).waitFor();
   assert.deepEqual(await violations(visitor), []);

@@ -1,7 +1,7 @@
 /** Leads a visitor through every screen, one after the other. */
 import assert from 'node:assert/strict';
 import type { Browser } from 'playwright';
-import { until } from '../../tools/cluster/node.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { settled } from './pending.ts';
 import type { Scene } from './scene.ts';
@@ -71,7 +71,7 @@ async function show(screen: Screen, visitor: Visitor, scene: Scene): Promise<voi
   }
   await visitor.page.locator('main h1').waitFor();
   await screen.act?.(visitor, scene);
-  await until('everything is read', async () => (await visitor.page.locator('.loading').count()) === 0);
+  await expect(visitor.page.locator('.loading')).toHaveCount(0);
 }
 
 /** Bounds a tour whose links never repeat. */

@@ -6,6 +6,7 @@ import type { Browser } from 'playwright';
 import { violations, violationsEverywhere } from './accessibility.ts';
 import { openChromium } from './chromium.ts';
 import { DevServer } from './dev-server.ts';
+import { expect } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
@@ -26,12 +27,13 @@ describe('transit', () => {
     await server?.[Symbol.asyncDispose]();
   });
 
-  /** The text that a result shows under its name. */
-  async function result(name: string): Promise<string> {
+  /** Reveals the result with that label, and returns its text once it matches `expected`. */
+  async function result(name: string, expected: string | RegExp): Promise<string> {
     const shown = visitor.page.locator('.secret-value').filter({ hasText: name });
     await shown.waitFor();
     const show = shown.getByRole('button', { name: `Show ${name}` });
     if (await show.isVisible()) await show.click();
+    await expect(shown.locator('code')).toHaveText(expected, { useInnerText: true });
     return shown.locator('code').innerText();
   }
 
@@ -53,9 +55,8 @@ describe('transit', () => {
     await visitor.follow('Use the key');
     await visitor.fill('Plaintext', 'zwölf Äpfel\n');
     await visitor.press('Encrypt');
-    const ciphertext = await result('Ciphertext');
-    assert.match(ciphertext, /^vault:v1:/);
-    assert.equal(await visitor.page.getByLabel('Plaintext', { exact: true }).inputValue(), '');
+    const ciphertext = await result('Ciphertext', /^vault:v1:/);
+    await expect(visitor.page.getByLabel('Plaintext', { exact: true })).toHaveValue('');
     const { data } = await server.call('POST', 'transit/decrypt/orders', { ciphertext });
     assert.equal(Buffer.from(Object(data).plaintext, 'base64').toString(), 'zwölf Äpfel\n');
 
@@ -68,18 +69,18 @@ describe('transit', () => {
     await visitor.follow('Rewrap');
     await visitor.fill('Ciphertext', ciphertext);
     await visitor.press('Rewrap');
-    const newer = await result('Ciphertext');
-    assert.match(newer, /^vault:v2:/);
+    const newer = await result('Ciphertext', /^vault:v2:/);
     await visitor.follow('Decrypt');
     await visitor.fill('Ciphertext', `${newer}x`);
     await visitor.press('Decrypt');
     await visitor.alert.waitFor();
     await visitor.fill('Ciphertext', newer);
     await visitor.press('Decrypt');
-    assert.equal(await result('Plaintext'), 'zwölf Äpfel\n');
+    await result('Plaintext', /^zwölf Äpfel\n$/);
     await visitor.follow('Data key');
     await visitor.press('Generate a data key');
-    assert.equal(Buffer.from(await result('Plaintext (base64)'), 'base64').length, 32);
+    // 32 bytes.
+    await result('Plaintext (base64)', /^[A-Za-z0-9+/]{43}=$/);
   });
 
   test('data is signed and verified, and other data is not taken for it', async () => {
@@ -87,7 +88,7 @@ describe('transit', () => {
     await visitor.follow('Use the key');
     await visitor.fill('Data', 'one coffee');
     await visitor.press('Sign');
-    const signature = await result('Signature');
+    const signature = await result('Signature', /^vault:v1:/);
     await visitor.follow('Verify');
     await visitor.fill('Data', 'one coffee');
     await visitor.fill('Signature', signature);
@@ -102,7 +103,8 @@ describe('transit', () => {
     await visitor.page.getByLabel('Data', { exact: true }).press('Control+V');
     await visitor.press('Generate an HMAC');
     const { data } = await server.call('POST', 'transit/hmac/receipts', { input: btoa('one\r\ncoffee') });
-    assert.equal(await result('HMAC'), Object(data).hmac, 'the CR is part of the data');
+    // The CR is part of the data.
+    await result('HMAC', Object(data).hmac);
   });
 
   test('random bytes and hashes need no key', async () => {
@@ -111,12 +113,12 @@ describe('transit', () => {
     await visitor.fill('Bytes', '12');
     await visitor.page.getByLabel('Format', { exact: true }).selectOption('hex');
     await visitor.press('Generate random bytes');
-    assert.match(await result('Random bytes'), /^[0-9a-f]{24}$/);
+    await result('Random bytes', /^[0-9a-f]{24}$/);
     await visitor.follow('Hash');
     await visitor.fill('Data', 'zwölf');
     await visitor.page.getByLabel('Algorithm', { exact: true }).selectOption('sha3-256');
     await visitor.press('Hash');
-    assert.equal(await result('Hash'), createHash('sha3-256').update('zwölf').digest('hex'));
+    await result('Hash', createHash('sha3-256').update('zwölf').digest('hex'));
     assert.deepEqual(await violations(visitor), []);
   });
 
@@ -162,6 +164,6 @@ describe('transit', () => {
       "history.pushState({ at: history.state.at + 1 }, '', '../two/datakey'); dispatchEvent(new PopStateEvent('popstate', { state: history.state }))",
     );
     await results.first().waitFor({ state: 'detached' });
-    assert.match(visitor.page.url(), /two\/datakey$/);
+    await expect(visitor.page).toHaveURL(/two\/datakey$/);
   });
 });

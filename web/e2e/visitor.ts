@@ -2,6 +2,7 @@
 
 import type { Browser, BrowserContext, Locator, Page } from 'playwright';
 import { isRetryable, TimeoutError } from '../../tools/retryable.ts';
+import { WAIT_MS_MAX } from './expect.ts';
 import { countPending } from './pending.ts';
 
 export type Look = {
@@ -13,8 +14,6 @@ export type Look = {
   /** What the browser shows in the handshake of TLS, as PEM. */
   readonly certificate?: { readonly cert: string; readonly key: string };
 };
-
-const SLOW_MS = 180_000;
 
 /** Characters of a page in the message of a failed test. */
 const SHOWN_MAX = 1_500;
@@ -68,8 +67,7 @@ export class Visitor {
     });
     await countPending(context, look.delayMs ?? Number(process.env['RESPONSE_DELAY_MS'] ?? 0));
     const page = await context.newPage();
-    // Long enough for a machine that is busy with something else: no test is about how fast a page is.
-    page.setDefaultTimeout(SLOW_MS);
+    page.setDefaultTimeout(WAIT_MS_MAX);
     const visitor = new Visitor(context, page, address);
     await visitor.go(path);
     return visitor;
