@@ -237,7 +237,7 @@ function pageReaders(text: string) {
 }
 
 /** `until` fails the test when its condition never comes about, and so do a browser's waits for what shows. */
-const ASSERTS = /\bassert\b|\bawait expect\b|\buntil\(|\b(?:visitor|[ab])\.(?:see|heading)\(/;
+const ASSERTS = /\bassert\b|\bawait expect\b|\buntil\(|\bawait \w+\.(?:see|heading)\(/;
 
 /** Names in `file` whose use is an assertion: functions that assert, here or in a file it imports from. */
 function assertingNames(file: File, all: ReadonlyMap<string, File>): ReadonlySet<string> {
