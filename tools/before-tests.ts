@@ -1,9 +1,13 @@
-/** Loaded before each test file: takes two costs out of every test. */
+/** Loaded before each test file: holds it to its tier, and takes two costs out of every test. */
 import hooks from 'node:async_hooks';
 import { enableCompileCache } from 'node:module';
 import { join, resolve } from 'node:path';
+import { forbidRealIo } from './memory-only.ts';
 
 const root = join(import.meta.dirname, '..');
+
+const tier = process.env['HOLDFAST_TEST_TIER'];
+if (tier !== 'system') forbidRealIo({ mayStartProcesses: tier === 'slow' });
 
 // Otherwise every file strips and compiles the same sources anew, for a second and more.
 // The fuzzer is guided by coverage, which V8 counts less exactly in cached code.

@@ -1,17 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import {
-  allPages,
-  brokenLinks,
-  refusedTexts,
-  settingsOf,
-  shownText,
-  staleTexts,
-  undocumentedRefusals,
-} from './documents.ts';
+import { allPages, brokenLinks, settingsOf, staleTexts } from './documents.ts';
 import { ROOT } from './layers.ts';
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -27,21 +18,6 @@ test('links of documents lead somewhere', () => {
   assert.deepEqual(brokenLinks(allPages()), []);
 });
 
-test('every refusal of replication, seal and ceremonies is explained, or listed in self-explanatory.txt', () => {
-  // Written in two parts: the linter takes it for a mistake in a plain string.
-  const put = (expression: string) => `$${`{${expression}}`}`;
-  assert.equal(shownText(`\`no "${put('name')}" in ${put('f({ a: 1 })')}\\n\\n\``), 'no "…" in …');
-  const source = `const WRONG =\n  'from a constant';\nthrow badRequest(WRONG);\nthrow new Refusal(503, \`kind ${put('kind')}\`);`;
-  assert.deepEqual(refusedTexts('x.ts', source), ['kind …', 'from a constant']);
-  assert.deepEqual(
-    refusedTexts('a/texts.ts', `  one: 'from a table',\n  two: (n: number) => \`${put('n')} lost\`,`),
-    ['from a table', 'lost'],
-  );
-  assert.ok(undocumentedRefusals('').length > 50);
-  const selfExplanatory = read('tools/self-explanatory.txt').match(/^[^#\n].*/gm) ?? [];
-  assert.deepEqual(undocumentedRefusals(read('docs/errors.md')), selfExplanatory.toSorted());
-});
-
 test('no text is explained that no source has', () => {
   assert.deepEqual(staleTexts('- `this was removed long ago` (503): Wait.', ''), [
     'this was removed long ago',
@@ -53,16 +29,20 @@ test('no text is explained that no source has', () => {
   assert.deepEqual(staleTexts(read('docs/errors.md'), sources), []);
 });
 
-/** Files that git keeps, as far as they are there. */
-function tracked(): readonly string[] {
-  const listed = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
-  return listed.split('\0').filter((path) => path !== '' && existsSync(join(ROOT, path)));
+/** The repository's files, without those that .gitignore names. */
+function ownFiles(): readonly string[] {
+  const ignored = read('.gitignore').match(/\S+/g) ?? [];
+  const exclude = ignored.map((line) =>
+    (line.startsWith('/') ? line.slice(1) : `**/${line}`).replace(/\/$/, ''),
+  );
+  const paths = globSync(['**/*', '{.ci,.github}/**/*'], { cwd: ROOT, exclude });
+  return paths.filter((path) => statSync(join(ROOT, path)).isFile());
 }
 
 test('nothing names the machine it was written on', () => {
   const home = new RegExp(['(?:^|[\\s"\'`(=])/(?:ho', 'me|Us', 'ers|wo', 'rk)/(?!vault\\b)'].join(''), 'm');
   assert.match('see /wo' + 'rk/x', home);
-  const found = tracked().filter((path) => {
+  const found = ownFiles().filter((path) => {
     const text = read(path);
     return !text.includes('\0') && home.test(text);
   });

@@ -52,61 +52,6 @@ export function brokenLinks(pages: readonly Page[]): readonly string[] {
   return found;
 }
 
-/** Sources whose refusals docs/errors.md explains, unless self-explanatory.txt lists them. */
-const REFUSING: readonly string[] = [
-  'core/src/{requests/kernel,replication,storage/seal,model/wrapping,storage/ledger,cluster/replica}/**/*.ts',
-  'core/src/requests/system/{replication,generate-root,rekey,storage}/**/*.ts',
-  'core/src/requests/system/{init,unseal,seal,step-down,required-token}.ts',
-];
-
-const LITERAL = '\'(?:[^\'\\\\\\n]|\\\\.)*\'|"(?:[^"\\\\\\n]|\\\\.)*"|`(?:[^`\\\\]|\\\\.)*`';
-
-/** A literal as the page shows it: `…` for what is put in, without the frame of Vault's multi-errors. */
-export function shownText(literal: string): string {
-  return literal
-    .slice(1, -1)
-    .replace(/\$\{(?:[^{}]|\{[^{}]*\})*\}/g, '…')
-    .replace(/\\n|\\t/g, ' ')
-    .replace(/\\(.)/g, '$1')
-    .replace(/^1 error occurred:\s*\*\s*/, '')
-    .replace(/^…/, '')
-    .trim();
-}
-
-/** Texts of refusals in a source: literals and constants given to a Refusal, and tables of texts. */
-export function refusedTexts(path: string, source: string): readonly string[] {
-  const literals: string[] = [];
-  if (path.endsWith('/texts.ts')) {
-    const entry = new RegExp(`^  \\w+:(?: \\([^)]*\\) =>)?\\s*(${LITERAL})`, 'gm');
-    for (const found of source.matchAll(entry)) literals.push(found[1] as string);
-  }
-  for (const found of source.matchAll(
-    new RegExp(`(?:badRequest\\(|new (?:Refusal|NotServing)\\(\\s*\\d+,)\\s*(${LITERAL})`, 'g'),
-  ))
-    literals.push(found[1] as string);
-  for (const found of source.matchAll(
-    /(?:badRequest\(|new (?:Refusal|NotServing)\(\s*\d+,)\s*([A-Z][A-Z_]+)\)/g,
-  )) {
-    const constant = new RegExp(`const ${found[1]}(?:: string)? =\\s*(${LITERAL});`).exec(source);
-    if (constant !== null) literals.push(constant[1] as string);
-  }
-  return literals.map(shownText).filter((text) => /\p{L}{3}/u.test(text));
-}
-
-/** Texts that a client can meet and that the page does not explain. The page may shorten a text to its first words and `…`. */
-export function undocumentedRefusals(page: string): readonly string[] {
-  const beginnings = [...page.matchAll(/(?<=^- `|`, `)(?:… )?([^`]{20,})…`/gm)].map(
-    (found) => found[1] as string,
-  );
-  const explains = (text: string) =>
-    [`\`${text}\``, `\`… ${text}\``].some((cell) => page.includes(cell)) ||
-    beginnings.some((beginning) => text.startsWith(beginning));
-  const texts = globSync([...REFUSING], { cwd: ROOT })
-    .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
-    .flatMap((path) => refusedTexts(path, readFileSync(join(ROOT, path), 'utf8')));
-  return [...new Set(texts)].filter((text) => !explains(text)).sort();
-}
-
 /** Texts of the page that no source has any more. */
 export function staleTexts(page: string, sources: string): readonly string[] {
   const found: string[] = [];

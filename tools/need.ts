@@ -11,7 +11,7 @@ export class Needs extends Error {
   override readonly name: string = 'Needs';
 }
 
-/** Tests also check results with programs, so this is not retried as a failed set-up. */
+/** Tests also check results with programs, so the proof counts this as a failure, not as a missing prerequisite. */
 class ProgramFailed extends Needs {
   override readonly name = 'ProgramFailed';
 }
@@ -308,11 +308,15 @@ function updateApt(): boolean {
 function install(programs: readonly string[], packageOf: (program: string) => string): void {
   if (programs.length === 0 || !isRoot()) return;
   const apt = (...args: readonly string[]) =>
-    spawnSync('apt-get', [...args, `--option=DPkg::Lock::Timeout=${OTHERS_S}`], {
-      env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-      timeout: (OTHERS_S + 120) * 1000,
-      encoding: 'utf8',
-    });
+    spawnSync(
+      'apt-get',
+      [...args, `--option=DPkg::Lock::Timeout=${OTHERS_S}`, '--option=Acquire::Retries=3'],
+      {
+        env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
+        timeout: (OTHERS_S + 120) * 1000,
+        encoding: 'utf8',
+      },
+    );
   const packages = [...new Set(programs.map(packageOf))];
   const get = () => apt('install', '-y', '--no-install-recommends', ...packages);
   let done = get();
@@ -321,11 +325,16 @@ function install(programs: readonly string[], packageOf: (program: string) => st
   if (done.status !== 0) console.error(`apt-get failed: ${done.error?.message ?? done.stderr.trim()}`);
 }
 
-function runInstaller(program: string, args: readonly string[]): void {
+const INSTALLATION_TRIES = 3;
+/** A registry's refusal is final, but a download may break off. */
+const NETWORK_FAULT = /timed? ?out|connection (?:reset|closed|aborted)|unexpected EOF|\b50[234]\b/i;
+
+function runInstaller(program: string, args: readonly string[], tries = INSTALLATION_TRIES): void {
   try {
     must(program, args);
   } catch (cause) {
-    throw new Needs(`needs an installation that failed: ${program} ${args.join(' ')}`, { cause });
+    if (tries > 1 && NETWORK_FAULT.test(String(cause))) runInstaller(program, args, tries - 1);
+    else throw new Needs(`needs an installation that failed: ${program} ${args.join(' ')}`, { cause });
   }
 }
 

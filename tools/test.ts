@@ -1,4 +1,6 @@
-/** `npm test`: what every change must pass, for a user with nothing but Node and npm; or the parts, folders and files named. */
-import { runSuite } from './suite.ts';
+/** `npm test`: the unit tests, or the tiers, folders and files that are named. */
+import { filesFor, runSuite } from './suite.ts';
 
-await runSuite('test', process.argv.slice(2));
+const words = process.argv.slice(2);
+const files = filesFor('gate', words.length > 0 ? words : ['unit']);
+process.exitCode = (await runSuite(files, { purpose: 'gate' })) ? 0 : 1;

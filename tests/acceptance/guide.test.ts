@@ -1,4 +1,4 @@
-/** The five-step guide on two single nodes. nodes/guide.test.ts runs it on two Raft clusters. */
+/** The five-step guide on two single nodes. nodes/guide.campaign.test.ts runs it on two Raft clusters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

@@ -1,7 +1,6 @@
 /** Runs one scenario on a world of its own. */
 
 import { Needs } from '../../tools/need.ts';
-import { isRetryable } from '../../tools/retryable.ts';
 import { Broken } from './check.ts';
 import type { Scenario } from './scenario.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -9,13 +8,11 @@ import { World } from './world.ts';
 
 export type Result = {
   readonly held: boolean;
-  /** It timed out or lacked a prerequisite before it began a history. A later timeout leaves that history unchecked. */
-  readonly failedInSetup: boolean;
   readonly line: string;
   readonly world: World;
 };
 
-/** In one run of so many, every connection goes to a request worker. It is no multiple of the number of shares in ci.test.ts. */
+/** In one run of so many, every connection goes to a request worker. */
 const RUNS_PER_WORKERS = 4;
 const WORKERS = 2;
 
@@ -40,11 +37,9 @@ export async function runScenario(
   const served = world.workers === 0 ? '' : `, ${world.workers} workers`;
   live.add(world);
   const begun = performance.now();
-  let failedInSetup = false;
   const story = await scenario.run(world, rounds, scenario.cases ?? []).then(
     (notes) => ({ held: true, word: 'ok    ', notes }),
     (error: unknown) => {
-      failedInSetup = isRetryable(error) && world.histories.length === 0;
       if (error instanceof Broken) world.tally.differences += error.complaints;
       return { held: false, word: error instanceof Needs ? 'NEEDS ' : 'BROKEN', notes: reason(error) };
     },
@@ -58,7 +53,6 @@ export async function runScenario(
   const notes = [story.notes, end].filter((text) => text !== undefined && text !== '').join('; ');
   return {
     held: story.held && end === undefined,
-    failedInSetup,
     line: `${story.word} ${scenario.name} (seed ${seed}${served}, ${seconds} s): ${world.tally}. ${notes}`,
     world,
   };

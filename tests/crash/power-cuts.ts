@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { countOf } from '../../tools/campaign.ts';
+import { SEED, sized } from '../../tools/campaign.ts';
 import { seededRandom } from '../fuzz/mutate.ts';
 import { boundariesByKind, kindOf } from './boundaries.ts';
 import { checkImage } from './check.ts';
@@ -14,8 +14,7 @@ import type { Recording } from './recording.ts';
 import { RECORDERS, type RecorderName } from './recordings.ts';
 
 export type Expected = {
-  /** How many are checked in a full run, and in CI. */
-  readonly images: readonly [number, number];
+  readonly images: { readonly gate: number; readonly proof: number };
   /** Kinds of files at whose syncs the power must be cut. */
   readonly synced: readonly string[];
   /** Changes of names that the recording must contain. */
@@ -25,13 +24,12 @@ export type Expected = {
 export type Recorded = { recording(): Recording; readonly folder: string };
 
 const WRITES = 480;
-const SEED = 20_261_124;
 /** Images of a disk that lies. */
 const LIES = 16;
 
 /** Tests of power cuts of the run `name`. */
 export function testPowerCuts(name: RecorderName, expected: Expected): Recorded {
-  const images = countOf(`crash images of the ${name}`, ...expected.images);
+  const images = sized(expected.images);
   // The images need no real disk: their syncs are what costs.
   const folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), `holdfast-crash-${name}-`));
   const ends: (() => Promise<void>)[] = [];

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import { ROOT } from '../../tools/layers.ts';
-import { isRetryable } from '../../tools/retryable.ts';
 import { Random } from '../chaos/random.ts';
 import { World } from '../chaos/world.ts';
 import { checkArmed } from './auto-failover.ts';
@@ -38,8 +37,6 @@ export type Outcome = {
   readonly failure?: {
     readonly stage: string;
     readonly report: string;
-    /** Only the setup may be retried. A later timeout leaves acknowledged writes unchecked. */
-    readonly mayRetry: boolean;
   };
 };
 
@@ -107,8 +104,7 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
       `Logs and data: ${folder}`,
       `Replay (add --shrink to shorten it): ${replayCommand({ ...run, moves: run.moves.slice(0, last + 1) })}`,
     ];
-    const mayRetry = stage === 'setup' && isRetryable(error);
-    return { completed, failure: { stage, report: report.join('\n'), mayRetry } };
+    return { completed, failure: { stage, report: report.join('\n') } };
   } finally {
     await world.end();
     worlds.delete(world);

@@ -63,6 +63,7 @@ export class OnCall {
     const server = at instanceof Cluster ? await standbyOf(at) : at;
     const result = await this.deployment.cli(server, command.split(' '), options);
     const output = result.stdout + result.stderr;
+    // A caller may expect a refusal, and an outage must not pass for one.
     if (result.status !== 0 && isOutage(output))
       throw new UnavailableError(`holdfast ${command}:\n${output}`);
     return result;

@@ -20,15 +20,14 @@ export type Procedure = {
   /** For a row of the runbook's table or one of its rare procedures, the text of the link. */
   readonly name: string;
   readonly run: (call: OnCall, t: Cleanup) => Promise<void>;
+  /** The others run only in `npm run proof`. */
+  readonly inGate?: true;
 };
 
-/** CI runs this many, from the start of the list. */
-export const IN_CI = 3;
-
 export const PROCEDURES: readonly Procedure[] = [
-  { name: 'A secret, mount or namespace was deleted', run: itemWasDeleted },
-  { name: 'The old primary is back', run: oldPrimaryIsBack },
-  { name: 'Which cluster is the primary?', run: whichIsPrimary },
+  { name: 'A secret, mount or namespace was deleted', run: itemWasDeleted, inGate: true },
+  { name: 'The old primary is back', run: oldPrimaryIsBack, inGate: true },
+  { name: 'Which cluster is the primary?', run: whichIsPrimary, inGate: true },
   { name: 'Diagnostic commands', run: diagnostics },
   { name: 'A node is down', run: nodeIsDown },
   { name: 'A server is sealed', run: serverIsSealed },
@@ -44,7 +43,7 @@ export const PROCEDURES: readonly Procedure[] = [
   { name: 'A site is no longer trusted', run: siteIsUntrusted },
   { name: 'The whole cluster must go back in time', run: goBackInTime },
   { name: 'Every cluster is lost', run: everyClusterIsLost },
-  { name: 'The five-step guide', run: guide },
+  { name: 'The five-step guide', run: guide, inGate: true },
   // This one is last, because the pair then depends on a cluster that ends with the procedure.
   { name: 'The performance primary is lost', run: performancePrimaryIsLost },
 ];

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { IS_SHORT } from '../../tools/campaign.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { startProduction } from '../../tools/cluster/production.ts';
@@ -46,7 +45,6 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   const nodeDown = new RegExp(`Problem: The node ${dub.node.address} of dublin does not respond`);
   await says(fra, nodeDown);
   await says(dub, nodeDown, 2);
-  if (IS_SHORT) return;
 
   await dublin.stop(
     'SIGKILL',

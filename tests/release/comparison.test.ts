@@ -76,10 +76,10 @@ test('a required step is a failed set-up if the release refuses it, and a change
   const [old, built] = [new Comparison(refused, EMPTY, []), new Comparison(EMPTY, refused, [])];
   await assert.rejects(
     old.required('step', async (side) => side),
-    { name: 'SetupError' },
+    /the release refuses step/,
   );
   await built.required('step', async (side) => side);
-  assert.deepEqual([old.hasChanges, built.hasChanges], [false, true]);
+  assert.deepEqual([old.failures().length, built.failures().length > 0], [0, true]);
 });
 
 test('a changed value counts only if a second run repeats it', () => {

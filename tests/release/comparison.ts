@@ -1,6 +1,5 @@
 /** Takes each step on the release and on the build under test, and collects what the build breaks. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SetupError } from '../../tools/retryable.ts';
 import { changesBetween, isValueChange, type Observation } from './observation.ts';
 
 export type Correction = {
@@ -60,7 +59,7 @@ export class Comparison<Side> {
     const both = await this.onBoth(observe);
     const [{ outcome, isUnknown, excerpt }] = both;
     if (!isUnknown && !/^(?:status 2|exit code 0)/.test(outcome))
-      throw new SetupError(`the release refuses ${name}: ${excerpt}`);
+      throw new Error(`the release refuses ${name}: ${excerpt}`);
     this.#record(name, both);
   }
 
@@ -77,11 +76,6 @@ export class Comparison<Side> {
       }
       await sleep(POLL_MS);
     }
-  }
-
-  /** Apart from values, which may differ by chance. */
-  get hasChanges(): boolean {
-    return !this.#breaks.every(isValueChange);
   }
 
   /** The changes that are not listed, and the listed ones that did not occur. */

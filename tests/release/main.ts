@@ -8,7 +8,6 @@ import { parseArgs } from 'node:util';
 import { argumentsOf } from '../../tools/arguments.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
-import { isRetryable } from '../../tools/retryable.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import { compareCommands } from './commands.ts';
 import { Comparison, confirmed } from './comparison.ts';
@@ -63,12 +62,10 @@ async function check(): Promise<number> {
   };
   const [release, build] = [await load(values.release), await load(values.build)];
   let comparison = await compare(release, build, folder);
-  if (comparison === undefined) return 3;
   let failures = comparison.failures();
   if (failures.length > 0 && failures.every(isValueChange)) {
     console.log(`These values differ. A second run shows whether by chance.\n  ${failures.join('\n  ')}`);
     comparison = await compare(release, build, folder);
-    if (comparison === undefined) return 3;
     failures = confirmed(failures, comparison.failures());
   }
   for (const failure of failures) console.log(`FAILED ${failure}`);
@@ -80,12 +77,12 @@ async function check(): Promise<number> {
   return failures.length === 0 ? 0 : 1;
 }
 
-/** One run on new servers. Undefined if it ran into a time limit before it had found any change. */
+/** One run on new servers. */
 async function compare(
   release: Program,
   build: Program,
   folder: (name: string) => string,
-): Promise<Comparison<Side> | undefined> {
+): Promise<Comparison<Side>> {
   await using cleanup = new AsyncDisposableStack();
   const world = { after: (end: () => Promise<void>) => cleanup.defer(end) };
   const start = (program: Program) => Side.start(world, program, folder('side'), release.apiLevel);
@@ -106,8 +103,6 @@ async function compare(
   } catch (error) {
     // A change often makes a later step throw.
     for (const failure of comparison.failures()) console.log(`FAILED ${failure}`);
-    if (!isRetryable(error) || comparison.hasChanges) throw error;
-    console.error(error);
-    return undefined;
+    throw error;
   }
 }

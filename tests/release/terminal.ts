@@ -1,6 +1,5 @@
 /** Commands on a terminal, as the scripts of a release run them. script(1) provides the pseudo-terminal. */
 import { spawn } from 'node:child_process';
-import { TimeoutError } from '../../tools/retryable.ts';
 import { Client } from './client.ts';
 import { sweptCommands } from './commands.ts';
 import type { Comparison } from './comparison.ts';
@@ -52,10 +51,7 @@ function onTerminal({ sites, kept }: Side, { program, input, answers }: Session)
   const { promise, resolve, reject } = Promise.withResolvers<Observation>();
   let screen = '';
   let atPrompt: NodeJS.Timeout | undefined;
-  const limit = setTimeout(
-    () => reject(new TimeoutError(`${program} did not end: ${screen}`)),
-    SESSION_MS_MAX,
-  );
+  const limit = setTimeout(() => reject(new Error(`${program} did not end: ${screen}`)), SESSION_MS_MAX);
   const end = (outcome: string) =>
     resolve({ outcome, facts: screen.match(/Success!|next=\d+/g) ?? [], excerpt: screen.slice(-240) });
   child.stdout.on('data', (chunk) => {

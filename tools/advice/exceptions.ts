@@ -9,8 +9,8 @@ export type Elsewhere = {
 
 const SCRIPT = 'a script of this repository';
 const INSTALLATION = 'installs a package';
-const PACKAGES = 'packaging/packages.test.ts';
-const FROM_GIT = 'packaging/from-git.test.ts';
+const PACKAGES = 'packaging/packages.system.test.ts';
+const FROM_GIT = 'packaging/from-git.system.test.ts';
 
 /** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
 export const TUTORIALS: Readonly<Record<string, string>> = {

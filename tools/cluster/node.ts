@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Certificate } from '../../core/src/base/crypto.ts';
 import { ROOT } from '../layers.ts';
-import { SetupError, TimeoutError } from '../retryable.ts';
 import { type Answer, type ApiOptions, callApi } from './api.ts';
 import { type TlsFiles, writeTlsFiles } from './certificates.ts';
 import { ExitWatch, type MayExit } from './exit-watch.ts';
@@ -75,7 +74,7 @@ export async function until<T>(
     const value = await condition();
     if (value !== undefined && value !== false) return value;
     if (performance.now() > end) {
-      throw new TimeoutError(`gave up waiting: ${typeof what === 'string' ? what : what()}`);
+      throw new Error(`gave up waiting: ${typeof what === 'string' ? what : what()}`);
     }
     // A slow condition is asked less often, which leaves a busy machine's time to the servers.
     await pause(Math.min(Math.max(performance.now() - start, REST_MS_MIN), REST_MS_MAX));
@@ -224,8 +223,7 @@ ${options.extraConfig ?? ''}
     this.#watch = new ExitWatch(child, this.name, readLog, () => this.mayExit || isStarting);
     await until(`${this.name} answers`, async () => {
       if (child.exitCode !== null || child.signalCode !== null) {
-        const message = `${this.name} stopped:\n${readLog().slice(-2000)}`;
-        throw message.includes('EADDRINUSE') ? new SetupError(message) : new Error(message);
+        throw new Error(`${this.name} stopped:\n${readLog().slice(-2000)}`);
       }
       return (await this.call('GET', 'sys/seal-status').catch(() => undefined))?.status === 200;
     });

@@ -11,7 +11,6 @@ import { dirname, join, resolve } from 'node:path';
 import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
 import { needBundledEtcd, needRoot } from '../need.ts';
-import { TimeoutError } from '../retryable.ts';
 import { type Answer, type ApiOptions, callApi, successOf } from './api.ts';
 import { type CliResult, runCli } from './cli.ts';
 import { Cluster } from './cluster.ts';
@@ -164,8 +163,6 @@ export class Deployment {
   async deploy(...args: readonly string[]): Promise<string> {
     const command = ['operator', 'deploy', ...args, DESCRIPTION];
     const { status, stdout, stderr } = await this.#run(command, {});
-    if (status !== 0 && stderr.includes('Timed out after'))
-      throw new TimeoutError(`${command.join(' ')}:\n${stdout}${stderr}\n${this.logs()}`);
     assert.equal(status, 0, `${command.join(' ')}:\n${stdout}${stderr}\n${this.logs()}`);
     return stdout;
   }

@@ -1,7 +1,6 @@
 /** A person with a browser window of their own: nothing is shared between two of them. */
 
 import type { Browser, BrowserContext, Locator, Page } from 'playwright';
-import { isRetryable, TimeoutError } from '../../tools/retryable.ts';
 import { WAIT_MS_MAX } from './expect.ts';
 import { countPending } from './pending.ts';
 
@@ -126,8 +125,7 @@ export class Visitor {
         .locator('body')
         .innerText({ timeout: 5_000 })
         .catch(() => 'nothing that can be read');
-      const Failure = isRetryable(error) ? TimeoutError : Error;
-      throw new Failure(`at ${this.page.url()}, which shows:\n${shown.slice(0, SHOWN_MAX)}`, {
+      throw new Error(`at ${this.page.url()}, which shows:\n${shown.slice(0, SHOWN_MAX)}`, {
         cause: error,
       });
     }

@@ -71,7 +71,7 @@ async function probe(database: Database, from: Key, to: Key): Promise<Span | und
   // The binding reports a block that it had to skip only when a step meets the end, which here is the limit.
   const options = { gte: from, limit: PROBE_KEYS, values: false, highWaterMarkBytes: 2 ** 31 };
   const iterator = database.iterator(options);
-  // abstract-level never asks for a row beyond the limit. The types leave this method out; level-range.test.ts checks its effect.
+  // abstract-level never asks for a row beyond the limit. The types leave this method out; level-range.system.test.ts checks its effect.
   const native = iterator as unknown as NativeIterator;
   native._nextv = native._nextv.bind(iterator, PROBE_KEYS + 1);
   // The failure may be beyond the range. If not, the caller's next read meets it.

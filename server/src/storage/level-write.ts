@@ -25,7 +25,7 @@ const KEPT_BYTES_MAX = 32 * 1024 * 1024;
 const idle = new WeakMap<Database, NativeBatch>();
 
 export async function write(database: Database, writes: readonly Write[], sync: boolean): Promise<void> {
-  // The types of the binding leave these methods out. Its version is pinned, and level-internals.test.ts checks them.
+  // The types of the binding leave these methods out. Its version is pinned, and level-internals.system.test.ts checks them.
   const batch = idle.get(database) ?? (database.batch() as unknown as NativeBatch);
   idle.delete(database);
   let rows = 0;

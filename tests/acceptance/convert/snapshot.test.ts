@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { shareOf } from '../../../tools/campaign.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { startSite } from '../site.ts';
 import type { Area, Checks } from './area.ts';
@@ -16,10 +15,7 @@ function selected<T extends string>(variable: string, all: readonly T[]): readon
     .map((name) => all.find((one) => one === name) ?? assert.fail(`${variable} takes ${all.join(', ')}`));
 }
 
-const CONVERSION = ['core/src/convert/converters/', 'core/src/convert/source/', 'tests/acceptance/convert/'];
-
-for (const name of selected('SOURCES', SOURCES) ??
-  shareOf('sources of a snapshot', SOURCES, SOURCES.length, () => CONVERSION)) {
+for (const name of selected('SOURCES', SOURCES) ?? SOURCES) {
   test(`the snapshot of ${name}`, async (t) => {
     const source = await startSource(t, name);
     const checks = new Map<string, Checks>();

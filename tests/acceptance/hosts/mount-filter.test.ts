@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { shareOf } from '../../../tools/campaign.ts';
 import { needPrograms } from '../../../tools/need.ts';
 import { afterSetUp, followGuide } from '../docs-guide.ts';
 
@@ -16,14 +15,7 @@ function stores(folder: string, name: string): boolean {
     .some((file) => readFileSync(join(file.parentPath, file.name)).includes(name));
 }
 
-const SOURCES = ['docs/performance-replication.md', 'core/src/replication/performance/filters/'];
-
-for (const way of shareOf(
-  'ways of the Mount Filter guide',
-  ['command line', 'cURL'] as const,
-  2,
-  () => SOURCES,
-)) {
+for (const way of ['command line', 'cURL'] as const) {
   test(`a filtered mount and a local mount stay in their regions, by ${way}`, async (t) => {
     const folder = await followGuide(t, way, afterSetUp('docs/performance-replication.md'));
     const found = (name: string) => ['a', 'b'].filter((site) => stores(join(folder, `data-${site}`), name));

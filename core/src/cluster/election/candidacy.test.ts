@@ -1,4 +1,4 @@
-/** The active role moves to a fitter node, and to no other. `dr-pair.test.ts` has the routes out of a site. */
+/** The active role moves to a fitter node, and to no other. `dr-pair.slow.test.ts` has the routes out of a site. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fault } from '../../base/refusal.ts';

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
-import { shareOf } from '../../../../tools/campaign.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
 import { etcdCommitLog } from '../log/commit-log.ts';
@@ -23,10 +22,7 @@ const [debian, bundled] = await Promise.all([
 ]);
 
 describe('Raft members', { concurrency: 2 }, () => {
-  const repeats = shareOf("repeats of the member tests on Debian's etcd", [debian], 3, () => [
-    'server/src/raft/member/',
-  ]);
-  for (const etcd of [...repeats, bundled]) {
+  for (const etcd of [debian, bundled]) {
     test(`etcd ${etcd.version}: nodes join, move, are rebuilt and leave`, async (t) => {
       const node = testNodes(t, etcd);
       // The path of c is too long for a socket.

@@ -1,5 +1,5 @@
 /**
- * What scenarios/every-ending.test.ts needs besides the steps of every-write.ts. An ending is a request that revokes, destroys or
+ * What scenarios/every-ending.slow.test.ts needs besides the steps of every-write.ts. An ending is a request that revokes, destroys or
  * deletes something.
  */
 import type { Json } from '../../../../model/logical/request.ts';

@@ -1,5 +1,5 @@
 /**
- * One request for every kind of write, and what a failover that loses it must show. put-back/every-write.test.ts runs them, and
+ * One request for every kind of write, and what a failover that loses it must show. put-back/every-write.slow.test.ts runs them, and
  * fails for a writing endpoint that has neither a step here nor a line in unwritten.ts.
  */
 import {

@@ -36,11 +36,11 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
   'It restarts processes, as a promotion does too.': below('plugins/reload', 'backend {type}/{name...}'),
   'It needs the binary of a plugin. It is put back, and has a test of its own in plugins/replication.test.ts.':
     below('plugins', 'catalog/{type} catalog/{type}/{name...} pins/{type}/{name...}'),
-  'It needs Raft storage. scenarios/autopilot-settings.test.ts loses its write.': below(
+  'It needs Raft storage. scenarios/autopilot-settings.slow.test.ts loses its write.': below(
     'storage/raft',
     'autopilot/configuration',
   ),
-  'It needs a loaded snapshot, and writes the keys of other endpoints. recovery/replication.test.ts puts its writes back.':
+  'It needs a loaded snapshot, and writes the keys of other endpoints. recovery/replication.slow.test.ts puts its writes back.':
     below('recovery', 'recover status/{id}'),
   'It needs converted data. If its write is lost, sys/closed lists the mount or item again.': below(
     'closed',
@@ -74,7 +74,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ...of('ldap-auth', 'login/{username...}'),
     ...of('userpass', 'login/{username}'),
   ],
-  'It creates a lease, which is put back. The engine finds the IAM user by itself too (engines/aws/failover.test.ts).':
+  'It creates a lease, which is put back. The engine finds the IAM user by itself too (engines/aws/failover.slow.test.ts).':
     of('aws', 'creds/{name}'),
   'It creates or spends an authorization code. No code outlives a promotion: the user logs in again.': of(
     'identity',
@@ -85,7 +85,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     `rekey/update rekey/verify rekey/backup replication/dr/lost-rekey/carry-over replication/dr/lost-rekey/confirm
     replication/dr/primary/carried-rekey rekey-recovery-key/update rekey-recovery-key/verify rekey/recovery-key-backup`,
   ),
-  'A root key is never put back. Its loss is listed and reported (scenarios/dr-rotation.test.ts).': of(
+  'A root key is never put back. Its loss is listed and reported (scenarios/dr-rotation.slow.test.ts).': of(
     'sys',
     'rotate/root',
   ),
@@ -112,7 +112,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ),
     ...of('transit', 'keys/{name}/import keys/{name}/import_version keys/{name}/set-certificate'),
   ],
-  'It is put back, and has a test of its own in put-back.test.ts, revived.test.ts or tests/acceptance/put-back.test.ts.':
+  'It is put back, and has a test of its own in put-back.test.ts, revived.slow.test.ts or tests/acceptance/put-back.test.ts.':
     [
       ...of(
         'sys',
@@ -125,7 +125,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     [...of('ldap', 'rotate-root'), ...of('ldap-auth', 'config/rotate-root')],
   'It needs the data of a Vault. It is put back, and has a test of its own in converters/tokens/keys.test.ts.':
     of('sys', 'import/batch-tokens'),
-  'It needs a performance primary. It is put back, and has a test of its own in replication/performance/filters/filters.test.ts.':
+  'It needs a performance primary. It is put back, and has a test of its own in replication/performance/filters/filters.slow.test.ts.':
     of('sys', 'replication/performance/primary/paths-filter/{id}'),
   'It writes the key of config/client, which has a step. The AWS engine has one for the rotation that both share.':
     of('aws-auth', 'config/rotate-root'),

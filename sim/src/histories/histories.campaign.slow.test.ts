@@ -1,0 +1,36 @@
+/** Generated histories: a fixed range in the gate, and ten thousand new ones in the proof. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SEED, sized } from '../../../tools/campaign.ts';
+import { reportOf, resultsOf, shrunk } from './campaign.ts';
+import type { Result } from './run.ts';
+
+const HISTORIES = sized({ gate: 200, proof: 1000 });
+const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at) => SEED + at * HISTORIES) });
+
+/** Seeds that once failed. A failure that the proof finds is added here. */
+const REGRESSIONS = [1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780];
+
+async function mustPass(first: number, last: number): Promise<readonly Result[]> {
+  const results = await Array.fromAsync(resultsOf(first, last));
+  const failed = results.find(({ violation }) => violation !== undefined);
+  if (failed !== undefined) assert.fail(reportOf(await shrunk(failed)));
+  return results;
+}
+
+for (const first of FIRST_SEEDS) {
+  test(`no repair gives anybody what they never had, and the data returns, in ${HISTORIES} histories from ${first}`, async () => {
+    const results = await mustPass(first, first + HISTORIES - 1);
+    assert.ok(results.filter(({ isRepaired }) => isRepaired).length > HISTORIES / 2);
+    assert.ok(results.filter(({ isOwed }) => isOwed).length > HISTORIES / 50);
+  });
+}
+
+test('the histories that once failed pass', async () => {
+  for (const seed of REGRESSIONS) await mustPass(seed, seed);
+});
+
+test('the same seeds give the same steps and outcomes', async () => {
+  const run = () => Array.fromAsync(resultsOf(0, 9), reportOf);
+  assert.deepEqual(await run(), await run());
+});

@@ -1,0 +1,135 @@
+/** The machinery of the simulation itself, and the worlds that once failed. `worlds.campaign.slow.test.ts` runs the many worlds. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
+import { MUTANTS } from './mutants/all.ts';
+import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
+import { knownKills } from './mutants/kill.ts';
+import { sourceOf } from './mutants/mutant.ts';
+import { scenarioOf } from './profiles.ts';
+import { runScenario } from './run.ts';
+import { keptSeeds } from './seeds.ts';
+import type { Scenario } from './world/scenario.ts';
+
+const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS, ...FAILOVER_INVARIANTS];
+
+/** The hash of its trace. */
+async function mustHold(scenario: Scenario): Promise<string> {
+  const { violations, lastLines, hash } = await runScenario(scenario);
+  const [first] = violations;
+  const what = `npm run sim -- --seed ${scenario.seed} --profile ${scenario.profile}`;
+  assert.equal(first, undefined, `${first?.invariant} ${first?.text}\n${lastLines.join('\n')}\n${what}`);
+  return hash;
+}
+
+for (const { name, story, scenario } of keptSeeds()) {
+  test(`what once went wrong does not again, ${name}: ${story}`, async () => {
+    await mustHold(scenario);
+  });
+}
+
+test('the same seed gives the same world, event by event', async () => {
+  for (const seed of [1, 7, 42]) {
+    const first = await runScenario(scenarioOf(seed));
+    const second = await runScenario(scenarioOf(seed));
+    assert.equal(first.hash, second.hash, `seed ${seed}`);
+    assert.ok(first.events > 100, `seed ${seed} has ${first.events} events`);
+  }
+});
+
+test('a world that somebody looks at shows the stacks of its errors, and has the same trace', async () => {
+  const scenario = scenarioOf(1, 'disk-full-during-promote', 'rows');
+  const lines: string[] = [];
+  const looked = await runScenario(scenario, (line) => lines.push(line));
+  assert.match(lines.join('\n'), /request failed .*\n +at .*world\/disk\.ts:\d+/);
+  assert.equal(looked.hash, (await runScenario(scenario)).hash);
+});
+
+test('another seed gives another world', async () => {
+  assert.notEqual((await runScenario(scenarioOf(1))).hash, (await runScenario(scenarioOf(2))).hash);
+});
+
+test('the invariants hold with the real SHA-256 and AES-256-GCM too', async () => {
+  for (let seed = 1; seed <= 3; seed++) await mustHold({ ...scenarioOf(seed), realCrypto: true });
+});
+
+test('of the nodes that share a database one answers, whatever happens to them and to it', async () => {
+  for (const profile of ['nodes', 'database-failover', 'etcd', 'nodes-dr']) {
+    const scenario = scenarioOf(1, profile);
+    const hash = await mustHold(scenario);
+    if (profile === 'database-failover') assert.equal(await mustHold(scenario), hash);
+  }
+});
+
+test('each verb survives a crash, and a failover reports its exact loss', async () => {
+  for (const profile of ['switchover', 'failback', 'crash-failover']) await mustHold(scenarioOf(24, profile));
+});
+
+test('keys are used only when confirmed, and a lost rekey stops the rejoin', async () => {
+  for (const profile of ['synchronous-keys', 'lost-rekey']) await mustHold(scenarioOf(1, profile));
+});
+
+test('an armed pair fails over in both directions, and the former primary follows', async () => {
+  const { violations, faults } = await runScenario(scenarioOf(3, 'witness'));
+  assert.deepEqual(violations, [], 'npm run sim -- --seed 3 --profile witness');
+  assert.equal(faults['automatic failover'], 2);
+});
+
+test('a primary whose nodes cannot audit keeps yielding until its connected secondary serves', async () => {
+  await mustHold(scenarioOf(15, 'witness-outages'));
+});
+
+test('four clusters with both kinds of link forward writes and converge, standby nodes serve reads, and root keys rotate', async () => {
+  for (const [profile, seed, event] of [
+    ['performance-dr', 2, 'forwarded write'],
+    ['standby-reads', 1, 'read on a standby node'],
+    ['root-keys', 1, 'root key rotation'],
+  ] as const) {
+    const { violations, faults } = await runScenario(scenarioOf(seed, profile));
+    assert.deepEqual(violations, [], `npm run sim -- --seed ${seed} --profile ${profile}`);
+    assert.ok((faults[event] ?? 0) > 0, `${profile} has no ${event}`);
+  }
+});
+
+test('every invariant from R1 to R56 is watched', () => {
+  const watched = ALL_INVARIANTS.map(({ id }) => id);
+  const expected = Array.from({ length: 56 }, (_, i) => `R${i + 1}`);
+  assert.deepEqual(watched.sort(), expected.sort());
+});
+
+test('every mutant has a name of its own, a place in core, and a world that notices it', () => {
+  const kills = knownKills();
+  assert.ok(MUTANTS.length >= 40);
+  assert.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
+  assert.deepEqual(Object.keys(kills).sort(), MUTANTS.map(({ name }) => name).sort());
+  for (const mutant of MUTANTS) {
+    for (const edit of [mutant, ...(mutant.also ?? [])]) {
+      const source = readFileSync(fileURLToPath(new URL(`../../${sourceOf(edit)}`, import.meta.url)), 'utf8');
+      assert.equal(source.split(edit.find).length, 2, `${mutant.name} in ${edit.file}`);
+    }
+  }
+});
+
+test('arguments that are not understood end with status 2, and run nothing that looks well', () => {
+  const main = fileURLToPath(new URL('./main.ts', import.meta.url));
+  const mistakes = [
+    ['--mutants', 'no-such-mutant'],
+    ['--seeds', '5..1'],
+    ['--seeds', '1..2..3'],
+    ['seed', '7'],
+  ];
+  for (const mistake of mistakes) {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...mistake], { encoding: 'utf8' });
+    assert.deepEqual({ status, stdout }, { status: 2, stdout: '' }, mistake.join(' '));
+    assert.match(stderr, /^sim: /, mistake.join(' '));
+  }
+});
+
+test('docs/internals/guarantees.md shows the mutants and invariants as they are', () => {
+  const text = readFileSync(GUARANTEES, 'utf8');
+  assert.equal(text, documentWithMutants(text), 'run npm run sim -- --document');
+  for (const { id, sentence } of ALL_INVARIANTS) assert.ok(text.includes(sentence), `${id}: ${sentence}`);
+});

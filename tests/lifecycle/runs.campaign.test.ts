@@ -1,0 +1,66 @@
+/** The life-cycle campaign: fixed runs, and in the proof a new run on every shape. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SEED, sized } from '../../tools/campaign.ts';
+import { ROOT } from '../../tools/layers.ts';
+import { choose, formatMoves, mistakeIn, parseMoves } from './plan.ts';
+import { execute, type Run, SECRETS } from './run.ts';
+import { SHAPES, shapeNamed } from './shapes.ts';
+import { STEPS } from './steps.ts';
+
+/** The steps are written out, so that a new step changes no run. */
+const RUNS: readonly Run[] = [
+  run(
+    'raft-dr',
+    58,
+    1000,
+    'arm:1,diagnose:1,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
+  ),
+  run(
+    'single',
+    2292,
+    300,
+    'plugins:1,doctor:1,failover:21,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,arm:2,migrate-seal:65,switchover:48,rekey:40,recover:1,witness-outage:1,lose-site:1',
+  ),
+  run('production', 58, 100, 'plugins:1,switchover:48,failover:66,follow:46'),
+  run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
+  run('etcd', 347, 100, 'rotate-root:7,diagnose:1,restart-one:67,remove:6,restart-all:4'),
+];
+
+function run(shape: string, seed: number, secrets: number, steps: string): Run {
+  return { shape: shapeNamed(shape), seed, secrets, build: ROOT, moves: parseMoves(steps) };
+}
+
+test('the fixed runs take every step', () => {
+  const taken = new Set(RUNS.flatMap(({ moves }) => moves.map(({ step }) => step)));
+  assert.deepEqual(
+    STEPS.filter((step) => !taken.has(step)).map(({ name }) => name),
+    [],
+  );
+});
+
+/** The shapes whose fixed runs are in the gate. */
+const IN_GATE = ['production', 'raft-dr', 'single'];
+const NEW_RUN_STEPS = 10;
+
+const NEW_RUNS = SHAPES.map(
+  (shape): Run => ({
+    shape,
+    seed: SEED,
+    secrets: SECRETS,
+    build: ROOT,
+    moves: choose(shape, SEED, NEW_RUN_STEPS, []),
+  }),
+);
+
+const gate = RUNS.filter(({ shape }) => IN_GATE.includes(shape.name));
+const proof = [...RUNS.filter((one) => !gate.includes(one)), ...NEW_RUNS];
+
+for (const one of sized({ gate, proof })) {
+  test(`${one.shape.name} loses nothing through ${formatMoves(one.moves)}`, async (t) => {
+    assert.equal(mistakeIn(one.shape, one.moves), false);
+    const { failure } = await execute(one, (line) => t.diagnostic(line));
+    assert.ok(failure === undefined, failure?.report ?? '');
+  });
+}

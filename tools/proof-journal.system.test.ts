@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { must } from './need.ts';
+import { ProofJournal, revisionOf } from './proof-journal.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'holdfast-proof-'));
+after(() => rmSync(folder, { recursive: true }));
+
+const LOST = { name: 'a', report: 'a write is lost', isUnmet: false };
+
+test('a journal that is opened again has its seed, and misses only what has checked nothing or not ended', () => {
+  const path = join(folder, 'proof', 'one.jsonl');
+  const first = new ProofJournal(path);
+  first.fileEnded('passed', []);
+  first.fileEnded('failed', [LOST, { ...LOST, name: 'b' }]);
+  first.fileEnded('unmet', [{ ...LOST, isUnmet: true }]);
+  first.testPassed('interrupted', 'its first test');
+  first.testFailed('interrupted after a failure', LOST);
+
+  const second = new ProofJournal(path);
+  assert.equal(second.seed, first.seed);
+  const files = ['passed', 'failed', 'unmet', 'interrupted', 'interrupted after a failure', 'new'];
+  assert.deepEqual(second.missing(files), ['unmet', 'interrupted', 'new']);
+  assert.deepEqual(second.passedIn('interrupted'), ['its first test']);
+  assert.deepEqual(
+    second.failed().map(({ file, why }) => `${file} ${why}`),
+    ['failed a: a write is lost', 'interrupted after a failure a: a write is lost'],
+  );
+});
+
+test('a commit, an edit and a new file each give another revision', () => {
+  const root = mkdtempSync(join(folder, 'repository-'));
+  const git = (...args: string[]) =>
+    must('git', ['-C', root, '-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args]);
+  const commit = () => ['add --all', 'commit --quiet --message=one'].map((line) => git(...line.split(' ')));
+  git('init', '--quiet');
+  writeFileSync(join(root, 'a'), '1');
+  commit();
+  const revisions = [revisionOf(root)];
+  assert.equal(revisionOf(root), revisions[0]);
+  for (const [file, text] of [
+    ['a', '2'],
+    ['b', '1'],
+    ['b', '2'],
+  ] as const) {
+    writeFileSync(join(root, file), text);
+    revisions.push(revisionOf(root));
+  }
+  commit();
+  assert.equal(new Set([...revisions, revisionOf(root)]).size, 5);
+});

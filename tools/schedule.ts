@@ -1,0 +1,67 @@
+/** Which test files share a process, and which processes run at the same time. It depends only on the files. */
+import { groupsOf, mayShareProcess } from './shared-processes.ts';
+import { isCampaign, tierOf } from './tiers.ts';
+
+/** The files of one process. */
+export type Batch = readonly string[];
+
+/** Batches that take turns on `atOnce` places. */
+export type Stage = { readonly batches: readonly Batch[]; readonly atOnce: number };
+
+export type Schedule = {
+  /** One after the other. */
+  readonly stages: readonly Stage[];
+  /** Beside them at the lowest priority, in the time that system tests spend waiting. */
+  readonly background: readonly Batch[];
+};
+
+const CORES = 2;
+/** One more than the cores, because system tests often wait for timers and servers. */
+const SYSTEM_AT_ONCE = CORES + 1;
+/** Slow tests need many processes, or one core would be idle at the end. */
+const SLOW_FILES_A_PROCESS = 12;
+
+/**
+ * Tests with several nodes, network faults or load run alone: their elections and health checks time out on an overloaded machine.
+ * The tests of packages rebuild the program that all others run.
+ */
+const ALONE =
+  /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|production|release|plugins)\/|^packaging\/|\/raft\/member\//;
+
+export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: true }): Schedule {
+  const { unit = [], slow = [], system = [] } = Object.groupBy(files, tierOf);
+  const isAlone = (file: string) => ALONE.test(file);
+  const batchesOf = (some: readonly string[], sharedProcesses: number): readonly Batch[] => {
+    const sharing = some.filter((file) => mayShare && !isCampaign(file) && mayShareProcess(file));
+    const own = some.filter((file) => !sharing.includes(file));
+    return [...groupsOf(sharing, sharedProcesses), ...own.map((file) => [file])];
+  };
+  const stages = [
+    { batches: batchesOf(unit, CORES), atOnce: CORES },
+    { batches: system.filter((file) => !isAlone(file)).map((file) => [file]), atOnce: SYSTEM_AT_ONCE },
+    { batches: system.filter(isAlone).map((file) => [file]), atOnce: 1 },
+  ];
+  return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
+}
+
+/** Runs `stages` and `background` with `run`. The background takes every core once the stages have ended. */
+export async function follow(
+  { stages, background }: Schedule,
+  run: (batch: Batch, isBackground: boolean) => Promise<void>,
+): Promise<void> {
+  const drain = async (queue: Batch[], places: number, isBackground: boolean): Promise<void> => {
+    const place = async (): Promise<void> => {
+      for (let batch = queue.shift(); batch !== undefined; batch = queue.shift())
+        await run(batch, isBackground);
+    };
+    await Promise.all(Array.from({ length: places }, place));
+  };
+  const waiting = [...background];
+  const behind = drain(
+    waiting,
+    1,
+    stages.some(({ batches }) => batches.length > 0),
+  );
+  for (const { batches, atOnce } of stages) await drain([...batches], atOnce, false);
+  await Promise.all([behind, drain(waiting, CORES - 1, false)]);
+}

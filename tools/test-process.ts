@@ -1,0 +1,91 @@
+/** Runs one process of tests, once, and judges it. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { constants, setPriority } from 'node:os';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import type { Finding } from './findings.ts';
+import { ROOT } from './layers.ts';
+import type { Tier } from './tiers.ts';
+import { watchdog } from './watchdog.ts';
+
+const OUTPUT_LENGTH_MAX = 6000;
+
+export type TestProcess = {
+  /** A test file, or a module that loads several. */
+  readonly module: string;
+  readonly tier: Tier;
+  /** A process that takes longer is killed, and has failed. */
+  readonly limitMs: number;
+  readonly env?: Readonly<Record<string, string>>;
+  /** Names of top-level tests that are left out, because they have passed before. */
+  readonly passedBefore?: readonly string[];
+  readonly isLowPriority?: boolean;
+  /** Prints every test and all output as they come. */
+  readonly isVerbose?: boolean;
+  readonly onFinding?: (finding: Finding) => void;
+};
+
+export type Failure = Omit<Finding & { kind: 'failed' }, 'kind'>;
+
+export type Outcome = {
+  readonly passed: number;
+  readonly failures: readonly Failure[];
+  /** The end of what the process and its servers have printed. */
+  readonly output: string;
+  readonly ms: number;
+};
+
+export async function runProcess(job: TestProcess): Promise<Outcome> {
+  const started = performance.now();
+  // A process that takes itself for a child of `node --test` would report to that.
+  const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
+  const env = { ...inherited, ...job.env, HOLDFAST_TEST_TIER: job.tier };
+  const child = spawn(process.execPath, argumentsFor(job), {
+    cwd: ROOT,
+    env,
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  });
+  const [, stdout, stderr, findings] = child.stdio;
+  if (child.pid === undefined || !(findings instanceof Readable))
+    throw new Error(`cannot start ${job.module}`);
+  if (job.isLowPriority) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+
+  const failures: Failure[] = [];
+  const fail = (report: string) => failures.push({ name: 'the process', report, isUnmet: false });
+  let [passed, output, hasEnded] = [0, '', false];
+  for (const stream of [stdout, stderr]) {
+    stream?.setEncoding('utf8').on('data', (text: string) => {
+      if (job.isVerbose) process.stdout.write(text);
+      else output = (output + text).slice(-OUTPUT_LENGTH_MAX);
+    });
+  }
+  createInterface(findings).on('line', (line) => {
+    const finding = JSON.parse(line) as Finding;
+    if (finding.kind === 'ended') hasEnded = true;
+    else if (finding.kind === 'failed') failures.push(finding);
+    else if (!finding.isSuite) passed++;
+    job.onFinding?.(finding);
+  });
+  using _watchdog = watchdog(child.pid, job.limitMs, (killed) =>
+    fail(`It was still running after ${job.limitMs / 1000} s; killed ${killed.join(', ')}.`),
+  );
+  const [status, signal] = await once(child, 'close');
+
+  if (failures.length === 0) {
+    if (status !== 0) fail(`It ended with ${signal ?? `exit code ${status}`}.`);
+    else if (!hasEnded) fail('It has no tests, or exited before they had ended.');
+    else if (passed === 0 && !job.passedBefore?.length) fail('It ran no test.');
+  }
+  return { passed, failures, output, ms: performance.now() - started };
+}
+
+function argumentsFor({ module, passedBefore = [], isVerbose }: TestProcess): readonly string[] {
+  const reporters = [import.meta.resolve('./findings.ts'), ...(isVerbose ? ['spec'] : [])];
+  return [
+    `--import=${import.meta.resolve('./before-tests.ts')}`,
+    ...reporters.flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']),
+    ...passedBefore.map((name) => `--test-skip-pattern=^${name.replace(/[$()*+./?[\\\]^{|}]/g, '\\$&')}$`),
+    module,
+  ];
+}
