@@ -4,12 +4,7 @@
  */
 export const IS_PROOF: boolean = process.env['HOLDFAST_TEST_PURPOSE'] === 'proof';
 
-export const SEED: number = seedIn(process.env['HOLDFAST_TEST_SEED'] || '1');
-
-function seedIn(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new Error(`HOLDFAST_TEST_SEED must have 1 to 9 digits, not "${text}"`);
-  return Number(text);
-}
+export const SEED: number = Number(process.env['HOLDFAST_TEST_SEED'] ?? 1);
 
 export function sized<T>(sizes: { readonly gate: T; readonly proof: T }): T {
   return IS_PROOF ? sizes.proof : sizes.gate;

@@ -6,6 +6,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import timers from 'node:timers';
 
+let first: Error | undefined;
+
 /** `mayStartProcesses`: the simulation spreads its worlds over the cores that way. */
 export function forbidRealIo({ mayStartProcesses }: { readonly mayStartProcesses: boolean }): void {
   for (const owner of [globalThis, timers, timers.promises])
@@ -20,16 +22,18 @@ export function forbidRealIo({ mayStartProcesses }: { readonly mayStartProcesses
     forbid('a child process', childProcess.ChildProcess.prototype, 'spawn');
   }
   syncBuiltinESMExports();
+  // The code under test may catch the error, so the process fails as well.
+  process.once('exit', () => {
+    if (first === undefined) return;
+    console.error(first);
+    process.exitCode ||= 1;
+  });
 }
 
 function forbid(what: string, owner: object, ...names: readonly string[]): void {
   const refuse = (): never => {
     const error = new Error(`This test uses ${what}. Move it to a file named *.system.test.ts.`);
-    // The code under test may catch the error, so the process fails as well.
-    process.once('exit', () => {
-      console.error(error);
-      process.exitCode ||= 1;
-    });
+    first ??= error;
     throw error;
   };
   for (const name of names)

@@ -13,7 +13,9 @@ type Entry =
   | { readonly kind: 'failed'; readonly file: string; readonly why: string };
 
 /** Above the fixed seeds, and those of the soak. */
-const NEW_SEEDS = [10_000_000, 900_000_000] as const;
+export function newSeed(): number {
+  return randomInt(10_000_000, 900_000_000);
+}
 
 export class ProofJournal implements Journal {
   readonly seed: number;
@@ -27,7 +29,7 @@ export class ProofJournal implements Journal {
     const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
     this.#entries = lines.map((line) => JSON.parse(line) as Entry);
     const [first] = this.#entries;
-    this.seed = first?.kind === 'seed' ? first.seed : randomInt(...NEW_SEEDS);
+    this.seed = first?.kind === 'seed' ? first.seed : newSeed();
     if (first === undefined) this.#add({ kind: 'seed', seed: this.seed });
   }
 

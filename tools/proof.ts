@@ -1,69 +1,72 @@
-/** `npm run proof`: what the gate leaves out. Exits with 0 only when everything that was asked for has passed on these sources. */
+/** `npm run proof`: what the gate leaves out. A whole run exits with 0 only when every file has passed on these sources. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { argumentsOf, type Command } from './arguments.ts';
+import { argumentsOf, type Command, wholeNumber, wrongArgument } from './arguments.ts';
 import { ROOT } from './layers.ts';
-import { ProofJournal, revisionOf } from './proof-journal.ts';
+import { newSeed, ProofJournal, revisionOf } from './proof-journal.ts';
 import { filesFor, runSuite } from './suite.ts';
 
 const COMMAND: Command = {
   name: 'proof',
-  usage: `npm run proof -- [--status | --restart] [FOLDER | FILE]...
+  usage: `npm run proof -- [--status | --restart]
+       npm run proof -- [--seed N] FOLDER|FILE...
 
-Runs the tests in folders named "proof", and every campaign at full size with a new seed. It keeps its results for each
-commit in coverage/proof, and runs only what is missing. A failure is final for the commit.
+Runs the tests in folders named "proof", and every campaign at full size with a new seed. It keeps the results of each
+commit in coverage/proof, and runs only what is missing. A failure is final for the commit. Named folders and files
+always run, and are not recorded.
 
   --status   lists what has failed and what is missing, and runs nothing
-  --restart  discards this commit's results, and draws another seed
-  --help     this text
-
-With HOLDFAST_TEST_SEED=N it replays the named files with that seed, and records nothing.`,
+  --restart  discards this commit's results, and begins with another seed
+  --seed N   replays the named campaigns
+  --help     this text`,
 };
 
 const { values, positionals } = argumentsOf(COMMAND, () =>
   parseArgs({
     allowPositionals: true,
-    options: { status: { type: 'boolean' }, restart: { type: 'boolean' } },
+    options: { status: { type: 'boolean' }, restart: { type: 'boolean' }, seed: { type: 'string' } },
   }),
 );
+const isWhole = positionals.length === 0;
+if (isWhole && values.seed !== undefined) wrongArgument(COMMAND, '--seed needs a folder or a file');
+if ([!isWhole, values.status, values.restart].filter(Boolean).length > 1)
+  wrongArgument(COMMAND, '--status and --restart take no other argument');
+
 const files = filesFor('proof', positionals);
+process.exitCode = (await (isWhole ? resume() : runNamed())) ? 0 : 1;
 
-if (process.env['HOLDFAST_TEST_SEED'] && !values.status && !values.restart) {
-  process.exit((await runSuite(files, { purpose: 'proof' })) ? 0 : 1);
+function runNamed(): Promise<boolean> {
+  const seed = values.seed === undefined ? newSeed() : wholeNumber(COMMAND, 'seed', values.seed, 1);
+  console.log(`Campaigns run with --seed ${seed}.`);
+  return runSuite(files, { purpose: 'proof', seed });
 }
 
-const revision = revisionOf(ROOT);
-const path = join(ROOT, 'coverage', 'proof', `${revision}.jsonl`);
-if (values.restart) rmSync(path, { force: true });
-const journal = new ProofJournal(path);
-const all = filesFor('proof', []);
+async function resume(): Promise<boolean> {
+  const revision = revisionOf(ROOT);
+  const path = join(ROOT, 'coverage', 'proof', `${revision}.jsonl`);
+  if (values.restart) rmSync(path, { force: true });
+  const journal = new ProofJournal(path);
+  const headline = (): string => {
+    const [missing, failed] = [journal.missing(files).length, journal.failed().length];
+    const counts = `${files.length - missing - failed} files have passed, ${failed} have failed, ${missing} are missing`;
+    return `Proof of ${revision} with seed ${journal.seed}: ${counts}.`;
+  };
 
-const due = journal.missing(files);
-if (!values.status && due.length > 0) {
-  console.log(
-    `${headline()}\nRunning ${due.length} of them. After an interruption, run the same command again.`,
-  );
-  await runSuite(due, { purpose: 'proof', seed: journal.seed, journal });
-  if (revisionOf(ROOT) !== revision) {
-    rmSync(path);
-    console.error('The sources changed during the run, so the results of this commit are discarded.');
-    process.exit(1);
+  if (!values.status && journal.missing(files).length > 0) {
+    console.log(`${headline()}\nAfter an interruption, "npm run proof" resumes.`);
+    await runSuite(journal.missing(files), { purpose: 'proof', seed: journal.seed, journal });
+    if (revisionOf(ROOT) !== revision) {
+      rmSync(path);
+      console.error('The sources changed during the run, so its results are discarded.');
+      return false;
+    }
   }
-}
-
-for (const file of journal.missing(values.status ? files : due)) console.log(`missing  ${file}`);
-for (const { file, why } of journal.failed()) {
-  console.log(`failed   ${file} › ${why.split('\n')[0]}`);
-  console.log(`         Replay: HOLDFAST_TEST_SEED=${journal.seed} npm run proof -- ${file}`);
-}
-console.log(headline());
-const hasFailed = journal.failed().some(({ file }) => files.includes(file));
-process.exitCode = hasFailed || journal.missing(files).length > 0 ? 1 : 0;
-
-function headline(): string {
-  const missing = journal.missing(all).length;
-  const failed = journal.failed().filter(({ file }) => all.includes(file)).length;
-  const counts = `${all.length - missing - failed} files passed, ${failed} failed, ${missing} are missing`;
-  return `Proof of ${revision} with seed ${journal.seed}: ${counts}.`;
+  for (const file of journal.missing(files)) console.log(`missing  ${file}`);
+  for (const { file, why } of journal.failed()) {
+    console.log(`failed   ${file} › ${why.split('\n')[0]}`);
+    console.log(`         Replay: npm run proof -- --seed ${journal.seed} ${file}`);
+  }
+  console.log(headline());
+  return journal.failed().length + journal.missing(files).length === 0;
 }

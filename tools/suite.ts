@@ -26,7 +26,7 @@ export type Journal = {
   fileEnded(file: string, failures: readonly Failure[]): void;
 };
 
-export type RunOptions = { readonly purpose: Purpose; readonly seed?: number; readonly journal?: Journal };
+export type RunOptions = { readonly purpose: Purpose; readonly seed: number; readonly journal?: Journal };
 
 /** The files that a command line asks for. Ends this process with 2 when it names none. */
 export function filesFor(purpose: Purpose, words: readonly string[]): readonly string[] {
@@ -46,10 +46,7 @@ export async function runSuite(
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, interrupt);
   using progress = new Progress(files.length);
-  const env = {
-    HOLDFAST_TEST_PURPOSE: purpose,
-    ...(seed !== undefined && { HOLDFAST_TEST_SEED: `${seed}` }),
-  };
+  const env = { HOLDFAST_TEST_PURPOSE: purpose, HOLDFAST_TEST_SEED: `${seed}` };
 
   await follow(
     scheduleOf(files, { mayShare: journal === undefined }),
@@ -69,7 +66,7 @@ export async function runSuite(
         onFinding(finding) {
           if (finding.kind === 'failed') journal?.testFailed(first, finding);
           if (finding.kind !== 'passed' || !finding.isOutermost) return;
-          if (isShared) progress.fileEnded(finding.name);
+          if (batch.includes(finding.name)) progress.fileEnded(finding.name);
           else if (isCampaign(first)) journal?.testPassed(first, finding.name);
         },
       });

@@ -112,7 +112,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ),
     ...of('transit', 'keys/{name}/import keys/{name}/import_version keys/{name}/set-certificate'),
   ],
-  'It is put back, and has a test of its own in put-back.test.ts, revived.slow.test.ts or tests/acceptance/put-back.test.ts.':
+  'It is put back, and has a test of its own in put-back.slow.test.ts, revived.slow.test.ts or tests/acceptance/put-back.test.ts.':
     [
       ...of(
         'sys',
