@@ -8,9 +8,9 @@ import { once } from 'node:events';
 import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { voterCount } from '../../tools/cluster/raft.ts';
-import { until } from './until.ts';
 
 export type User = { readonly uid: number; readonly gid: number };
 

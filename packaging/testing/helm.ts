@@ -7,10 +7,10 @@ import { type Kubernetes, startKubernetes } from '../../tests/acceptance/platfor
 import type { Cleanup } from '../../tests/acceptance/site.ts';
 import { Lan } from '../../tests/chaos/namespaces.ts';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import { until } from '../../tools/cluster/node.ts';
 import type { Chart, Container, Mode } from './helm-chart.ts';
 import type { Image } from './image.ts';
 import { Pod } from './pod.ts';
-import { until } from './until.ts';
 
 const PODS = ['vault-0', 'vault-1', 'vault-2'];
 /** The address that vault-0 gets when it is scheduled again. */

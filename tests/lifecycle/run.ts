@@ -75,7 +75,6 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
         (error: unknown) => [error],
       );
       const errors = [...thrown.map(messageOf), ...unexplained(deployment, explains)];
-      if (errors.length === 1 && isRetryable(thrown[0])) throw thrown[0];
       assert.ok(errors.length === 0, errors.slice(0, ERRORS_SHOWN_MAX).join('\n'));
       progress(`${name} (${((performance.now() - start) / 1000).toFixed(1)} s)`);
     };
