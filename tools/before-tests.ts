@@ -6,9 +6,6 @@ import { forbidRealIo } from './memory-only.ts';
 
 const root = join(import.meta.dirname, '..');
 
-const tier = process.env['HOLDFAST_TEST_TIER'];
-if (tier !== 'system') forbidRealIo({ mayStartProcesses: tier === 'slow' });
-
 // Otherwise every file strips and compiles the same sources anew, for a second and more.
 // The fuzzer is guided by coverage, which V8 counts less exactly in cached code.
 if (!resolve(process.argv[1] ?? '').startsWith(join(root, 'tests', 'fuzz'))) {
@@ -19,3 +16,8 @@ if (!resolve(process.argv[1] ?? '').startsWith(join(root, 'tests', 'fuzz'))) {
 // handles still fails its file; `node --test FILE` also names the test.
 const { createHook } = hooks;
 hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false } as typeof callbacks);
+
+// Node's runner needs real timers, and takes them when it is loaded.
+await import('node:test');
+const tier = process.env['HOLDFAST_TEST_TIER'];
+if (tier !== 'system') forbidRealIo({ mayStartProcesses: tier === 'slow' });
