@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from './layers.ts';
+import { needBundledEtcd } from './need.ts';
 import { familyOf, signalIfAlive } from './processes.ts';
 import { Progress } from './progress.ts';
 import { run } from './run.ts';
@@ -90,5 +91,10 @@ async function prepare(files: readonly string[]): Promise<void> {
   // Servers start several times faster from a build than from the sources, and serve only a built Web UI.
   if (needsBrowser || system.filter((file) => file.startsWith('tests/')).length > 1)
     await import('./build.ts');
+  // On a new machine, several files would otherwise compile it at the same time.
+  if (system.some((file) => file.includes('/nodes/'))) {
+    console.error('== the bundled etcd');
+    needBundledEtcd();
+  }
   if (needsBrowser) await run('the browser', 'node', ['web/e2e/install-main.ts']);
 }

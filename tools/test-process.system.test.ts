@@ -16,7 +16,7 @@ const PRELUDE = `import assert from 'node:assert/strict';
 import { before, suite, test } from 'node:test';
 const lose = () => assert.fail('an acknowledged write is lost');`;
 
-const HARNESS = `import { eventually } from ${from('./cluster/cluster.ts')};
+const HARNESS = `import { eventually } from ${from('./cluster/eventually.ts')};
 import { ClusterNode, until } from ${from('./cluster/node.ts')};
 async function crash() {
   const node = await ClusterNode.create({ name: 'a', folder: import.meta.dirname, storage: 'inmem', ui: false });

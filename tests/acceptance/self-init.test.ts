@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { ServerProcess, serverHome } from '../../server/src/testing/server-process.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import { needBundledEtcd } from '../../tools/need.ts';
 import { staticSeal } from './site.ts';
 
 const MANUAL = readFileSync(new URL('../../docs/self-initialization.md', import.meta.url), 'utf8');
@@ -34,7 +35,7 @@ async function newNode(home: ReturnType<typeof serverHome>, name: string) {
       const environment = {
         ADMIN_PASSWORD: LOGIN.password,
         N: '5',
-        HOLDFAST_ETCD: process.env['HOLDFAST_ETCD'] ?? '',
+        HOLDFAST_ETCD: needBundledEtcd(),
       };
       return new ServerProcess(home.path, [`-config=${home.write(`${name}.hcl`, config)}`], environment);
     },

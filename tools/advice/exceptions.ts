@@ -7,6 +7,7 @@ export type Elsewhere = {
   readonly runBy?: readonly [file: string, text: string];
 };
 
+const WORKFLOW = '.github/workflows/ci.yml';
 const SCRIPT = 'a script of this repository';
 const INSTALLATION = 'installs a package';
 const PACKAGES = 'packaging/packages.system.test.ts';
@@ -88,7 +89,8 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^npm run demo -- --witness$/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo -- --witness'] },
   { pattern: /^npm run demo/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo\n'] },
   { pattern: /^npm test/, why: SCRIPT, runBy: ['.ci/run', 'npm test'] },
-  { pattern: /^npm run proof/, why: SCRIPT, runBy: ['.ci/run', 'npm run proof'] },
+  { pattern: /^\.ci\/run\b/, why: SCRIPT, runBy: [WORKFLOW, '.ci/run\n'] },
+  { pattern: /^npm run proof/, why: SCRIPT, runBy: [WORKFLOW, 'npm run proof'] },
   { pattern: /^npm run build$/, why: SCRIPT, runBy: ['tools/suite.ts', "import('./build.ts')"] },
   { pattern: /^npm run release$/, why: SCRIPT, runBy: [PACKAGES, "'release-main.ts'"] },
   { pattern: /^npm run (bench|stalls)/, why: 'a benchmark' },

@@ -55,7 +55,7 @@ export type Launch = {
 };
 
 /** Long enough for any machine: it only says how late a test notices that something never comes about. */
-const NEVER_MS = 180_000;
+export const NEVER_MS = 180_000;
 const REST_MS_MIN = 25;
 const REST_MS_MAX = 1000;
 

@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readlink, realpath, rm, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../../tools/cluster/node.ts';
 import { HeldFiles } from './held-files.ts';
 
 async function openIn(folder: string): Promise<string> {
@@ -19,10 +19,8 @@ async function openIn(folder: string): Promise<string> {
 test('tables and logs stay open until they are deleted, and the lock is never touched', async (t) => {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'holdfast-held-')));
   t.after(() => rm(folder, { recursive: true }));
-  const untilOpen = async (files: string) => {
-    for (let tries = 0; tries < 500 && (await openIn(folder)) !== files; tries++) await sleep(20);
-    assert.equal(await openIn(folder), files);
-  };
+  const untilOpen = (files: string) =>
+    until(`exactly "${files}" is open`, async () => (await openIn(folder)) === files);
   // Closing any descriptor of LOCK would end the lock of this process.
   for (const file of ['000005.ldb', '000006.log', 'LOCK']) await writeFile(join(folder, file), '');
   const held = new HeldFiles(folder);

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ExitWatch } from '../../../tools/cluster/exit-watch.ts';
+import { NEVER_MS } from '../../../tools/cluster/node.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/holdfast', import.meta.url));
 
@@ -63,12 +64,15 @@ export class ServerProcess implements AsyncDisposable {
     return this.#output;
   }
 
-  /** Waits until the output matches; throws with the output when the process ends before. */
+  /** Waits until the output matches; throws with the output when the process ends before, or the wait runs out. */
   async says(pattern: RegExp): Promise<RegExpExecArray> {
+    const limit = AbortSignal.timeout(NEVER_MS);
+    limit.addEventListener('abort', () => this.#wake());
     for (;;) {
       const found = pattern.exec(this.#output);
       if (found !== null) return found;
       if (this.#ended) throw new Error(`ended without ${pattern}:\n${this.#output}`);
+      if (limit.aborted) throw new Error(`gave up waiting for ${pattern}:\n${this.#output}`);
       await new Promise<void>((resolve) => this.#changed.push(resolve));
     }
   }

@@ -5,9 +5,9 @@ import { closeSync, mkdirSync, mkdtempSync, readSync, rmSync, symlinkSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { Unreachable } from '@holdfast/core/model/audit/device';
 import koffi from 'koffi';
+import { until } from '../../../../tools/cluster/node.ts';
 import { Collector } from '../../testing/collector.ts';
 import { auditDevices } from '../open-device.ts';
 import { openSyslogDevice } from './syslog.ts';
@@ -24,17 +24,6 @@ function folder(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'audit-'));
   t.after(() => rmSync(path, { recursive: true, force: true }));
   return path;
-}
-
-async function eventually(work: () => Promise<void>): Promise<void> {
-  for (let left = 2000; ; left--) {
-    try {
-      return await work();
-    } catch (error) {
-      if (left === 0) throw error;
-      await pause(10);
-    }
-  }
 }
 
 /** A Unix datagram socket at `path`, as a syslog agent has one. */
@@ -73,7 +62,8 @@ test('lines arrive in order over TCP and over a Unix socket', async (t) => {
       ...(path && { socket_type: 'unix' }),
     });
     await Promise.all(lines.map((line) => device.write(line)));
-    await eventually(async () => assert.deepEqual(collector.lines, lines));
+    await until('every line has arrived', () => collector.lines.length >= lines.length);
+    assert.deepEqual(collector.lines, lines);
   }
 });
 
@@ -82,10 +72,14 @@ test('a device replaces its connection on SIGHUP, and is unreachable when its co
   const device = await open(t, 'socket', { address: collector.address });
   await device.reopen();
   await device.write('reopened');
-  await eventually(async () => assert.deepEqual(collector.lines, ['reopened']));
+  await until('a line has arrived', () => collector.lines.length > 0);
+  assert.deepEqual(collector.lines, ['reopened']);
   await collector.stop();
-  await eventually(() =>
-    assert.rejects(device.write('lost'), /could not connect to 127.0.0.1.*ECONNREFUSED/),
+  await until('the device has noticed the closed connection', () =>
+    device.write('lost').then(
+      () => false,
+      (error) => /could not connect to 127.0.0.1.*ECONNREFUSED/.test(String(error)),
+    ),
   );
   await assert.rejects(open(t, 'socket', { address: collector.address }), Unreachable);
   await assert.rejects(device.write('lost'), Unreachable);
@@ -102,8 +96,13 @@ test('a collector that stops reading fails the lines, and later gets all that we
   await assert.rejects(flood(), /nobody reads/);
   await assert.rejects(device.write('refused'), /nobody reads/);
   collector.resume();
-  await eventually(() => device.write('last'));
-  await eventually(async () => assert.equal(collector.lines.at(-1), 'last'));
+  await until('the device accepts a line', () =>
+    device.write('last').then(
+      () => true,
+      (error) => assert.match(String(error), /nobody reads/),
+    ),
+  );
+  await until('the last line has arrived', () => collector.lines.at(-1) === 'last');
   assert.ok(collector.lines.length > acknowledged && !collector.lines.includes('refused'));
 });
 
@@ -119,7 +118,7 @@ test('SIGHUP during a stall does not cut the entry that has timed out', async (t
   t.mock.timers.tick(3_600_000);
   t.mock.timers.reset();
   collector.resume();
-  await eventually(async () => assert.ok(collector.lines.includes(line)));
+  await until('the whole line has arrived', () => collector.lines.includes(line));
 });
 
 test('over UDP each line is a datagram, and one that is too long fails alone', async (t) => {
@@ -168,7 +167,8 @@ test('a syslog agent with a full queue fails the lines until it reads again', as
 test('a syslog agent may listen on a stream socket', async (t) => {
   const collector = await Collector.start(t, join(folder(t), 'log'));
   await (await open(t, 'syslog', { address: collector.address })).write('line');
-  await eventually(async () => assert.match(collector.lines.join(), /^<38>.*: line$/));
+  await until('a line has arrived', () => collector.lines.length > 0);
+  assert.match(collector.lines.join(), /^<38>.*: line$/);
 });
 
 test('wrong options are refused with what would do', async (t) => {
