@@ -1,4 +1,4 @@
-/** The alert rules and the manual agree. `tests/acceptance/nodes/alerts.test.ts` runs the rules. */
+/** The alert rules and the manual agree. `tests/proof/nodes/alerts.test.ts` runs the rules. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

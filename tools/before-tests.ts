@@ -8,7 +8,7 @@ const root = join(import.meta.dirname, '..');
 
 // Otherwise every file strips and compiles the same sources anew, for a second and more.
 // The fuzzer is guided by coverage, which V8 counts less exactly in cached code.
-if (!resolve(process.argv[1] ?? '').startsWith(join(root, 'tests', 'fuzz'))) {
+if (!resolve(process.argv[1] ?? '').startsWith(join(root, 'tests', 'proof', 'fuzz'))) {
   enableCompileCache(join(root, 'node_modules', '.cache', 'holdfast'));
 }
 

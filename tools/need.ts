@@ -119,10 +119,10 @@ export function needBundledEtcd(): string {
   return program;
 }
 
-const PLUGINS_MODULE = join(ROOT, 'tests', 'plugins', 'go');
+const PLUGINS_MODULE = join(ROOT, 'tests', 'proof', 'plugins', 'go');
 
 /**
- * Path of a plugin binary: one of ours in tests/plugins/go, or one of HashiCorp's at the version in its go.mod.
+ * Path of a plugin binary: one of ours in tests/proof/plugins/go, or one of HashiCorp's at the version in its go.mod.
  * Only benchmarks need an optimized one, which compiles much more slowly.
  */
 export function needPlugin(name: string, { isOptimized = false } = {}): string {
@@ -141,7 +141,7 @@ export function needPlugin(name: string, { isOptimized = false } = {}): string {
   return program;
 }
 
-/** Compiles a package or a file with the modules of tests/plugins/go, which include Vault's SDK and client. */
+/** Compiles a package or a file with the modules of tests/proof/plugins/go, which include Vault's SDK and client. */
 export function buildGoProgram(main: string, program: string, flags = goFlags(false)): void {
   needPrograms('go');
   // Test files take turns, so that the SDK is compiled once.

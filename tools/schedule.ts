@@ -18,8 +18,8 @@ export type Schedule = {
 const CORES = 2;
 /** One more than the cores, because system tests often wait for timers and servers. */
 const SYSTEM_AT_ONCE = CORES + 1;
-/** Slow tests need many processes, or one core would be idle at the end. */
-const SLOW_FILES_A_PROCESS = 12;
+/** With more, a core would be idle at the end. With fewer, each process spends much of its time on loading the core. */
+const SLOW_FILES_A_PROCESS = 24;
 
 /**
  * Tests with several nodes, network faults or load run alone: their elections and health checks time out on an overloaded machine.

@@ -128,7 +128,7 @@ export function fileNames(files: readonly File[]): readonly string[] {
 }
 
 /** Where React (pages that are loaded late), the test runner (reporters) and a test that loads a whole folder want a default export. */
-const DEFAULT_EXPORTS = ['web/', 'tools/findings.ts', 'tests/acceptance/convert/areas/'];
+const DEFAULT_EXPORTS = ['web/', 'tools/findings.ts', 'tests/proof/convert/areas/'];
 
 const SILENCED =
   /\b(?:it|test|describe|t|context)\.(?:skip|only|todo)\b|\{\s*(?:skip|only|todo)\b(?!\()|,\s*(?:skip|todo):/;

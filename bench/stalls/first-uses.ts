@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { generateKey } from 'openpgp';
-import { DATABASES } from '../../tests/acceptance/databases/servers.ts';
+import { DATABASES } from '../../tests/proof/databases/servers.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import type { Client } from '../rig/client.ts';
 import type { Case } from './cases.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { POD_FOLDER } from '../../server/src/outside/pod-files.ts';
-import { type Kubernetes, startKubernetes } from '../../tests/acceptance/platforms/kube-apiserver.ts';
+import { type Kubernetes, startKubernetes } from '../../tests/proof/platforms/kube-apiserver.ts';
 import type { Cleanup } from '../../tests/acceptance/site.ts';
 import { Lan } from '../../tests/chaos/namespaces.ts';
 import type { AnyJson } from '../../tools/cluster/api.ts';

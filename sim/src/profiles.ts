@@ -168,7 +168,7 @@ const REGIONS: Partial<Scenario> = {
   operatorMs: 4000,
 };
 const DR_FAILOVERS: Scenario['commands'] = { failover: 3, switchover: 2, rejoin: 5, restart: 1, seal: 1 };
-/** For profiles whose worlds cost as much as several swarm worlds. The gate runs one of each. */
+/** For profiles whose worlds cost as much as several swarm worlds. */
 const FEW_WORLDS = 6;
 
 function crashedAtEveryStep(verb: Workflow): Profile {

@@ -12,7 +12,7 @@ import type { Scenario } from './world/scenario.ts';
 const WORLDS_PER_PROFILE = 12;
 
 function worldsOf(profile: string): number {
-  return Math.ceil((PROFILES[profile]?.worlds ?? WORLDS_PER_PROFILE) / sized({ gate: 6, proof: 1 }));
+  return sized({ gate: 1, proof: PROFILES[profile]?.worlds ?? WORLDS_PER_PROFILE });
 }
 
 function scenarios(): readonly Scenario[] {
@@ -20,7 +20,7 @@ function scenarios(): readonly Scenario[] {
   const stories = named.flatMap((name) =>
     Array.from({ length: worldsOf(name) }, (_, i) => scenarioOf(SEED + i, name)),
   );
-  const length = sized({ gate: 30, proof: 2000 - stories.length });
+  const length = sized({ gate: 10, proof: 2000 - stories.length });
   return [...Array.from({ length }, (_, i) => scenarioOf(SEED + i)), ...stories];
 }
 

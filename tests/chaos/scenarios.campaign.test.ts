@@ -16,10 +16,8 @@ const CASE_STRIDE = 14;
 
 /** The runs of the gate. A failure that the proof finds is added here. */
 const FIXED = [
-  { name: 'raft', seed: 1, rounds: 4 },
-  { name: 'kill', seed: 1, rounds: 34 },
-  { name: 'failover', seed: 1, rounds: 7 },
-  { name: 'witness', seed: 1, rounds: 1 },
+  { name: 'kill', seed: 1, rounds: 12 },
+  { name: 'failover', seed: 1, rounds: 4 },
 ];
 
 const ALL = SCENARIOS.filter(({ onRequest }) => onRequest === undefined).map(({ name, rounds }) => ({

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { saveSnapshot, startSource } from '../acceptance/convert/source.ts';
+import { saveSnapshot, startSource } from '../proof/convert/source.ts';
 import { promote } from '../acceptance/site.ts';
 import { type Deployment, DR } from './deployment.ts';
 import { Server } from './server.ts';

@@ -41,7 +41,7 @@ test('the fixed runs take every step', () => {
 });
 
 /** The shapes whose fixed runs are in the gate. */
-const IN_GATE = ['production', 'raft-dr', 'single'];
+const IN_GATE = ['production'];
 const NEW_RUN_STEPS = 10;
 
 const NEW_RUNS = SHAPES.map(

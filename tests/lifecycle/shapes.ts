@@ -1,5 +1,5 @@
 /** The deployments that a run can start from. Each has a primary and a DR secondary. */
-import type { SourceName } from '../acceptance/convert/source.ts';
+import type { SourceName } from '../proof/convert/source.ts';
 
 export type Migration = { readonly from: SourceName; readonly by: 'restore' | 'standby' };
 

@@ -1,8 +1,8 @@
 /** The directory, database and AWS account that `every-write.ts` expects, as servers on loopback. */
 
-import { DATABASES } from '../acceptance/databases/servers.ts';
+import { DATABASES } from '../proof/databases/servers.ts';
 import { startIam } from '../acceptance/iam.ts';
-import { ROLE, startOpenLdap } from '../acceptance/ldap/servers.ts';
+import { ROLE, startOpenLdap } from '../proof/ldap/servers.ts';
 import type { Cleanup } from '../acceptance/site.ts';
 
 type Body = Readonly<Record<string, unknown>>;

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { certify, revocationList } from '../../core/src/base/x509/testing/authority.ts';
-import { PASSWORD } from '../acceptance/ldap/servers.ts';
+import { PASSWORD } from '../proof/ldap/servers.ts';
 import { follow, promote } from '../acceptance/site.ts';
 import { Client } from './client.ts';
 import type { Comparison } from './comparison.ts';

@@ -30,7 +30,7 @@ function worlds(perChunk: number): Gate['command'] {
 
 function powerCuts(run: string, images: number): Gate['command'] {
   return (chunk) => [
-    'tests/crash/main.ts',
+    'tests/proof/crash/main.ts',
     '--run',
     run,
     '--images',
@@ -103,7 +103,7 @@ export const GATES: readonly Gate[] = [
     target: 1_000_000_000,
     perChunk: FUZZ_TARGETS * INPUTS_PER_TARGET,
     command: (chunk) => [
-      'tests/fuzz/main.ts',
+      'tests/proof/fuzz/main.ts',
       '--execs',
       String(INPUTS_PER_TARGET),
       '--seed',

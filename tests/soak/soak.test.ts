@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../tools/layers.ts';
 import { SCENARIOS } from '../chaos/scenarios.ts';
-import { RECORDER_NAMES } from '../crash/recordings.ts';
+import { RECORDER_NAMES } from '../proof/crash/recordings.ts';
 import { GATES, type Gate } from './gates.ts';
 import {
   keepProgress,

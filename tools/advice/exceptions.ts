@@ -10,13 +10,13 @@ export type Elsewhere = {
 const WORKFLOW = '.github/workflows/ci.yml';
 const SCRIPT = 'a script of this repository';
 const INSTALLATION = 'installs a package';
-const PACKAGES = 'packaging/packages.system.test.ts';
-const FROM_GIT = 'packaging/from-git.system.test.ts';
+const PACKAGES = 'packaging/proof/packages.system.test.ts';
+const FROM_GIT = 'packaging/proof/from-git.system.test.ts';
 
 /** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
 export const TUTORIALS: Readonly<Record<string, string>> = {
   'docs/guide.md': 'tests/acceptance/docs-guide.test.ts',
-  'docs/performance-replication.md': 'tests/acceptance/hosts/mount-filter.test.ts',
+  'docs/performance-replication.md': 'tests/proof/hosts/mount-filter.test.ts',
 };
 
 /** Only our own flags, the names of npm's scripts and the arguments of benchmarks are checked here. The first row that matches applies. */
@@ -54,32 +54,32 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   {
     pattern: /^curl .*sys\/rotate\/recovery\/init/s,
     why: 'needs a self-initialized server',
-    runBy: ['tests/acceptance/self-init.test.ts', 'sys/rotate/recovery/init'],
+    runBy: ['tests/proof/operations/self-init.test.ts', 'sys/rotate/recovery/init'],
   },
   {
     pattern:
       /^holdfast (plugin register .* secret kubernetes$|secrets enable kubernetes$|write kubernetes\/)/,
     why: 'needs the Kubernetes plugin',
-    runBy: ['tests/plugins/migrants/kubernetes.ts', 'docs/plugins.md'],
+    runBy: ['tests/proof/plugins/migrants/kubernetes.ts', 'docs/plugins.md'],
   },
   { pattern: /^go install \S+\/vault-plugin-/, why: INSTALLATION },
   { pattern: /^readlink -f/, why: "part of a plugin's wrapper script" },
-  { pattern: /^lego /, why: 'an ACME client', runBy: ['tests/acceptance/hosts/acme.test.ts', '--eab --kid'] },
+  { pattern: /^lego /, why: 'an ACME client', runBy: ['tests/proof/hosts/acme.test.ts', '--eab --kid'] },
   { pattern: /^terraform state rm/, why: "changes only Terraform's own state" },
   {
     pattern: /^vault debug/,
     why: "Vault's program",
-    runBy: ['tests/acceptance/hosts/vault-debug.test.ts', "'debug'"],
+    runBy: ['tests/proof/hosts/vault-debug.test.ts', "'debug'"],
   },
   {
     pattern: /^vault monitor/,
     why: "Vault's program",
-    runBy: ['tests/acceptance/hosts/vault-debug.test.ts', "'monitor', '-log-level=debug'"],
+    runBy: ['tests/proof/hosts/vault-debug.test.ts', "'monitor', '-log-level=debug'"],
   },
   {
     pattern: /^vault operator migrate/,
     why: "Vault's program",
-    runBy: ['tests/acceptance/convert/old-data.test.ts', "'operator', 'migrate'"],
+    runBy: ['tests/proof/convert/old-data.test.ts', "'operator', 'migrate'"],
   },
   {
     pattern: /^(vault server|bao namespace delete|curl --data-binary|kill -9)$/,
@@ -116,7 +116,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   {
     pattern: /^(mkdir -p raft|touch raft\/isolated)$/,
     why: 'needs a copy of a Raft node',
-    runBy: ['tests/acceptance/nodes/raft-copy.test.ts', "'raft/isolated'"],
+    runBy: ['tests/proof/nodes/raft-copy.test.ts', "'raft/isolated'"],
   },
   { pattern: /^(source |type -a vault$|ulimit -n$)/, why: 'built into the shell' },
 ];

@@ -58,7 +58,7 @@ const NAMES: Table<never> = [
   [/ \[PATH\]/, ' PATH'],
   [/‹(type|mode)›/, 'dr'],
   [/‹run.workflow›/, 'failover'],
-  // The next step of a summary. tests/production/status.test.ts runs the other steps as they are printed.
+  // The next step of a summary. tests/production/proof/status.test.ts runs the other steps as they are printed.
   [/^(operator dr ‹name›|‹command›)$/, 'operator dr status'],
   [/(?<=username=)‹name›/, 'admin'],
   [/‹namespaceFlag.*?›|(?<=-init| dr| backup) …$/, ''],

@@ -153,9 +153,9 @@ async function checkHealth(site: Site): Promise<void> {
 }
 
 async function checkVoters({ servers, operatorToken }: Members, active: Site): Promise<void> {
-  // A DR secondary refuses the root token.
-  if (operatorToken === undefined && (await statusOf({ site: active, token: '' }, 'dr')).mode === 'secondary')
-    return;
+  const { mode, fenced } = await statusOf({ site: active, token: operatorToken ?? '' }, 'dr');
+  // A fenced primary refuses the request, and a DR secondary refuses the root token.
+  if (fenced || (mode === 'secondary' && operatorToken === undefined)) return;
   const { data } = await read(active, 'sys/storage/raft/autopilot/state', operatorToken ?? active.rootToken);
   const known = Object.keys(data.servers).sort().join(', ');
   demand(known === namesOf(servers), `the Raft members are ${known}, not ${namesOf(servers)}`);

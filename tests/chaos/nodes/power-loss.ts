@@ -1,11 +1,11 @@
-/** All Raft nodes lose power at once. Their directories, with etcd's files, become crash images of tests/crash. */
+/** All Raft nodes lose power at once. Their directories, with etcd's files, become crash images of tests/proof/crash. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Site } from '../../acceptance/site.ts';
-import { type Image, powerCut } from '../../crash/disk.ts';
-import { filesIn, Tracer } from '../../crash/traced.ts';
-import { seededRandom } from '../../fuzz/mutate.ts';
+import { type Image, powerCut } from '../../proof/crash/disk.ts';
+import { filesIn, Tracer } from '../../proof/crash/traced.ts';
+import { seededRandom } from '../../proof/fuzz/mutate.ts';
 import type { World } from '../world.ts';
 import type { Fault } from './faults.ts';
 import { processesOf, type RaftCluster } from './raft-cluster.ts';

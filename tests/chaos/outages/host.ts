@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, symlinkSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Site } from '../../../tools/cluster/site.ts';
-import { Daemon } from '../../acceptance/platforms/daemon.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { processesOf } from '../nodes/raft-cluster.ts';
 import { exhaust, smallDisk } from '../small-disk.ts';
 import { syncFaultFlags } from '../tool-launch.ts';

@@ -6,7 +6,7 @@ import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import { Daemon } from '../../acceptance/platforms/daemon.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { authoritiesOf } from '../../acceptance/switchover-load.ts';
 import { Wire } from '../wire.ts';
 import type { World } from '../world.ts';

@@ -1,6 +1,6 @@
 /** An etcd on a host of its own. Of its record (docs/formats/witness.md) the tests read only the holder and the claims. */
 import type { TlsFiles } from '../../../tools/cluster/certificates.ts';
-import { Daemon } from '../../acceptance/platforms/daemon.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { must } from '../../../tools/need.ts';
-import { Daemon } from '../../acceptance/platforms/daemon.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import type { Site } from '../../acceptance/site.ts';
 import { processesOf } from '../nodes/raft-cluster.ts';
 import { syncFaultFlags } from '../tool-launch.ts';

@@ -1,4 +1,4 @@
-/** The compiled Acl against a matcher that is written for clarity only and shares no code with it. tests/acceptance/convert/areas/policies.ts asks genuine servers. */
+/** The compiled Acl against a matcher that is written for clarity only and shares no code with it. tests/proof/convert/areas/policies.ts asks genuine servers. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Against servers that break the protocol. tests/acceptance/ldap has the real ones. */
+/** Against servers that break the protocol. tests/proof/ldap has the real ones. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';

@@ -1,4 +1,4 @@
-/** Old formats and refusals. The areas in tests/acceptance/convert have what current versions store. */
+/** Old formats and refusals. The areas in tests/proof/convert have what current versions store. */
 
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';

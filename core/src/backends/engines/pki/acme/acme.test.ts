@@ -1,4 +1,4 @@
-/** The refusals of ACME, with a client and hosts in memory. tests/acceptance/hosts/acme.test.ts has a real client. */
+/** The refusals of ACME, with a client and hosts in memory. tests/proof/hosts/acme.test.ts has a real client. */
 import assert from 'node:assert/strict';
 import { createHash, createHmac, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { until } from '../../../../tools/cluster/node.ts';
+import type { Site } from '../../../acceptance/site.ts';
+import { type Area, sameReads } from '../area.ts';
+import { fillIdentity } from '../people.ts';
+
+const [OUTER, INNER, LOCKED] = ['namespaces-a/', 'namespaces-a/inner/', 'namespaces-locked/'];
+
+const area: Area = async (source, { name }) => {
+  if (name !== 'openbao') return {};
+  const entries = [
+    'sys/namespaces/namespaces-a',
+    `${OUTER}sys/namespaces/inner`,
+    'sys/namespaces/namespaces-locked',
+  ];
+  for (const path of entries) await source.must('POST', path, { custom_metadata: { path } });
+  for (const namespace of [OUTER, INNER, LOCKED]) {
+    await source.must('POST', `${namespace}sys/mounts/kv`, { type: 'kv' });
+    await source.must('POST', `${namespace}kv/a`, { namespace });
+    await source.must('POST', `${namespace}sys/policies/acl/all`, {
+      policy: 'path "*" { capabilities = ["read"] }',
+    });
+  }
+  const tokenIn = async (site: Site, namespace: string, type = 'service'): Promise<string> =>
+    (await site.must('POST', `${namespace}auth/token/create`, { policies: ['all'], type, ttl: '1h' })).auth
+      .client_token;
+  const [outer, inner] = [await tokenIn(source, OUTER), await tokenIn(source, INNER)];
+  const quota = 'sys/quotas/rate-limit/namespaces';
+  await source.must('POST', quota, { path: OUTER, rate: 10_000, inheritable: true });
+  const { unlock_key } = (await source.must('POST', 'sys/namespaces/api-lock/lock/namespaces-locked', {}))
+    .data;
+  const reach = (site: Site, token: string) =>
+    Promise.all(
+      [OUTER, INNER, LOCKED].map(
+        async (at) => (await site.call('GET', `${at}kv/a`, undefined, { token })).status,
+      ),
+    );
+  return {
+    'namespaces keep their IDs, metadata and mounts': await sameReads(
+      source,
+      [...entries, quota, `${INNER}kv/a`, `${OUTER}kv/a`, `${INNER}sys/auth/token`, `${INNER}sys/mounts/kv`],
+      // The token type `default` acts as `default-service`.
+      ['uuid', 'locked', 'token_type', 'running_plugin_version', 'deprecation_status'],
+    ),
+    ...(await fillIdentity(source, INNER)),
+    async 'a locked namespace opens only with its key'(target) {
+      const unlock = 'sys/namespaces/api-lock/unlock/namespaces-locked';
+      assert.equal((await target.call('POST', unlock, { unlock_key: 'another' })).status, 400);
+      assert.deepEqual(await reach(target, target.rootToken), [200, 200, 503]);
+      await target.must('POST', unlock, { unlock_key });
+      assert.deepEqual(await reach(target, target.rootToken), [200, 200, 200]);
+    },
+    async 'old and new tokens stay within their namespace'(target) {
+      assert.deepEqual(await reach(target, outer), [200, 200, 403]);
+      for (const token of [inner, await tokenIn(target, INNER), await tokenIn(target, INNER, 'batch')])
+        assert.deepEqual(await reach(target, token), [403, 200, 403]);
+    },
+    async 'a restored namespace can be deleted'(target) {
+      const path = `${OUTER}sys/namespaces/inner`;
+      await target.must('DELETE', path);
+      await until('its name is free', async () => (await target.call('POST', path, {})).status === 200);
+      assert.equal((await target.call('GET', `${INNER}kv/a`)).status, 404);
+      assert.equal(
+        (await target.call('GET', 'auth/token/lookup-self', undefined, { token: inner })).status,
+        403,
+      );
+    },
+  };
+};
+
+export default area;

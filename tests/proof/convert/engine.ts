@@ -1,0 +1,41 @@
+/** A secrets engine of an area, at the same path on the source and on Holdfast. */
+import assert from 'node:assert/strict';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Site } from '../../acceptance/site.ts';
+import { sameReads } from './area.ts';
+
+export async function mountEngine(source: Site, mount: string, type: string) {
+  await source.must('POST', `sys/mounts/${mount}`, { type, config: { max_lease_ttl: '87600h' } });
+  const write = async (site: Site, path: string, body: object = {}): Promise<AnyJson> =>
+    (await site.must('POST', `${mount}/${path}`, body))?.data;
+  return {
+    write,
+    read: async (site: Site, path: string): Promise<AnyJson> =>
+      (await site.must('GET', `${mount}/${path}`)).data,
+    /** Writes each to the source, and gives the paths. */
+    async fill(bodies: Readonly<Record<string, object>>): Promise<readonly string[]> {
+      for (const [path, body] of Object.entries(bodies)) await write(source, path, body);
+      return Object.keys(bodies);
+    },
+    sameReads: (paths: readonly string[], except?: readonly string[]) =>
+      sameReads(
+        source,
+        paths.map((path) => `${mount}/${path}`),
+        except,
+      ),
+    async refuses(site: Site, path: string, body: object, reason: RegExp): Promise<void> {
+      const { status, text } = await site.call('POST', `${mount}/${path}`, body);
+      assert.ok(status >= 400, `${path}: ${status}`);
+      assert.match(text, reason);
+    },
+  };
+}
+
+export async function revoke(site: Site, { lease_id }: AnyJson): Promise<void> {
+  await site.must('PUT', 'sys/leases/revoke', { lease_id, sync: true });
+}
+
+/** Gives the new TTL in seconds. */
+export async function renew(site: Site, { lease_id }: AnyJson, increment: number): Promise<number> {
+  return (await site.must('PUT', 'sys/leases/renew', { lease_id, increment })).lease_duration;
+}

@@ -1,0 +1,32 @@
+/** Writers whose values are large enough that the engine flushes and compacts. */
+import type { Site } from '../../acceptance/site.ts';
+import type { Acknowledged } from './recording.ts';
+
+const VALUE_BYTES = 6000;
+const WRITERS = 4;
+const PATHS = 97;
+
+export class Load {
+  readonly acknowledged: Acknowledged[] = [];
+  readonly #site: () => Site;
+  #next = 0;
+
+  /** `site` is asked at each write where it goes. */
+  constructor(site: () => Site) {
+    this.#site = site;
+  }
+
+  /** Writes until `end` have been written since the beginning. */
+  async upTo(end: number): Promise<void> {
+    const writer = async (): Promise<void> => {
+      while (this.#next < end) {
+        const i = this.#next++;
+        const path = `w${i % WRITERS}/k${i % PATHS}`;
+        const value = `${i}:${'x'.repeat(i % 5 === 0 ? VALUE_BYTES * 4 : VALUE_BYTES)}`;
+        await this.#site().must('POST', `secret/data/${path}`, { data: { value } });
+        this.acknowledged.push({ path, value, time: Date.now() });
+      }
+    };
+    await Promise.all(Array.from({ length: WRITERS }, writer));
+  }
+}

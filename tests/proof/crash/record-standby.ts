@@ -1,0 +1,114 @@
+/**
+ * Records a real server that has data of its own, becomes the standby of another, loses its link and finds it again,
+ * is promoted, and goes on as a primary.
+ */
+
+import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import {
+  activate,
+  activationToken,
+  type Cleanup,
+  operationToken,
+  promote,
+  type Site,
+  startSite,
+} from '../../acceptance/site.ts';
+import { smallDisk } from '../../chaos/small-disk.ts';
+import { Load } from './load.ts';
+import type { Recording, RoleChange, SeenHead } from './recording.ts';
+import { DISK_MIB, Tracer } from './traced.ts';
+
+const WATCH_MS = 20;
+
+/** Notes what both sides say of themselves until the returned function is called. */
+function watchHeads(a: Site, b: Site, heads: SeenHead[], roots: Map<number, string>): () => Promise<void> {
+  let watching = true;
+  const watch = async (site: Site, note: (status: Record<string, unknown>) => void) => {
+    while (watching) {
+      await site.drStatus().then(note, () => undefined);
+      await new Promise((resolve) => setTimeout(resolve, WATCH_MS));
+    }
+  };
+  const both = Promise.all([
+    watch(a, (status) => roots.set(Number(status['last_wal']), String(status['merkle_root']))),
+    watch(b, (status) => {
+      if (status['mode'] === 'secondary') heads.push({ index: Number(status['last_wal']), time: Date.now() });
+    }),
+  ]);
+  return async () => {
+    watching = false;
+    await both;
+  };
+}
+
+/** Records a run with `writes` secrets on the primary; `output` is a file that does not exist yet. */
+export async function recordStandby(t: Cleanup, output: string, writes: number): Promise<Recording> {
+  const dataFolder = smallDisk(t, 'recorded', DISK_MIB);
+  const tracer = new Tracer(output, dataFolder);
+  const [a, b] = await Promise.all([
+    startSite(t, 'primary', { shares: 1, threshold: 1 }),
+    startSite(t, 'recorded', { shares: 1, threshold: 1, dataFolder, launch: tracer.launch }),
+  ]);
+  const initialized = Date.now();
+  const own = { keys: b.keys, rootToken: b.rootToken };
+  const mountOf = (site: Site) =>
+    site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await Promise.all([mountOf(a), mountOf(b)]);
+  const ownLoad = new Load(() => b);
+  await ownLoad.upTo(Math.floor(writes / 4));
+  let active = a;
+  const load = new Load(() => active);
+  await load.upTo(Math.floor(writes / 3));
+
+  const token = await activationToken(a, 'recorded');
+  const heads: SeenHead[] = [];
+  const roots = new Map<number, string>();
+  const roles: RoleChange[] = [];
+  const asked = Date.now();
+  await activate(a, b, token);
+  b.useKeysOf(a);
+  await settled(a, b);
+  roles.push({ passing: ['disabled', 'bootstrapping', 'secondary'], asked, settled: Date.now() });
+
+  const stopWatching = watchHeads(a, b, heads, roots);
+  await load.upTo(Math.floor(writes / 2));
+  await a.node.stop('SIGKILL');
+  await a.node.start();
+  await a.unseal();
+  await load.upTo(Math.floor((writes * 2) / 3));
+  await settled(a, b);
+  await stopWatching();
+  const { index } = heads.at(-1) ?? { index: 0 };
+  if (index === 0) throw new Error('nobody saw a head of the standby');
+  // From here on the standby holds them all: what its primary acknowledged earlier counts from now.
+  const held = Date.now();
+  const arrived = load.acknowledged.map((write) => ({ ...write, time: held }));
+
+  const operation = await operationToken(b);
+  await a.node.stop('SIGKILL');
+  const promoting = Date.now();
+  await promote(b, operation);
+  roles.push({ passing: ['secondary', 'primary'], asked: promoting, settled: Date.now() });
+  active = b;
+  await load.upTo(writes);
+  await until('all writers are done', async () => load.acknowledged.length === writes);
+  const { node } = b;
+  await tracer.stop(node, 'SIGTERM');
+  return {
+    about: 'a standby that is promoted',
+    trace: tracer.trace(),
+    configFile: node.configFile,
+    dataFolder,
+    initialized,
+    own: { ...own, writes: ownLoad.acknowledged },
+    followed: {
+      keys: a.keys,
+      rootToken: a.rootToken,
+      writes: [...arrived, ...load.acknowledged.slice(arrived.length)],
+    },
+    roles,
+    heads,
+    roots,
+  };
+}

@@ -1,0 +1,247 @@
+/**
+ * Asks a server of OpenBao and one of Holdfast the same, request by request, and says where their answers differ.
+ *
+ * A request is one line: `POST auth/approle/login {"role_id":"$id"}`. Before it may stand what is kept of the answer
+ * (`id=data.role_id`), a header (`X-Vault-Wrap-TTL:60`) and whose token it carries (`as:$token`; the root token is the rule).
+ * `$name` is what was kept of the same server's answers. `shows:web` in place of a header names a certificate for the handshake.
+ */
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type AnyJson, type ApiOptions, callApi } from '../../../../tools/cluster/api.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { freePort } from '../../../../tools/cluster/ports.ts';
+import { needOpenBao } from '../../../../tools/need.ts';
+import { type Cleanup, startSite } from '../../../acceptance/site.ts';
+
+/** A request, and the reason when its answers may differ; a reason that is not needed any more is a failure. */
+export type Compared = string | readonly [request: string, reason: string];
+
+/** The rule for all engines: what would fail again just so is the client's mistake, and a 4xx. */
+export const BLAME = "OpenBao answers a client's mistake with 500, after which clients try again and again";
+
+type Asked = {
+  readonly method: string;
+  readonly path: string;
+  readonly body: unknown;
+  readonly token: string;
+  readonly headers: Readonly<Record<string, string>>;
+  /** What the client shows in the handshake. */
+  readonly shows?: ApiOptions['shows'] | undefined;
+};
+
+export type Server = {
+  readonly kept: Map<string, string>;
+  readonly rootToken: string;
+  ask(asked: Asked): Promise<{ readonly status: number; readonly json: AnyJson }>;
+};
+
+/** By the name that requests have for them. */
+type Certificates = Readonly<Record<string, NonNullable<ApiOptions['shows']>>>;
+
+const LINE = /^(?:(\w+)=([\w.]+) )?(?:([\w-]+):(\w+) )?(?:as:(\S*) )?([A-Z]+) (\S+)(?: (.+))?$/;
+
+/** Fails the test with every answer that differs without a reason, and every reason without a difference. */
+export async function answersBeside(
+  t: Cleanup,
+  requests: readonly Compared[],
+  certificates: Certificates = {},
+  /** Members of `data` that only one of the two has, beside OTHERS. */
+  others: readonly string[] = [],
+): Promise<void> {
+  const servers = await besides(t);
+  const wrong: string[] = [];
+  for (const compared of requests) {
+    const [line, reason] = typeof compared === 'string' ? [compared, undefined] : compared;
+    const [theirs, ours] = await Promise.all(
+      servers.map((server) => answerTo(server, line, certificates, others)),
+    );
+    if ((theirs === ours) !== (reason === undefined)) {
+      wrong.push(`${line}\n  OpenBao:  ${theirs}\n  Holdfast: ${ours}`);
+    }
+  }
+  assert.deepEqual(wrong, []);
+}
+
+/** A server of each kind. */
+export function besides(t: Cleanup): Promise<readonly [openBao: Server, holdfast: Server]> {
+  return Promise.all([openBao(t), holdfast(t)]);
+}
+
+async function answerTo(
+  server: Server,
+  line: string,
+  certificates: Certificates,
+  others: readonly string[],
+): Promise<string> {
+  const [, name, member = '', header, value = '', as, method = '', path = '', body] = LINE.exec(line) ?? [];
+  assert.notEqual(method, '', `no request: ${line}`);
+  const filled = (text: string) => text.replace(/\$(\w+)/g, (_, kept) => server.kept.get(kept) ?? '');
+  const { status, json } = await server.ask({
+    method,
+    path: filled(path),
+    body: body === undefined ? undefined : JSON.parse(filled(body)),
+    token: as === undefined ? server.rootToken : filled(as),
+    headers: header === undefined || header === 'shows' ? {} : { [header]: value },
+    shows: header === 'shows' ? certificates[value] : undefined,
+  });
+  if (name !== undefined) {
+    const kept = member.split('.').reduce((found, key) => found?.[key], json);
+    // It may stand in a JSON text, and PEM has line ends.
+    server.kept.set(name, String(kept).replaceAll('\n', '\\n'));
+  }
+  for (const other of others) delete json.data?.[other];
+  return `${status} ${JSON.stringify(alike('', json))}`;
+}
+
+/** Members that OpenBao has and Vault lacks, and the other way round, or that are another at each call. */
+const OTHERS: ReadonlySet<string> = new Set([
+  'allow_wildcards_in_identity_templates',
+  'callback_mode',
+  'disable_automated_rotation',
+  'rotation_schedule',
+  'rotation_window',
+  'skip_import_rotation',
+  'skip_static_role_import_rotation',
+  'verify_connection',
+  'hybrid_public_key',
+  'jwks_pairs',
+  'oauth2_metadata',
+  'ocsp_max_retries',
+  'ocsp_this_update_max_age',
+  'oidc_disable_confirmation',
+  'override_allowed_server_names',
+  'status',
+  'token_policies_template_claims',
+  'use_annotations_as_alias_metadata',
+  'request_id',
+  'role_cache_size',
+  'mount_type',
+  'running_plugin_version',
+  'soft_deleted',
+  'token_strictly_bind_ip',
+]);
+
+/** Numbers that follow from when the answer was given. */
+const MOMENTS: ReadonlySet<string> = new Set(['creation_time', 'ttl']);
+
+/** The answer with what is random, or the name of the product, told by its kind; members in the order of their names. */
+function alike(name: string, value: unknown): unknown {
+  if (Array.isArray(value)) {
+    const items = value.map((item) => alike(name, item));
+    // OpenBao puts them in no order.
+    return name === 'identity_policies' ? items.sort() : items;
+  }
+  if (typeof value === 'object' && value !== null) {
+    const isOther = (member: string) =>
+      OTHERS.has(member) ||
+      (member === 'rotation_period' && 'plugin_name' in value) ||
+      (member === 'authority_key_id' && 'revocation_time' in value) ||
+      (member === 'issuer_id' && 'signed_key' in value);
+    const members = Object.entries(value).filter(([member]) => !isOther(member));
+    return Object.fromEntries(members.sort().map(([member, inner]) => [plain(member), alike(member, inner)]));
+  }
+  if (typeof value === 'number' && value > 1.7e9) return 'time';
+  if (typeof value !== 'string') return MOMENTS.has(name) ? 'time' : value;
+  // Go wraps what its handlers return as an error; the sentence inside is the same.
+  const text = value.replace(/^1 error occurred:\n\t\* (.*)\n\n$/s, '$1').replaceAll('OpenBao', 'Vault');
+  if (/^\d{4}-\d\d-\d\dT.*Z$/.test(text) && !text.startsWith('0001')) return 'time';
+  if (/^(?:hvs\.|s\.)?[A-Za-z0-9]{24}$/.test(text)) return 'token';
+  if (name === 'client_id' && /^[A-Za-z0-9]{26}$/.test(text)) return 'client id';
+  if (name === 'password') return `${text.length} characters`;
+  if (/^(?:v-|database\/creds\/)/.test(text)) return text.replace(/^v-(?:root|token)|\w{10,}/g, '...');
+  const [, sealed] = /^(vault:v\d+:)[\w+/=-]+$/.exec(text) ?? [];
+  if (sealed !== undefined) return `${sealed}...`;
+  const [, label] = /^-----BEGIN ([A-Z0-9 ]+)-----\n.+-----\n?$/s.exec(text) ?? [];
+  if (label !== undefined) return label + (text.endsWith('\n') ? ' and a line end' : '');
+  if (/^[A-Za-z0-9+/]{43}=$/.test(text)) return '32 bytes';
+  if (/^eyJ[\w-]+\.[\w-]+\.[\w-]+$/.test(text)) return 'JWT';
+  if (name === 'serial_number' && /^[0-9a-f]{8,16}$/.test(text)) return 'serial of SSH';
+  if (text.startsWith('iVBORw0KGgo')) return `PNG ${text.slice(21, 32)}`;
+  if (/^[nxy]$/.test(name)) return 'part of a key';
+  if (/^(?:hvb|b)\.[\w-]{80,}$/.test(text)) return 'batch token';
+  return plain(text);
+}
+
+/** Without what each server makes up for itself: ids, accessors, names of what got none, and where it listens. */
+function plain(text: string): string {
+  return text
+    .replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'uuid')
+    .replace(/\b[0-9a-f]{2}(?::[0-9a-f]{2}){17,19}\b/g, 'serial')
+    .replace(/\b(auth_[a-z]+)_[0-9a-f]{8}\b/g, '$1')
+    .replace(/ AAAA\S+|(?<=&secret=)[A-Z2-7]+|(?<=^ssh\/creds\/.+\/)\w+$/, (random) => `(${random.length})`)
+    .replace(/^(entity|group)_[0-9a-f]{8}(?:\.root)?$/, '$1')
+    .replace(/^https?:\/\/127\.[\d.]+:\d+/, 'address');
+}
+
+async function holdfast(t: Cleanup): Promise<Server> {
+  const site = await startSite(t, 'beside');
+  return {
+    kept: new Map(),
+    rootToken: site.rootToken,
+    ask: ({ method, path, body, shows, ...options }) =>
+      site.call(method, path, body, { ...options, ...(shows && { shows }) }),
+  };
+}
+
+/** `storage` is the stanza of a configuration; in memory when absent. */
+export function openBao(t: Cleanup, storage?: (folder: string) => string): ReturnType<typeof devServer> {
+  return devServer(t, needOpenBao(), storage);
+}
+
+/** OpenBao and Vault take the same flags. */
+export async function devServer(
+  t: Cleanup,
+  program: string,
+  storage?: (folder: string) => string,
+): Promise<Server & { readonly address: string; readonly caFile: string }> {
+  const home = mkdtempSync(join(tmpdir(), 'openbao-'));
+  const caFile = join(home, 'vault-ca.pem');
+  const configFile = join(home, 'bao.hcl');
+  if (storage !== undefined) writeFileSync(configFile, storage(home));
+  const address = `127.0.0.1:${await freePort()}`;
+  const server = spawn(
+    program,
+    [
+      'server',
+      '-dev-tls',
+      `-dev-tls-cert-dir=${home}`,
+      '-dev-root-token-id=root',
+      `-dev-listen-address=${address}`,
+      ...(storage === undefined ? [] : [`-config=${configFile}`]),
+    ],
+    { env: { HOME: home, AWS_EC2_METADATA_DISABLED: 'true' }, stdio: 'ignore' },
+  );
+  t.after(async () => {
+    await ended(server);
+    rmSync(home, { recursive: true, force: true });
+  });
+  await until(`${program} is unsealed`, async () => {
+    // The client keeps what it first reads of the file.
+    if (!existsSync(caFile) || !readFileSync(caFile, 'utf8').includes('END CERTIFICATE')) return false;
+    const health = await callApi({ address: `https://${address}`, caFile }, 'GET', 'sys/health').catch(
+      () => undefined,
+    );
+    return health?.status === 200;
+  });
+  return {
+    kept: new Map(),
+    rootToken: 'root',
+    address: `https://${address}`,
+    caFile,
+    ask({ method, path, body, shows, ...options }) {
+      const server = { address: `https://${address}`, caFile };
+      return callApi({ ...server, ...options, ...(shows && { shows }) }, method, path, body);
+    },
+  };
+}
+
+function ended(server: ChildProcess): Promise<void> {
+  return new Promise((resolve) => {
+    if (server.exitCode !== null || server.signalCode !== null) return resolve();
+    server.once('exit', () => resolve());
+    server.kill('SIGKILL');
+  });
+}

@@ -1,0 +1,19 @@
+/** Plugins bring the SDKs of clouds, so their tests run in a network namespace that has only loopback. */
+import assert from 'node:assert/strict';
+import { networkInterfaces } from 'node:os';
+import { must, needPrograms, needRoot } from '../../../tools/need.ts';
+
+const MARK = 'HOLDFAST_TEST_ISOLATED';
+
+/** Calls `install` while the network is there, then starts this test file again without it. Call it before the first test. */
+export function isolate(install: () => void): void {
+  if (process.env[MARK] === undefined) {
+    needRoot('the test runs in a network namespace');
+    needPrograms('ip', 'unshare');
+    install();
+    const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+    process.execve?.('/usr/bin/env', ['env', `${MARK}=1`, 'unshare', '--net', ...again], process.env);
+  }
+  must('ip', ['link', 'set', 'lo', 'up']);
+  assert.deepEqual(Object.keys(networkInterfaces()), ['lo']);
+}

@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { violationsEverywhere } from '../accessibility.ts';
+import { disaster } from '../disaster.ts';
+
+/** They hold what no screen of a healthy pair shows. */
+const JUDGED = ['failover', 'failover-report', 'recovery', 'drill'];
+
+test('an operator fails over, recovers and fails back by clicks alone, and is kept from the wrong standby', () =>
+  disaster(async (name, visitor) => {
+    if (JUDGED.includes(name)) assert.deepEqual(await violationsEverywhere(visitor), []);
+  }));
