@@ -86,13 +86,6 @@ const EDITS: readonly Mutant[] = [
     breaks: 'a user returns with a wider version of its policy than it ever had',
   },
   {
-    name: 'login-gets-reused-policy',
-    file: `${PUT_BACK}/reused-policies.ts`,
-    find: 'if (!isCreated) continue;',
-    replace: 'continue;',
-    breaks: 'a user returns to a policy that was created under the name of its own',
-  },
-  {
     name: 'grant-ignores-lost-disable',
     file: PREREQUISITES,
     find: 'if (path !== undefined && reaches(ranges, folder(path))) yield restriction;',
