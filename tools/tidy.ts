@@ -183,11 +183,12 @@ export function unusedFiles(files: readonly File[]): readonly string[] {
     }
   }
   const entries = /(?:^|\/)(?:[a-z-]+-)?(?:main|index)\.tsx?$|-worker\.ts$|vite\.config\.ts$/;
+  const loadedByName = /^tests\/(?:acceptance\/workers|proof\/convert\/areas)\//;
   return code
     .filter(
       (f) =>
         !f.path.startsWith('tools/') &&
-        !f.path.startsWith('tests/acceptance/') &&
+        !loadedByName.test(f.path) &&
         !f.path.startsWith('web/') &&
         !entries.test(f.path) &&
         !imported.has(f.path),

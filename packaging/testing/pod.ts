@@ -5,8 +5,8 @@
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Daemon } from '../../tools/cluster/daemon.ts';
 import type { Cleanup } from '../../tests/acceptance/site.ts';
+import { Daemon } from '../../tools/cluster/daemon.ts';
 import { must } from '../../tools/need.ts';
 import type { Image } from './image.ts';
 

@@ -4,9 +4,9 @@ import type { AwsKeys, AwsParameters, AwsService } from '@holdfast/core/base/aws
 import { createScope } from '@holdfast/core/base/scope';
 import { callAws } from '@holdfast/server/outside/aws/call';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import { Daemon } from '../../tools/cluster/daemon.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { needMoto } from '../../tools/need.ts';
-import { Daemon } from '../../tools/cluster/daemon.ts';
 import type { Cleanup } from '../acceptance/site.ts';
 
 export type Moto = {

@@ -1,9 +1,9 @@
 /** The directory, database and AWS account that `every-write.ts` expects, as servers on loopback. */
 
-import { DATABASES } from '../proof/databases/servers.ts';
 import { startIam } from '../acceptance/iam.ts';
-import { ROLE, startOpenLdap } from '../proof/ldap/servers.ts';
 import type { Cleanup } from '../acceptance/site.ts';
+import { DATABASES } from '../proof/databases/servers.ts';
+import { ROLE, startOpenLdap } from '../proof/ldap/servers.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

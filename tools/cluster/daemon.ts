@@ -1,8 +1,8 @@
 /** Another project's server as a process of a test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { until } from './node.ts';
 import type { Cleanup } from '../../tests/acceptance/site.ts';
+import { until } from './node.ts';
 
 const OUTPUT_CHARACTERS_MAX = 20_000;
 

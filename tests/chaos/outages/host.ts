@@ -1,8 +1,8 @@
 /** One host of the production deployment, with its disks, and what can fail there. */
 import { existsSync, mkdirSync, symlinkSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Site } from '../../../tools/cluster/site.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
+import type { Site } from '../../../tools/cluster/site.ts';
 import { processesOf } from '../nodes/raft-cluster.ts';
 import { exhaust, smallDisk } from '../small-disk.ts';
 import { syncFaultFlags } from '../tool-launch.ts';

@@ -7,8 +7,12 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { becomesUnsealed, type RaftSites, sealStatus, startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import { scratchFolder } from '../seals/sealed-server.ts';
+import {
+  becomesUnsealed,
+  type RaftSites,
+  sealStatus,
+  startRaftCluster,
+} from '../../acceptance/nodes/raft-cluster.ts';
 import {
   type Cleanup,
   follow,
@@ -19,6 +23,7 @@ import {
   staticSeal,
   transitSeal,
 } from '../../acceptance/site.ts';
+import { scratchFolder } from '../seals/sealed-server.ts';
 import { programOf, restoreInto, saveSnapshot, startSource } from './source.ts';
 
 const VAULT = 'vault-2.0.1';

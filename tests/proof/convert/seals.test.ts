@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { stanza } from '@holdfast/server/seal/testing/open-seal';
 import { packFileStorage } from '@holdfast/server/snapshot/file-storage';
 import { activeOf } from '../../../tools/cluster/node.ts';
-import { scratchFolder } from '../seals/sealed-server.ts';
 import { staticSeal } from '../../acceptance/site.ts';
+import { scratchFolder } from '../seals/sealed-server.ts';
 import { keyOf, opened, opensWithSeal, received, snapshotOf } from './opened.ts';
 import { programOf, sourceCli, startSource } from './source.ts';
 

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
-import { Random } from '../../chaos/random.ts';
-import { Relay } from '../../chaos/relay.ts';
-import { startPostgresql } from '../databases/servers.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
 import { get, operationToken, put, type Site, startSite, staticSeal } from '../../acceptance/site.ts';
+import { Random } from '../../chaos/random.ts';
+import { Relay } from '../../chaos/relay.ts';
+import { startPostgresql } from '../databases/servers.ts';
 import { programOf, startSource } from './source.ts';
 
 const DR = 'sys/replication/dr';

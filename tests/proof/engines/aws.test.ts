@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { ALLOW_ALL, startMoto } from '../moto.ts';
 import { promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
+import { ALLOW_ALL, startMoto } from '../moto.ts';
 
 const ONLY_LOOKS = ALLOW_ALL.replace('"*"', '"iam:List*"');
 const TRUST = JSON.stringify({

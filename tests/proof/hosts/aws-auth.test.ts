@@ -6,12 +6,19 @@ import { test } from 'node:test';
 import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needVault } from '../../../tools/need.ts';
+import {
+  joinPerformanceSet,
+  promote,
+  rejoin,
+  type Site,
+  startPair,
+  startSite,
+} from '../../acceptance/site.ts';
 import { type Moto, startMoto } from '../moto.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
-import { joinPerformanceSet, promote, rejoin, type Site, startPair, startSite } from '../../acceptance/site.ts';
 import { vaultServer } from './vault-server.ts';
 
 type Server = { must(method: string, path: string, body?: object): Promise<AnyJson> };

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { execStanza, runHook } from '../../../server/src/hooks/testing/configured.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needMoto, needPrograms } from '../../../tools/need.ts';
-import { example, followsTheHighestEpoch } from './hook-examples.ts';
-import { startMoto } from '../moto.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { follow, operationToken, startSite } from '../../acceptance/site.ts';
+import { startMoto } from '../moto.ts';
+import { example, followsTheHighestEpoch } from './hook-examples.ts';
 
 test('a failover moves HAProxy to the new primary, and the report says so', async (t) => {
   needPrograms('haproxy');

@@ -7,8 +7,8 @@ import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { startMoto } from '../moto.ts';
 import { startSite } from '../../acceptance/site.ts';
+import { startMoto } from '../moto.ts';
 import { vaultServer } from './vault-server.ts';
 
 const NOBODY = 'http://127.0.0.1:1';

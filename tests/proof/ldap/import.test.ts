@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runCli } from '../../../tools/cluster/cli.ts';
-import { vaultServer } from '../hosts/vault-server.ts';
 import { startSite } from '../../acceptance/site.ts';
+import { vaultServer } from '../hosts/vault-server.ts';
 import { PASSWORD, ROLE, startOpenLdap } from './servers.ts';
 
 test('an import changes no password, and brings the bind passwords with -source-raw', async (t) => {

@@ -4,9 +4,9 @@ import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
-import { Random } from '../../chaos/random.ts';
-import { Relay } from '../../chaos/relay.ts';
-import { resize, smallDisk } from '../../chaos/small-disk.ts';
+import { insist } from '../../acceptance/nodes/cluster.ts';
+import { Prometheus, RULES } from '../../acceptance/nodes/prometheus.ts';
+import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
 import {
   type Cleanup,
   follow,
@@ -18,9 +18,9 @@ import {
   startSite,
   staticSeal,
 } from '../../acceptance/site.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { Prometheus, RULES } from '../../acceptance/nodes/prometheus.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
+import { Random } from '../../chaos/random.ts';
+import { Relay } from '../../chaos/relay.ts';
+import { resize, smallDisk } from '../../chaos/small-disk.ts';
 import { missingIn, ON_EVERY_NODE, ON_THE_ACTIVE_NODE, ON_UNSEALED_NODES } from './vault-metrics.ts';
 
 const MIB = 1024 * 1024;

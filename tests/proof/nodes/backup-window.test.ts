@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
-import { get, put, type Site } from '../../acceptance/site.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
+import { get, put, type Site } from '../../acceptance/site.ts';
 
 const BACKUP = 'sys/replication/dr/backup';
 

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needVault } from '../../../tools/need.ts';
-import { Random } from '../../chaos/random.ts';
-import { Relay } from '../../chaos/relay.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
-import { promote, type Site, startPair, staticSeal } from '../../acceptance/site.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { becomesUnsealed, startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
+import { promote, type Site, startPair, staticSeal } from '../../acceptance/site.ts';
+import { Random } from '../../chaos/random.ts';
+import { Relay } from '../../chaos/relay.ts';
 import { syncSecret } from './secrets-operator.ts';
 import { documented, startProxy } from './vault-proxy.ts';
 

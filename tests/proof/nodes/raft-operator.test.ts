@@ -10,10 +10,10 @@ import { type CliResult, runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import { follow, operationToken, type Site, startSite } from '../../acceptance/site.ts';
 import { initialize, unseal } from '../../acceptance/nodes/cluster.ts';
 import { assertIntact, restartAll } from '../../acceptance/nodes/handover.ts';
 import { becomesUnsealed, hasVoters, startRaftNodes } from '../../acceptance/nodes/raft-cluster.ts';
+import { follow, operationToken, type Site, startSite } from '../../acceptance/site.ts';
 
 const run = promisify(execFile);
 

@@ -18,10 +18,10 @@ import { sized } from '../../../tools/campaign.ts';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { declared } from '../../../tools/endpoints.ts';
-import type { Site } from '../../acceptance/site.ts';
-import { metricsOf } from '../../acceptance/workers/server.ts';
 import { insist } from '../../acceptance/nodes/cluster.ts';
 import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
+import type { Site } from '../../acceptance/site.ts';
+import { metricsOf } from '../../acceptance/workers/server.ts';
 import { type Reply, StreamClient, type StreamRequest, WAIT_MS_MAX } from './stream-client.ts';
 
 const RAFT = 'sys/storage/raft';

@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
 import type { Cleanup } from '../../acceptance/site.ts';
 
 /** The proxy waits 10 s before each reconnect. After 5 minutes it would check its cache without any event. */

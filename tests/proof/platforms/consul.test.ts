@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { ClusterNode, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needConsul } from '../../../tools/need.ts';
 import { type Cleanup, Site } from '../../acceptance/site.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
 
 const TOKEN = 'f6d1d0a4-1f6c-4b52-9a57-0c3b5c1f7e11';
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withVariables } from '../../../server/src/outside/testing/proxies.ts';
 import { discover } from '../../../server/src/raft/discovery/discover.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needMoto } from '../../../tools/need.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
 
 const REGION = 'eu-west-1';
 

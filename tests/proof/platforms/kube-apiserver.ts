@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needEtcd, needKubeApiserver, needPrograms } from '../../../tools/need.ts';
 import type { Cleanup } from '../../acceptance/site.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
 
 /** The namespace, and the service account in it. */
 export const VAULT = 'vault';

@@ -9,9 +9,9 @@ import { POD_FOLDER } from '../../../server/src/outside/pod-files.ts';
 import { discover } from '../../../server/src/raft/discovery/discover.ts';
 import { ClusterNode, type NodeOptions, until } from '../../../tools/cluster/node.ts';
 import { needRoot } from '../../../tools/need.ts';
+import { follow, type Site, startSite } from '../../acceptance/site.ts';
 import { World } from '../../chaos/world.ts';
 import { example, followsTheHighestEpoch } from '../hosts/hook-examples.ts';
-import { follow, type Site, startSite } from '../../acceptance/site.ts';
 import { type Kubernetes, startKubernetes, VAULT } from './kube-apiserver.ts';
 
 const world = new World(0);

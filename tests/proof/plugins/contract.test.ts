@@ -8,8 +8,8 @@ import { eventually } from '../../../tools/cluster/eventually.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { needPlugin, needVault } from '../../../tools/need.ts';
-import { startSource } from '../convert/source.ts';
 import { get, put, type Site, startSite } from '../../acceptance/site.ts';
+import { startSource } from '../convert/source.ts';
 import { isolate } from './isolation.ts';
 
 isolate(() => [needVault(), needPlugin('test-plugin'), needPlugin('vault-plugin-secrets-kv')]);

@@ -10,9 +10,9 @@ import type { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts
 import { isServed, startProduction } from '../../../tools/cluster/production.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { insist } from '../../../tools/cluster/site.ts';
-import { restoreInto } from '../convert/source.ts';
 import { type Cleanup, follow, operationToken, promote, Site, startSite } from '../../acceptance/site.ts';
 import { PATIENT } from '../../production/on-call.ts';
+import { restoreInto } from '../convert/source.ts';
 
 export type Pair = {
   /** What clients call, with the root token of Vault. */

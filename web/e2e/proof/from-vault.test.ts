@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { saveSnapshot, startSource } from '../../../tests/proof/convert/source.ts';
 import { operationToken, startSite } from '../../../tests/acceptance/site.ts';
+import { saveSnapshot, startSource } from '../../../tests/proof/convert/source.ts';
 import { assertLacks } from '../absence.ts';
 import { violationsEverywhere } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';

@@ -4,12 +4,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { runCli } from '../../../../tools/cluster/cli.ts';
+import { Daemon } from '../../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { insist } from '../../../../tools/cluster/site.ts';
 import { must, needKerberos, needPlugin, needVault } from '../../../../tools/need.ts';
-import { startOpenLdap } from '../../ldap/servers.ts';
-import { Daemon } from '../../../../tools/cluster/daemon.ts';
 import type { Cleanup } from '../../../acceptance/site.ts';
+import { startOpenLdap } from '../../ldap/servers.ts';
 import type { SetUp } from '../migrant.ts';
 import { migratingLogin } from './login.ts';
 
