@@ -78,6 +78,8 @@ export type RecoveryPlan = Pick<PutBackPlan, 'apply'> & {
   readonly isSame: boolean;
   /** The document of the snapshot, if it gets a later credential. */
   readonly withLaterCredential?: Bytes | undefined;
+  /** The IDs of the identity groups that get a member back. */
+  readonly rejoinedGroups?: readonly string[];
   readonly remarks?: readonly Remark[];
 };
 

@@ -111,7 +111,7 @@ async function planEntity(at: Recovering, past: Entity, here: Entity | undefined
     remarks.push({ effect: 'regains', reason: `${name} ${what}.${secrets}` });
   }
   const groupIds = await directGroupIds(at.past.view, past.id);
-  const join = await rejoining(
+  const { join, joined } = await rejoining(
     at,
     { id: past.id, name, isDeleted: !here },
     'memberEntityIds',
@@ -131,6 +131,7 @@ async function planEntity(at: Recovering, past: Entity, here: Entity | undefined
       }),
     isSame,
     remarks,
+    rejoinedGroups: joined,
     async apply() {
       await absorb(
         tx,
@@ -226,7 +227,7 @@ async function rejoining(
   list: MemberList,
   groupIds: readonly string[],
   remarks: Remark[],
-): Promise<() => Promise<void>> {
+): Promise<{ readonly join: () => Promise<void>; readonly joined: readonly string[] }> {
   const { tx, rights } = at;
   const pace = paceOf(at.env);
   const joined: string[] = [];
@@ -247,7 +248,7 @@ async function rejoining(
       remark('regains', `${name} is in ${quoted(group.name)} again.`);
     } else remark('unrecoverable', `${name} was in this group, which this token may not recover.`);
   }
-  return async () => {
+  const join = async () => {
     for (const groupId of joined) {
       if (list === 'memberEntityIds') {
         await replaceMember(tx, groupId, { to: id }, pace);
@@ -257,6 +258,7 @@ async function rejoining(
       if (group !== undefined) await saveGroup(tx, { ...group, [list]: [...group[list], id] }, group, pace);
     }
   };
+  return { join, joined };
 }
 
 async function planGroup(
@@ -287,7 +289,7 @@ async function planGroup(
       reason: `${name} grants the policies of the snapshot again.${joining}`,
     });
   const parents = await parentIds(at.past.view, past.id);
-  const join = await rejoining(
+  const { join, joined } = await rejoining(
     at,
     { id: past.id, name, isDeleted: !here },
     'memberGroupIds',
@@ -300,10 +302,16 @@ async function planGroup(
       (id) => !at.later.isKnown || at.later.writes.get(groupKey(id))?.some(({ value }) => !value),
     ),
   );
+  const gainsMember = (list: MemberList) => {
+    const present = new Set(here?.[list]);
+    return group[list].some((id) => !present.has(id));
+  };
   return {
     here: here && jsonEntry(await contentOf(here, pace, returning)),
     isSame,
     remarks,
+    rejoinedGroups:
+      gainsMember('memberEntityIds') || gainsMember('memberGroupIds') ? [past.id, ...joined] : joined,
     async apply() {
       if (alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
       await saveGroup(tx, group, here, pace, {

@@ -186,3 +186,36 @@ test('a recovered login does not get a policy that was created under the name th
     }
   }
 });
+
+test('a recovered member does not get a policy that was created under a name of its group', async () => {
+  for (const path of ['identity/entity/name/ann', 'identity/group/name/sub', 'identity/group/name/team']) {
+    for (const name of ['app', 'added']) {
+      const { world, a } = await RecoveryWorld.with({});
+      const team = 'identity/group/name/team';
+      await a.write(team, {
+        policies: ['app'],
+        member_entity_ids: [(await a.write('identity/entity', { name: 'ann' })).text('data.id')],
+        member_group_ids: [(await a.write('identity/group', { name: 'sub' })).text('data.id')],
+      });
+      const onCall = await world.token(a, ON_CALL);
+      const past = await world.snapshot(a);
+      await (path === team ? a.write(team, { member_entity_ids: [] }) : world.remove(a, path));
+      await a.write(`sys/policies/acl/${name}`, { policy: 'path "payroll/*" { capabilities = ["read"] }' });
+      await a.write(team, { policies: ['app', 'added'] });
+      if (name === 'app') await assert.rejects(past.as(onCall).recover(path), /403.*app.* created/s, path);
+      const { counts } = await (name === 'app' ? past : past.as(onCall)).recover(path);
+      assert.equal(counts.create + counts.update, 1);
+    }
+  }
+});
+
+test('a recovered token role does not allow a new policy that it disallows now', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  const path = 'auth/token/roles/ci';
+  await a.write(path, { allowed_policies: ['app'] });
+  const onCall = await world.token(a, ON_CALL);
+  const past = await world.snapshot(a);
+  await a.write(path, { allowed_policies: ['build'], disallowed_policies: ['app'] });
+  await a.write('sys/policies/acl/app', { policy: 'path "payroll/*" { capabilities = ["read"] }' });
+  await assert.rejects(past.as(onCall).recover(path), /403.*app.* created/s);
+});

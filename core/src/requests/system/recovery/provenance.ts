@@ -14,7 +14,7 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AFTER_MOVE, admitReturn, type Requester, type Return } from '../../kernel/provenance.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
-import { policiesIn, policiesNamedIn } from '../replication/put-back/login-policies.ts';
+import { policiesIn, policiesNamedIn, policiesOfGroups } from '../replication/put-back/login-policies.ts';
 import { Rules } from '../replication/put-back/rules.ts';
 import { type Comparison, ownerFor, rolledBack, viewFor } from './comparison.ts';
 import type { RuleChange } from './later-writes.ts';
@@ -142,7 +142,7 @@ async function admitPolicyNames(run: Following, { past, now }: Pair<MountEntry>,
   const { core, history, pace } = run;
   if (now.table !== 'auth' && now.type !== 'identity') return;
   const names = item
-    ? await policiesGiven(run, item)
+    ? await policiesGiven(run, { past, now }, item)
     : await policiesNamedIn(core, await viewFor(core, run.past, past), past, pace);
   const lacks = await history.reusedPolicies.among(inNamespace(run.live, now.namespace), names, (name) =>
     getJson<PolicyEntry>(inNamespace(run.past, past.namespace), POLICY_PREFIX + name),
@@ -151,14 +151,23 @@ async function admitPolicyNames(run: Following, { past, now }: Pair<MountEntry>,
   await admitRecovery(run, data, { remedy: OF_REUSED });
 }
 
-/** The policies that an item has after its recovery, and lacks now. */
-function policiesGiven({ core }: Comparison, { planIn }: Item): Promise<readonly string[]> {
+/** The policies that an item has after its recovery, and lacks now. Also those that returning members of a group get again. */
+function policiesGiven(
+  { core, past }: Comparison,
+  mounts: Pair<MountEntry>,
+  { planIn }: Item,
+): Promise<readonly string[]> {
   return rolledBack(core, async (tx) => {
-    const { here, isSame, apply } = await planIn(tx);
+    const { here, isSame, apply, rejoinedGroups = [] } = await planIn(tx);
     if (isSame) return [];
     await apply();
     const held = policiesIn(here);
-    return policiesIn((await planIn(tx)).here).filter((name) => !held.includes(name));
+    const own = policiesIn((await planIn(tx)).here).filter((name) => !held.includes(name));
+    if (rejoinedGroups.length === 0) return own;
+    // A name that somebody has added to a group since is meant for all its members.
+    const former = await policiesOfGroups(inNamespace(past, mounts.past.namespace), rejoinedGroups);
+    const present = await policiesOfGroups(inNamespace(tx, mounts.now.namespace), rejoinedGroups);
+    return own.concat(present.filter((name) => former.includes(name)));
   }).catch((error: unknown) => {
     // The recovery itself meets the same refusal, and reports it.
     if (error instanceof Refusal && error.status === 400) return [];
