@@ -6,6 +6,7 @@ import { restoreNote } from '../replication/dr/restores.ts';
 import { ABILITIES } from '../replication/link/program.ts';
 import { putOwn } from '../replication/skeleton/rows.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { ExclusiveGate } from '../storage/barrier/exclusive-gate.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { EC, serialsOn, WEB } from '../testing/backends/pki.ts';
@@ -282,6 +283,24 @@ test('a live secret ID is found behind any number of mounts and roles', async ()
       }),
     );
   assert.equal(await sites.settle(destroyed(b, 'auth/approle/role/a', accessors[1])), '404');
+});
+
+test('the search for a secret ID stalls no writer of a role', async (t) => {
+  const { sites, a } = await pair();
+  for (let n = 0; n < 300; n++) await a.write(`auth/approle/role/r${n}`);
+  const alone = t.mock.method(ExclusiveGate.prototype, 'alone');
+  let isSearching = true;
+  const rewriting = (async () => {
+    for (let ttl = 1; isSearching && ttl <= 2000; ttl++)
+      await a.write('auth/approle/role/r0', { token_ttl: ttl });
+  })();
+  const { status } = await sites.settle(
+    a.send('update', 'auth/approle/role/r1/secret-id/destroy', { secret_id: 'unknown' }),
+  );
+  isSearching = false;
+  await sites.settle(rewriting);
+  assert.ok(status < 300, `status ${status}`);
+  assert.equal(alone.mock.callCount(), 0);
 });
 
 /** A failover has lost one lease of the root namespace and one of `t/`. */

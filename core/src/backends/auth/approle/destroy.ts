@@ -1,16 +1,20 @@
 /** Destroys a secret ID, by itself or by its accessor. One that works under another role is never taken for a lost one. */
 
+import type { Endpoint } from '@holdfast/api';
+import type { Env } from '../../../base/env.ts';
 import { isUuid, lowerUuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { Context } from '../../../model/logical/context.ts';
+import type { Context, Handler } from '../../../model/logical/context.ts';
 import { nothingEnded } from '../../../model/logical/ended.ts';
+import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
 import { lostWarning, mayEndUnknown, mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
+import { readUnvalidated } from '../../../storage/barrier/bulk.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { type ReadTx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { getRole, keyedHash, noSuchRole, ROLES, type Role } from './role.ts';
 import {
@@ -24,75 +28,117 @@ import {
 } from './secret-id.ts';
 
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
-type Find = (ids: ReadTx, role: Role) => Promise<FoundSecretId | undefined>;
+type Find = (ids: ReadTx, env: Env, role: Role, given: string) => Promise<FoundSecretId | undefined>;
+
+/** How a request names its secret ID. */
+type Naming = {
+  readonly find: Find;
+  /** Whether the answer depends on the other roles, when `role` lacks the secret ID. */
+  readonly needsSearch: (call: Call, given: string, role: Role | undefined) => Promise<boolean>;
+  /** The answer then. `isUnused`: every role was searched, and none has it. */
+  readonly unknown: (
+    call: Call,
+    given: string,
+    role: Role | undefined,
+    isUnused: boolean,
+  ) => Promise<Response>;
+};
+
+type Search = { readonly given: string; readonly mounts: readonly MountEntry[] };
 
 const ROLES_PER_PAGE = 100;
 
 const OF_OTHER_ROLE = 'the secret ID belongs to another role or auth method, and was not destroyed';
 
-export async function destroySecretId(call: Call, text: string): Promise<Response> {
-  const { env, mount, fields } = call;
-  const find: Find = (ids, role) => findSecretId(ids, env, role, text);
-  const role = await getRole(call.view, fields.role_name);
-  if (role === undefined) {
-    if (!(await isLost(call, text, find))) throw badRequest(noSuchRole(fields.role_name));
-    // Without the role's key the secret ID cannot be recognized later.
-    await call.markEnded(endedName(mount, 'role', fields.role_name));
-    return warned([lostWarning('role')]);
-  }
-  if (await remove(call, role, find)) return NO_CONTENT;
-  if (await isInUse(call, text, find)) throw badRequest(OF_OTHER_ROLE);
-  for (const one of new Set([text, lowerUuid(text)]))
-    await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
-  // Vault and every release answer 204.
-  return warned([nothingEnded('secret ID of this role')]);
+export const BY_SECRET_ID: Naming = {
+  find: findSecretId,
+  needsSearch: async (call, _text, role) => role !== undefined || mayLackWrites(call, call.mount),
+  async unknown(call, text, role, isUnused) {
+    const { env, mount, fields } = call;
+    if (role === undefined) {
+      if (!isUnused || !(await mayEndUnknown(call))) throw badRequest(noSuchRole(fields.role_name));
+      // Without the role's key the secret ID cannot be recognized later.
+      await call.markEnded(endedName(mount, 'role', fields.role_name));
+      return warned([lostWarning('role')]);
+    }
+    if (!isUnused) throw badRequest(OF_OTHER_ROLE);
+    for (const one of new Set([text, lowerUuid(text)]))
+      await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
+    // Vault and every release answer 204.
+    return warned([nothingEnded('secret ID of this role')]);
+  },
+};
+
+export const BY_ACCESSOR: Naming = {
+  find: findByAccessor,
+  needsSearch: async (call, accessor) => isUuid(accessor) && mayLackWrites(call, call.mount),
+  async unknown(call, accessor, role, isUnused) {
+    const { mount, fields } = call;
+    if (!isUnused || !(await mayEndUnknown(call)))
+      throw role ? new Refusal(404, unknownAccessor(accessor)) : badRequest(noSuchRole(fields.role_name));
+    await call.markEnded(endedName(mount, 'accessor', `${fields.role_name}/${accessor}`));
+    return warned([lostWarning(role ? 'secret ID' : 'role')]);
+  },
+};
+
+/** The search runs between two transactions. Inside one, it would conflict with every write of a role until it ran alone. */
+export function destroying<E extends Endpoint>(
+  { find, needsSearch, unknown }: Naming,
+  givenIn: (call: Context<E>) => readonly [call: Call, given: string],
+): Handler<E> {
+  const remove = async (call: Call, given: string, role: Role | undefined): Promise<boolean> => {
+    if (role === undefined) return false;
+    const ids = secretIdsOf(call, role);
+    const found = await find(ids, call.env, role, given);
+    if (found !== undefined) removeSecretId(ids, role, found);
+    return found !== undefined;
+  };
+  return reaching({
+    onlyLooks: true,
+    async atOnce(context: Context<E>) {
+      const [call, given] = givenIn(context);
+      const role = await getRole(call.view, call.fields.role_name);
+      if (await remove(call, given, role)) return NO_CONTENT;
+      return (await needsSearch(call, given, role)) ? undefined : unknown(call, given, role, false);
+    },
+    ask: (context) => searchFor(...givenIn(context)),
+    reach: async (search, world) => !(await isInAnyRole(world, search, find)),
+    async handle(context, isUnused) {
+      const [call, given] = givenIn(context);
+      const role = await getRole(call.view, call.fields.role_name);
+      return (await remove(call, given, role)) ? NO_CONTENT : unknown(call, given, role, isUnused);
+    },
+  });
 }
 
-export async function destroyByAccessor(call: Call, accessor: string): Promise<Response> {
-  const { env, mount, fields } = call;
-  const find: Find = (ids, role) => findByAccessor(ids, env, role, accessor);
-  const role = await getRole(call.view, fields.role_name);
-  if (role !== undefined && (await remove(call, role, find))) return NO_CONTENT;
-  if (!isUuid(accessor) || !(await isLost(call, accessor, find)))
-    throw role ? new Refusal(404, unknownAccessor(accessor)) : badRequest(noSuchRole(fields.role_name));
-  await call.markEnded(endedName(mount, 'accessor', `${fields.role_name}/${accessor}`));
-  return warned([lostWarning(role ? 'secret ID' : 'role')]);
-}
-
-async function remove(call: Call, role: Role, find: Find): Promise<boolean> {
-  const ids = secretIdsOf(call, role);
-  const found = await find(ids, role);
-  if (found !== undefined) removeSecretId(ids, role, found);
-  return found !== undefined;
-}
-
-async function isLost(call: Call, given: string, find: Find): Promise<boolean> {
-  return (
-    (await mayLackWrites(call, call.mount)) && !(await isInUse(call, given, find)) && mayEndUnknown(call)
-  );
-}
-
-async function isInUse(call: Call, given: string, find: Find): Promise<boolean> {
+async function searchFor(call: Call, given: string): Promise<Search> {
   const mounts = [call.mount];
   // A custom secret ID may be guessable, and the answer must not confirm a guess about another mount.
   if (isUuid(given)) for await (const other of siblingMounts(call)) mounts.push(other);
-  return isInAnyRole(call, mounts, find);
+  return { given, mounts };
 }
 
 /** It searches every role, because a success must not leave the secret ID working. */
-async function isInAnyRole(call: Call, mounts: readonly MountEntry[], find: Find): Promise<boolean> {
-  const pace = paceOf(call.env);
+async function isInAnyRole({ env, readAll }: World, { given, mounts }: Search, find: Find): Promise<boolean> {
+  const pace = paceOf(env);
   for (const mount of mounts) {
-    const tx = inNamespace(call.tx, mount.namespace);
-    const view = viewOf(tx, mountPrefix(mount));
-    const hasIt = async (key: string) => {
-      const role = await getJson<Role>(view, key);
-      return role !== undefined && (await find(secretIdsOf({ tx, view, mount }, role), role)) !== undefined;
+    const searchPage = async (whole: ReadTx, after: string | undefined) => {
+      const tx = withoutWrites(inNamespace(whole, mount.namespace));
+      const view = viewOf(tx, mountPrefix(mount));
+      const hasIt = async (key: string) => {
+        const role = await getJson<Role>(view, key);
+        return (
+          role !== undefined &&
+          (await find(secretIdsOf({ tx, view, mount }, role), env, role, given)) !== undefined
+        );
+      };
+      const keys = await view.scan(ROLES, ROLES_PER_PAGE, after);
+      return { keys, isFound: (await Promise.all(keys.map(hasIt))).includes(true) };
     };
     for (let after: string | undefined; ; ) {
       await pace();
-      const keys = await view.scan(ROLES, ROLES_PER_PAGE, after);
-      if ((await Promise.all(keys.map(hasIt))).includes(true)) return true;
+      const { keys, isFound } = await readUnvalidated({ read: readAll }, (tx) => searchPage(tx, after));
+      if (isFound) return true;
       if (keys.length < ROLES_PER_PAGE) break;
       after = keys.at(-1);
     }

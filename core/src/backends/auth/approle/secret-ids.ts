@@ -17,7 +17,7 @@ import { pageOf } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { Subject } from '../../../model/logical/subject.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import { destroyByAccessor, destroySecretId } from './destroy.ts';
+import { BY_ACCESSOR, BY_SECRET_ID, destroying } from './destroy.ts';
 import { parseMetadata } from './metadata.ts';
 import { checkDuration, checkRanges, checkWithin } from './options.ts';
 import { checkCredential, getRole, keyedHash, noSuchRole, type Role } from './role.ts';
@@ -44,13 +44,15 @@ type Asked = {
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
 type Making = Omit<Context, 'fields'> & { readonly fields: Asked };
 
-async function destroy(call: Context<typeof approleSecretIdDestroy>): Promise<Response> {
-  return destroySecretId(call, required('secret_id', call.fields.secret_id));
-}
+const destroy = destroying<typeof approleSecretIdDestroy>(BY_SECRET_ID, (call) => [
+  call,
+  required('secret_id', call.fields.secret_id),
+]);
 
-async function destroyAccessor(call: Context<typeof approleSecretIdAccessorDestroy>): Promise<Response> {
-  return destroyByAccessor(call, required('secret_id_accessor', call.fields.secret_id_accessor));
-}
+const destroyAccessor = destroying<typeof approleSecretIdAccessorDestroy>(BY_ACCESSOR, (call) => [
+  call,
+  required('secret_id_accessor', call.fields.secret_id_accessor),
+]);
 
 export const secretIdRoutes: readonly Route[] = [
   withSubject(
