@@ -508,6 +508,17 @@ test('a login does not get a policy that this cluster has created under the name
   }
 });
 
+test("a token role's glob does not get a policy that this cluster has created since", async () => {
+  const { list } = await failover({
+    async lost(a) {
+      for (const name of ['app', 'web'])
+        await a.write(`auth/token/roles/${name}`, { allowed_policies_glob: [`${name}-*`] });
+    },
+    since: (b) => policy(b, 'app-payroll', 'payroll/*'),
+  });
+  assert.deepEqual(await list('state'), ['auth/token/roles/app conflict', 'auth/token/roles/web ready']);
+});
+
 test('a login gets a policy that was edited since, or created with the rules that it had', async () => {
   for (const isLost of [false, true]) {
     const { putBack } = await failover({

@@ -3,6 +3,7 @@
  * from before that point would get a policy that was never meant for it. A policy that was only edited is still the same.
  */
 
+import { matchesAny } from '@holdfast/api/glob';
 import type { WalReader } from '../../../../backup/wal-since.ts';
 import { Mutex } from '../../../../base/mutex.ts';
 import { type Pace, paceOf } from '../../../../base/pace.ts';
@@ -10,6 +11,7 @@ import { Refusal } from '../../../../base/refusal.ts';
 import { mayAllowMore } from '../../../../model/policy/grants.ts';
 import {
   getPolicy,
+  listPolicies,
   POLICY_PREFIX,
   type PolicyEntry,
   sameSettings,
@@ -51,7 +53,7 @@ export class ReusedPolicies {
 
   /** See `Return.lacks`. Undefined unless one of `names` is such a policy in the namespace of `tx`, and allows more than it meant. */
   async among(tx: ReadTx, names: Iterable<string>, meant: Meant): Promise<string | undefined> {
-    for (const given of new Set(names)) {
+    for (const given of await expanded(tx, names)) {
       await this.#pace();
       const here = await getPolicy(tx, given);
       // Nobody can delete or create `default`.
@@ -65,7 +67,7 @@ export class ReusedPolicies {
       const then = await meant(name);
       const allowed = then && sameSettings(here, then) ? then.policy : '';
       if (text !== allowed && (await mayAllowMore(text, allowed, this.#pace)).length > 0)
-        return `it would get the policy "${name}", which this cluster ${isKnown ? 'has' : 'may have'} created since with other rules`;
+        return `it would get the policy "${name}", which this cluster ${isKnown ? 'has' : 'may have'} created since${then ? ' with other rules' : ''}`;
     }
     return undefined;
   }
@@ -102,4 +104,12 @@ export class ReusedPolicies {
     };
     return position && { position, take, useKeyring: () => undefined, rewind };
   }
+}
+
+/** A token role also names policies by a glob. */
+async function expanded(tx: ReadTx, given: Iterable<string>): Promise<ReadonlySet<string>> {
+  const names = [...given];
+  const globs = names.filter((name) => name.includes('*'));
+  const matching = globs.length > 0 ? (await listPolicies(tx)).filter((name) => matchesAny(globs, name)) : [];
+  return new Set([...names, ...matching]);
 }
