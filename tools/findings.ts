@@ -2,6 +2,7 @@
 import { writeSync } from 'node:fs';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
+import { FAILURE_EVENT } from './fail-process.ts';
 
 const RUNNER = 3;
 
@@ -18,12 +19,20 @@ export type Finding =
   /** Without it, the process has exited in the middle of its tests. */
   | { readonly kind: 'ended' };
 
+function send(finding: Finding): void {
+  writeSync(RUNNER, `${JSON.stringify(finding)}\n`);
+}
+
+process.on(FAILURE_EVENT, (report: string) =>
+  send({ kind: 'failed', name: 'the process', report, isUnmet: false }),
+);
+
 export default async function* findings(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
   const path: string[] = [];
   for await (const event of events) {
     if (event.type === 'test:start') path.splice(event.data.nesting, path.length, event.data.name);
     const finding = findingOf(event, path);
-    if (finding !== undefined) writeSync(RUNNER, `${JSON.stringify(finding)}\n`);
+    if (finding !== undefined) send(finding);
   }
   yield '';
 }

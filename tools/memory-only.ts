@@ -5,8 +5,9 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import timers from 'node:timers';
+import { failProcess } from './fail-process.ts';
 
-let first: Error | undefined;
+let hasFailed = false;
 
 /** `mayStartProcesses`: the simulation spreads its worlds over the cores that way. */
 export function forbidRealIo({ mayStartProcesses }: { readonly mayStartProcesses: boolean }): void {
@@ -22,18 +23,14 @@ export function forbidRealIo({ mayStartProcesses }: { readonly mayStartProcesses
     forbid('a child process', childProcess.ChildProcess.prototype, 'spawn');
   }
   syncBuiltinESMExports();
-  // The code under test may catch the error, so the process fails as well.
-  process.once('exit', () => {
-    if (first === undefined) return;
-    console.error(first);
-    process.exitCode ||= 1;
-  });
 }
 
 function forbid(what: string, owner: object, ...names: readonly string[]): void {
   const refuse = (): never => {
     const error = new Error(`This test uses ${what}. Move it to a file named *.system.test.ts.`);
-    first ??= error;
+    // The code under test may catch the error.
+    if (!hasFailed) failProcess(String(error.stack));
+    hasFailed = true;
     throw error;
   };
   for (const name of names)

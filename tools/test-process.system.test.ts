@@ -71,6 +71,12 @@ for (const [name, [code, report]] of Object.entries(FAILING)) {
   test(`${name} fails`, async () => assert.match(reportOf(await run(planted(code))), report));
 }
 
+test('a crash is reported before the process ends, so that an interrupted proof records it', async () => {
+  const kill = `test('b', () => process.kill(process.pid, 'SIGKILL'));`;
+  const { failures } = await run(planted(`${HARNESS} test('a', crash); ${kill}`));
+  assert.match(failures[0]?.report ?? '', /UNEXPECTED EXIT: a /);
+});
+
 const REAL_IO = {
   'a real timer': 'setTimeout(() => {}, 1)',
   'a listener': `(await import('node:http')).createServer().listen(0, '127.0.0.1')`,

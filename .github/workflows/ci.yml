@@ -3,7 +3,6 @@ name: CI
 
 on:
   push:
-    branches: [main]
   pull_request:
   schedule:
     - cron: "17 2 * * *"
@@ -41,6 +40,21 @@ jobs:
         if: env.IS_PUSH == 'true'
         timeout-minutes: 60
         run: sudo env PATH="$PATH" .ci/run
+      # A proof that has run out of time resumes the next night. One that has passed begins again with a new seed.
+      - uses: actions/cache/restore@v4
+        if: env.IS_PUSH != 'true'
+        with:
+          path: coverage/proof
+          key: proof-${{ github.sha }}-${{ github.run_id }}
+          restore-keys: proof-${{ github.sha }}-
       - name: Proof
         if: env.IS_PUSH != 'true'
-        run: sudo env PATH="$PATH" npm run proof
+        timeout-minutes: 340
+        run: |
+          if sudo env PATH="$PATH" npm run proof -- --status; then again=--restart; fi
+          sudo env PATH="$PATH" npm run proof -- ${again:+"$again"}
+      - uses: actions/cache/save@v4
+        if: always() && env.IS_PUSH != 'true'
+        with:
+          path: coverage/proof
+          key: proof-${{ github.sha }}-${{ github.run_id }}

@@ -1,7 +1,7 @@
 /** Simulated worlds of every profile: a few fixed ones in the gate, and 2,000 new ones in the proof. */
 
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { SEED, sized } from '../../tools/campaign.ts';
 import { PROFILES, scenarioOf } from './profiles.ts';
 import type { Result } from './run.ts';
@@ -24,12 +24,20 @@ function scenarios(): readonly Scenario[] {
   return [...Array.from({ length }, (_, i) => scenarioOf(SEED + i)), ...stories];
 }
 
-const SCENARIOS = scenarios();
+const ALL = scenarios();
+/** An interrupted proof repeats at most this many. */
+const WORLDS_A_TEST = 100;
 
-test(`nothing is violated in ${SCENARIOS.length} worlds`, async (t) => {
+for (let first = 0; first < ALL.length; first += WORLDS_A_TEST) {
+  const some = ALL.slice(first, first + WORLDS_A_TEST);
+  test(`nothing is violated in worlds ${first + 1} to ${first + some.length} of ${ALL.length}`, (t) =>
+    check(t, some));
+}
+
+async function check(t: TestContext, some: readonly Scenario[]): Promise<void> {
   const failed: Result[] = [];
   const sums = { worlds: 0, events: 0, virtualMs: 0, acknowledged: 0 };
-  await runMany(SCENARIOS, (result) => {
+  await runMany(some, (result) => {
     sums.worlds += 1;
     sums.events += result.events;
     sums.virtualMs += result.virtualMs;
@@ -46,5 +54,5 @@ test(`nothing is violated in ${SCENARIOS.length} worlds`, async (t) => {
     ].join('\n'),
   );
   assert.equal(told.join('\n\n'), '');
-  assert.equal(sums.worlds, SCENARIOS.length);
-});
+  assert.equal(sums.worlds, some.length);
+}

@@ -1,4 +1,4 @@
-/** docs/guide.md says what the command line does; hosts/guide-by-curl.test.ts runs its other half. */
+/** docs/guide.md says what the command line does; tests/proof/hosts/guide-by-curl.test.ts runs its other half. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blocksOf, followGuide, looksLike, PAGE } from './docs-guide.ts';

@@ -2,6 +2,6 @@
 export const ABSENT: readonly { readonly row: string; readonly why: string }[] = [
   {
     row: 'C18',
-    why: 'the web interface open during a failover needs a browser: npm test -- browser, web/e2e',
+    why: 'the web interface open during a failover needs a browser: npm run proof -- web/e2e',
   },
 ];

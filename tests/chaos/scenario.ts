@@ -11,7 +11,7 @@ export type Scenario = {
   readonly rounds: number;
   /** Its parts that can run alone. `run` gets those of the scenario that `runScenario` was given. */
   readonly cases?: readonly string[];
-  /** Not for every landing; why. */
+  /** Why it runs only on request. */
   readonly onRequest?: string;
   /** Its servers never get request workers; why. */
   readonly withoutWorkers?: string;

@@ -9,8 +9,10 @@ import { execute, type Run, SECRETS } from './run.ts';
 import { SHAPES, shapeNamed } from './shapes.ts';
 import { STEPS } from './steps.ts';
 
-/** The steps are written out, so that a new step changes no run. */
-const RUNS: readonly Run[] = [
+/** A failure that the proof finds is added here. The steps are written out, so that a new step changes no run. */
+const IN_GATE: readonly Run[] = [run('production', 58, 100, 'plugins:1,switchover:48,failover:66,follow:46')];
+
+const IN_PROOF: readonly Run[] = [
   run(
     'raft-dr',
     58,
@@ -23,7 +25,6 @@ const RUNS: readonly Run[] = [
     300,
     'plugins:1,doctor:1,failover:21,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,arm:2,migrate-seal:65,switchover:48,rekey:40,recover:1,witness-outage:1,lose-site:1',
   ),
-  run('production', 58, 100, 'plugins:1,switchover:48,failover:66,follow:46'),
   run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'rotate-root:7,diagnose:1,restart-one:67,remove:6,restart-all:4'),
 ];
@@ -33,15 +34,13 @@ function run(shape: string, seed: number, secrets: number, steps: string): Run {
 }
 
 test('the fixed runs take every step', () => {
-  const taken = new Set(RUNS.flatMap(({ moves }) => moves.map(({ step }) => step)));
+  const taken = new Set([...IN_GATE, ...IN_PROOF].flatMap(({ moves }) => moves.map(({ step }) => step)));
   assert.deepEqual(
     STEPS.filter((step) => !taken.has(step)).map(({ name }) => name),
     [],
   );
 });
 
-/** The shapes whose fixed runs are in the gate. */
-const IN_GATE = ['production'];
 const NEW_RUN_STEPS = 10;
 
 const NEW_RUNS = SHAPES.map(
@@ -54,10 +53,7 @@ const NEW_RUNS = SHAPES.map(
   }),
 );
 
-const gate = RUNS.filter(({ shape }) => IN_GATE.includes(shape.name));
-const proof = [...RUNS.filter((one) => !gate.includes(one)), ...NEW_RUNS];
-
-for (const one of sized({ gate, proof })) {
+for (const one of sized({ gate: IN_GATE, proof: [...IN_PROOF, ...NEW_RUNS] })) {
   test(`${one.shape.name} loses nothing through ${formatMoves(one.moves)}`, async (t) => {
     assert.equal(mistakeIn(one.shape, one.moves), false);
     const { failure } = await execute(one, (line) => t.diagnostic(line));

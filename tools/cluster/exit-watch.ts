@@ -1,5 +1,6 @@
 /** Fails this process when a server exits without being told to, even if no assertion notices it. */
 import type { ChildProcess } from 'node:child_process';
+import { failProcess } from '../fail-process.ts';
 
 /** A server logs this for an uncaught exception, in its main thread or in a request worker. */
 const CRASH = /internal error; the server is stopping|a request worker exited and will be replaced.*Error\b/;
@@ -21,10 +22,7 @@ export class ExitWatch {
       const isExcused = isAbort ? mayExit() === 'or-abort' : mayExit() !== false;
       if (!CRASH.test(log) && (isExcused || this.#wasRequested(signal))) return;
       const how = signal ?? `exit code ${code}`;
-      console.error(`UNEXPECTED EXIT: ${name} ended with ${how}\n${log.slice(-LOG_LENGTH_MAX)}`);
-      process.once('exit', () => {
-        process.exitCode ||= 1;
-      });
+      failProcess(`UNEXPECTED EXIT: ${name} ended with ${how}\n${log.slice(-LOG_LENGTH_MAX)}`);
     });
   }
 

@@ -36,7 +36,8 @@ class Unsettled extends Error {}
 /**
  * Waits until every node is unsealed and knows the one active node of its cluster, every Raft member is a healthy voter,
  * every standby node and secondary has the writes of `primary`, and no synchronization, reindex, restore or seal migration
- * is running. Each of `secondaries` is a DR or performance secondary. Fails at once if a server has exited by itself.
+ * is running. Stopped nodes do not count, and neither do the voters of a cluster that refuses to list them.
+ * Each of `secondaries` is a DR or performance secondary. Fails at once if a server has exited by itself.
  */
 export async function settled(primary: Part, ...secondaries: readonly Part[]): Promise<void> {
   const targets: Targets = new Map();

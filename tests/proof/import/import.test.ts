@@ -1,4 +1,4 @@
-/** How `operator import` decides between two servers. The old one is a Holdfast here; hosts/openbao has a real OpenBao. */
+/** How `operator import` decides between two servers. The old one is a Holdfast here; ../hosts/openbao has a real OpenBao. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { after, test } from 'node:test';

@@ -1,7 +1,6 @@
 /** Unmodified plugins with their external systems: set up in genuine Vault, migrated by snapshot, and failed over. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { sized } from '../../../tools/campaign.ts';
+import { type TestContext, test } from 'node:test';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import {
   needBundledEtcd,
@@ -33,7 +32,10 @@ isolate(() => {
   for (const { name } of PLUGINS) needPlugin(`vault-plugin-${name}`);
 });
 
-test('plugin mounts of Vault work after a migration and a failover', async (t) => {
+for (const [name, shape] of Object.entries({ 'two nodes': twoNodes, 'the production shape': production }))
+  test(`plugin mounts of Vault work after a migration and a failover, on ${name}`, (t) => migrate(t, shape));
+
+async function migrate(t: TestContext, shape: typeof twoNodes): Promise<void> {
   using directory = new PluginDirectory();
   const vault = await startSource(t, 'vault-2.0.1', { extraConfig: directory.setting });
   const migrants = [];
@@ -41,7 +43,6 @@ test('plugin mounts of Vault work after a migration and a failover', async (t) =
   const snapshot = await saveSnapshot(vault);
   await vault.stop();
 
-  const shape = sized({ gate: twoNodes, proof: production });
   const { front, failOver } = await shape(t, vault, snapshot, directory);
   assert.equal((await front.must('GET', 'sys/auth')).data['kerberos/'].closed, true);
   for (const { name, register, use } of migrants) {
@@ -58,4 +59,4 @@ test('plugin mounts of Vault work after a migration and a failover', async (t) =
       await use(promoted);
     });
   }
-});
+}

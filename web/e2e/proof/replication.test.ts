@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { operationToken, type Site } from '../../../tests/acceptance/site.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { assertAbsent } from '../absence.ts';
+import { assertAbsent, assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
 import { expect, withPath } from '../expect.ts';
 import { givePrepared, logIn } from '../pair.ts';
@@ -214,7 +214,7 @@ describe('replication', () => {
     await b.press('Delete token');
     await b.confirm('Delete');
     await b.dialog.waitFor({ state: 'detached' });
-    await expect(b.page.getByLabel('DR Operation Token', { exact: true })).toHaveValue('');
+    await assertEmpty(b.page.getByLabel('DR Operation Token', { exact: true }));
     const refused = await pair.b.call(
       'POST',
       'sys/replication/dr/secondary/recover',

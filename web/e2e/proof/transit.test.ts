@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright';
+import { assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
 import { DevServer } from '../dev-server.ts';
@@ -56,7 +57,7 @@ describe('transit', () => {
     await visitor.fill('Plaintext', 'zwölf Äpfel\n');
     await visitor.press('Encrypt');
     const ciphertext = await result('Ciphertext', /^vault:v1:/);
-    await expect(visitor.page.getByLabel('Plaintext', { exact: true })).toHaveValue('');
+    await assertEmpty(visitor.page.getByLabel('Plaintext', { exact: true }));
     const { data } = await server.call('POST', 'transit/decrypt/orders', { ciphertext });
     assert.equal(Buffer.from(Object(data).plaintext, 'base64').toString(), 'zwölf Äpfel\n');
 

@@ -7,7 +7,6 @@ import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/is
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Browser, Locator } from 'playwright';
 import { serveOutside } from '../../../tests/acceptance/outside.ts';
-import { sampleOf } from '../../../tools/campaign.ts';
 import { FILTER_FROM } from '../../src/components/filter.ts';
 import { assertAbsent, assertLacks } from '../absence.ts';
 import { DESK, PHONE, violationsEverywhere } from '../accessibility.ts';
@@ -94,7 +93,6 @@ async function assertLinks(within: string, names: readonly string[]): Promise<vo
   await expect(visitor.page.locator(`${within} a`)).toHaveText(names, { useInnerText: true });
 }
 
-const AUDITED_THIRDS = sampleOf([0, 1, 2], 3);
 const layouts = new Set<string>();
 
 /** The audits of the screen tour. Pages that are built of the same parts get them once. */
@@ -105,7 +103,7 @@ async function auditNewLayout({ page }: Visitor): Promise<readonly string[]> {
   );
   if (layouts.has(layout)) return [];
   layouts.add(layout);
-  return AUDITED_THIRDS.includes(layouts.size % 3) ? violationsEverywhere(visitor) : [];
+  return violationsEverywhere(visitor);
 }
 
 async function loadedMain(): Promise<Locator> {
