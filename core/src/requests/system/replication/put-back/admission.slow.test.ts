@@ -519,6 +519,15 @@ test("a token role's glob does not get a policy that this cluster has created si
   assert.deepEqual(await list('state'), ['auth/token/roles/app conflict', 'auth/token/roles/web ready']);
 });
 
+test('metadata that names a policy does not count as holding it', async () => {
+  const { list } = await failover({
+    before: (a) => a.write('identity/entity', { name: 'ann', metadata: { policies: 'app' } }),
+    lost: (a) => a.write('identity/entity/name/ann', { policies: ['app'] }),
+    since: (b) => policy(b, 'app', 'payroll/*'),
+  });
+  assert.deepEqual(results(await list('state')), ['conflict']);
+});
+
 test('a login gets a policy that was edited since, or created with the rules that it had', async () => {
   for (const isLost of [false, true]) {
     const { putBack } = await failover({

@@ -119,8 +119,8 @@ function grantingKeys({ backends }: Core, mount: MountEntry): readonly string[] 
 function namesIn(document: unknown): readonly string[] {
   if (!isObject(document)) return [];
   return Object.entries(document).flatMap(([field, value]) => {
-    // A token role does not give the policies that it disallows.
-    if (/^disallowed/i.test(field)) return [];
+    // A token role does not give the policies that it disallows, and metadata gives none.
+    if (/^disallowed|metadata$/i.test(field)) return [];
     if (!/policies|^value$/i.test(field)) return namesIn(value);
     return String(value ?? '')
       .split(',')
