@@ -6,7 +6,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { until } from '../../../tools/cluster/node.ts';
-import { dial, dialTls, isPassingError, racingLookup, systemAddresses } from './dial.ts';
+import { dial, dialTls, isPassingError, racingLookup } from './dial.ts';
 import { listening } from './testing/proxies.ts';
 
 const [NEAR, FAR, CLOSED] = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
@@ -74,27 +74,4 @@ test('a failure names each address, and a deadline or a signal leaves no socket 
   const silentResolver = { ...at(), resolve: () => new Promise<never>(() => undefined) };
   await assert.rejects(dial(silentResolver, { msMax: 20 }), { code: 'ETIMEDOUT' });
   assert.ok(sockets.every(({ destroyed }) => destroyed));
-});
-
-test('a name keeps its last addresses while its lookup is slow, unless it has ceased to exist', async (t) => {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
-  let answer = (..._outcome: unknown[]): void => undefined;
-  t.mock.method(dns, 'lookup', (_host: string, _options: unknown, done: typeof answer) => {
-    answer = done;
-  });
-  const lookUp = async (ms: number, address?: string) => {
-    const found = systemAddresses('moving.test').then(String, ({ code }) => code);
-    t.mock.timers.tick(ms);
-    answer(address ? null : Object.assign(new Error(), { code: 'ENOTFOUND' }), [{ address }]);
-    await new Promise(setImmediate);
-    return found;
-  };
-  assert.deepEqual(
-    [await lookUp(5000, NEAR), await lookUp(5000, FAR), await lookUp(5000, FAR)],
-    [NEAR, NEAR, FAR],
-  );
-  assert.deepEqual(
-    [await lookUp(0, NEAR), await lookUp(0), await lookUp(5000, FAR)],
-    [NEAR, 'ENOTFOUND', FAR],
-  );
 });

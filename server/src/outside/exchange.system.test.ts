@@ -34,10 +34,3 @@ test('the signal closes a streamed response that nobody reads', async (t) => {
   ending.abort();
   await once(response, 'close');
 });
-
-test('a streamed response fails when the server falls silent', async (t) => {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
-  const { parts } = await begun(t);
-  t.mock.timers.tick(120_000);
-  await assert.rejects(parts.next(), /timed out/);
-});

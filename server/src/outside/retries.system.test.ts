@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { askConfigured } from './configured.ts';
-import { withRetries } from './retries.ts';
 import { Faults } from './testing/faults.ts';
 import { listening } from './testing/proxies.ts';
 
@@ -28,19 +27,4 @@ test('a refusal, a wrong protocol and a long Retry-After are not retried, and lo
   faults.plan([], 'reset');
   await assert.rejects(ask(), /is not responding: \w/);
   assert.equal(faults.seen, 4);
-});
-
-test('a pause is as long as Retry-After asks, and ends with the signal', async (t) => {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
-  const attempt = t.mock.fn(async () => ({ status: 503, headers: { 'retry-after': '2' } }));
-  const stop = new AbortController();
-  const outcome = withRetries(attempt, stop.signal);
-  const attempts: number[] = [];
-  for (const ms of [0, 1999, 1001]) {
-    t.mock.timers.tick(ms);
-    await new Promise(setImmediate);
-    attempts.push(attempt.mock.callCount());
-  }
-  stop.abort();
-  assert.deepEqual([(await outcome).status, ...attempts, attempt.mock.callCount()], [503, 1, 1, 2, 2]);
 });

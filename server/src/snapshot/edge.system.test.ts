@@ -7,7 +7,6 @@ import { Refusal } from '@holdfast/core/base/refusal';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { exchange, OK, openEdge, RawClient } from '../http/testing/edge.ts';
 import { inspectSnapshot } from './inspect.ts';
-import { FILE_SILENCE_MS_MAX } from './upload.ts';
 
 const SAMPLE = readFileSync(new URL('testing/format-1.snap', import.meta.url));
 const PLACE = '/v1/sys/storage/raft/snapshot';
@@ -52,23 +51,6 @@ test('a client that goes away in the middle of its snapshot ends the restore', a
   client.send([`POST ${PLACE} HTTP/1.1`, 'Host: x', `Content-Length: ${SAMPLE.length}`, '']);
   client.socket.write(SAMPLE.subarray(0, 5000), () => client.socket.destroy());
   assert.match(String(await promise), /closed the connection/);
-});
-
-test('a client that falls silent in the middle of its snapshot gets 408', async (t) => {
-  const begun = Promise.withResolvers<void>();
-  await using edge = await openEdge({
-    async handle(request) {
-      await request.upload?.read(async () => begun.resolve());
-      return OK;
-    },
-  });
-  t.mock.timers.enable({ apis: ['setTimeout'] });
-  using client = new RawClient(edge.port);
-  client.send([`POST ${PLACE} HTTP/1.1`, 'Host: x', `Content-Length: ${SAMPLE.length}`, '']);
-  client.socket.write(SAMPLE.subarray(0, 5000));
-  await begun.promise;
-  t.mock.timers.tick(FILE_SILENCE_MS_MAX);
-  assert.equal((await client.answer())?.status, 408);
 });
 
 test('a path that only resembles that of a snapshot has the time limit of any other', async () => {

@@ -5,11 +5,13 @@ import { closeSync, mkdirSync, mkdtempSync, readSync, rmSync, symlinkSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Unreachable } from '@holdfast/core/model/audit/device';
 import koffi from 'koffi';
 import { until } from '../../../../tools/cluster/node.ts';
 import { Collector } from '../../testing/collector.ts';
 import { auditDevices } from '../open-device.ts';
+import { LINGER_MS } from './stream.ts';
 import { openSyslogDevice } from './syslog.ts';
 
 const RULES = { forbidden: [] };
@@ -113,10 +115,8 @@ test('SIGHUP during a stall does not cut the entry that has timed out', async (t
   const device = await open(t, 'socket', options);
   const line = 'x'.repeat(2_000_000);
   await assert.rejects(device.write(line), /nobody reads/);
-  t.mock.timers.enable({ apis: ['setTimeout'] });
   await device.reopen();
-  t.mock.timers.tick(3_600_000);
-  t.mock.timers.reset();
+  await sleep(LINGER_MS + 500);
   collector.resume();
   await until('the whole line has arrived', () => collector.lines.includes(line));
 });

@@ -5,7 +5,7 @@ import { streamDevice } from '../streams.ts';
 import type { Connection } from './connection.ts';
 
 /** How long a closed connection may still deliver what it has taken, ms. */
-const LINGER_MS = 5000;
+export const LINGER_MS = 5000;
 
 /** A collector that stops reading keeps its connection, so that it gets the lines that were sent when it goes on. */
 export async function connectStream(target: Target, name: string, timeoutMs: number): Promise<Connection> {

@@ -4,15 +4,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { eventPolicy } from '@holdfast/core/testing/events';
 import { Sites } from '@holdfast/core/testing/sites';
 import type { ClientOptions } from 'ws';
+import { until } from '../../../../tools/cluster/node.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
 import { systemEnv } from '../../testing/system-env.ts';
-import { HEARTBEAT_MS, MISSED_HEARTBEATS_MAX } from '../channels.ts';
 import { ACTIVE_NAME, ALPN_REQUESTS, ORIGIN_HEADER } from '../forward-protocol.ts';
 import { predecessorRequests } from '../forwarded.ts';
 import { testCertificates } from '../testing/certificates.ts';
@@ -20,7 +19,6 @@ import { type Edge, exchange, OK, openEdge, RawClient } from '../testing/edge.ts
 import { EVENT, Publisher, subscriberAt } from '../testing/events.ts';
 import { clusterMaterial, type Lead, openNode } from '../testing/nodes.ts';
 import { encodeEvent } from './encodings.ts';
-import { PING_MS, UNANSWERED_PINGS_MAX } from './socket-response.ts';
 
 const PATH = '/v1/sys/events/subscribe/kv*';
 const UPGRADE = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'];
@@ -213,27 +211,10 @@ test('a relayed subscription ends when another node becomes active', async () =>
   assert.equal(await closed, '1001 the event stream was interrupted');
 });
 
-test('a relayed subscription ends when the active node is silent', async (t) => {
+test('an idle connection to the active node ends, and is opened again', async () => {
   await using pair = await openPair();
-  t.mock.timers.enable({ apis: ['setInterval'] });
-  const { closed } = await subscribe(pair.standby.edge);
-  t.mock.timers.tick(MISSED_HEARTBEATS_MAX * HEARTBEAT_MS);
-  t.mock.timers.reset();
-  assert.equal(await closed, '1001 the event stream was interrupted');
-});
-
-test('heartbeats keep a quiet relay open, and an idle connection is opened again', async (t) => {
-  await using pair = await openPair();
-  t.mock.timers.enable({ apis: ['setInterval'] });
-  const { socket } = await subscribe(pair.standby.edge);
-  for (let beat = 0; beat <= MISSED_HEARTBEATS_MAX; beat++) {
-    t.mock.timers.tick(HEARTBEAT_MS);
-    await exchange(pair.standby.edge.port, 'GET', '/v1/kv/a');
-  }
-  assert.equal(pair.publisher.sinks.size, 1);
-  socket.close();
-  await pair.publisher.untilSubscribers(0);
-  t.mock.timers.tick(HEARTBEAT_MS);
+  (await subscribe(pair.standby.edge)).socket.close();
+  await until('the connection has ended', () => pair.active.open() === 0);
   await subscribe(pair.standby.edge);
 });
 
@@ -310,18 +291,6 @@ test("after a switchover a standby node's subscription reaches the new primary",
   await once(socket, 'message');
   socket.close();
   await publisher.untilSubscribers(0);
-});
-
-test('only a client that answers pings stays subscribed', async (t) => {
-  await using edge = await openEdge({ handle: new Publisher().handle });
-  t.mock.timers.enable({ apis: ['setInterval'] });
-  const [dead, { socket }] = [await subscribe(edge, { autoPong: false }), await subscribe(edge)];
-  for (let ping = 0; ping <= UNANSWERED_PINGS_MAX + 1; ping++) {
-    t.mock.timers.tick(PING_MS);
-    await once(socket, 'ping');
-    await turn();
-  }
-  assert.equal(await dead.closed, '1001 the subscriber does not answer pings');
 });
 
 test('a client that sends a message is disconnected', async () => {

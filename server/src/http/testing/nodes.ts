@@ -1,5 +1,6 @@
 /** Nodes of one cluster as the edge knows them: a front, a listener and a cluster port each, and who is active. */
 
+import type { Socket } from 'node:net';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 import type { Elsewhere } from '@holdfast/core/requests/kernel/answer';
 import { freePort } from '../../../../tools/cluster/ports.ts';
@@ -19,6 +20,8 @@ export type Node = AsyncDisposable & {
   readonly apiAddress: string;
   /** How many connections its cluster port has accepted. */
   accepted(): number;
+  /** How many of them are open. */
+  open(): number;
   /** Ends its cluster port and every connection to it. */
   cut(): Promise<void>;
 };
@@ -52,9 +55,9 @@ export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeO
   });
   const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
   const service = forwardedRequests(edge.front, () => edge.handler);
-  let accepted = 0;
+  const accepted: Socket[] = [];
   const accept: typeof service.accept = (socket, certificate) => {
-    accepted += 1;
+    accepted.push(socket);
     service.accept(socket, certificate);
   };
   const served = await cluster.serve([{ ...service, accept }]);
@@ -62,7 +65,8 @@ export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeO
     edge,
     clusterAddress: `https://127.0.0.1:${port}`,
     apiAddress: `http://127.0.0.1:${edge.port}`,
-    accepted: () => accepted,
+    accepted: () => accepted.length,
+    open: () => accepted.filter(({ closed }) => !closed).length,
     cut: () => served.close(),
     async [Symbol.asyncDispose]() {
       await served.close();
