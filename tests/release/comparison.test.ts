@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Comparison, type Correction, confirmed } from './comparison.ts';
+import { Comparison, type Correction } from './comparison.ts';
 import { metricsIn, type Observation, observeCommand, observeResponse } from './observation.ts';
 
 const json = (body: unknown, status = 200) => observeResponse(status, JSON.stringify(body));
@@ -49,6 +49,7 @@ test('additions, and values that differ by nature, pass', async () => {
       json({ ttl: 3599, last_wal: 8, reason: 'It has now expired.' }),
     ],
     [json({ token: 'hvs.MIY2NQU47bAo1yiKoUXidHg1' }), json({ token: 'hvs.EDwIy0oML4UhBUNgPLcn91Ik' })],
+    [json({ accessor: 'MIY2NQU47BAO1YIKOUXIDHG1' }), json({ accessor: 'edwiy0oml4uhbungplcn91ik' })],
     [json({ time: '2026-03-01T09:00:00Z' }), json({ time: '2026-03-01T09:00:01Z' })],
     [json({ rows: [{ id: 'a' }] }), json({ rows: [{ id: 'b' }, { id: 'a' }] })],
     [json({ errors: ['unsupported path'] }, 404), EMPTY],
@@ -80,10 +81,4 @@ test('a required step is a failed set-up if the release refuses it, and a change
   );
   await built.required('step', async (side) => side);
   assert.deepEqual([old.failures().length, built.failures().length > 0], [0, true]);
-});
-
-test('a changed value counts only if a second run repeats it', () => {
-  const [fixed, lost] = ['step: value of .a: 1 became 2', 'step: lost field .c'];
-  const [first, second] = ['step: value of .b: 3 became 4', 'step: value of .b: 5 became 4'];
-  assert.deepEqual(confirmed([fixed, first], [fixed, second, lost]), [fixed, lost]);
 });

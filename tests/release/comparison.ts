@@ -1,6 +1,6 @@
 /** Takes each step on the release and on the build under test, and collects what the build breaks. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { changesBetween, isValueChange, type Observation } from './observation.ts';
+import { changesBetween, type Observation } from './observation.ts';
 
 export type Correction = {
   /** Matches whole lines of the report, as `STEP: CHANGE`. */
@@ -15,13 +15,6 @@ const POLL_MS = 250;
 /** For one read, and for all reads that end with a difference. */
 const POLLS_MAX = 80;
 const FAILED_POLLS_MAX = 240;
-/** A value that still differs is settled by a second run. */
-const VALUE_POLLS_MAX = 2;
-
-/** The failures of two runs. A value counts only if each program gave the same one in both: any other differs by nature. */
-export function confirmed(first: readonly string[], second: readonly string[]): readonly string[] {
-  return second.filter((failure) => !isValueChange(failure) || first.includes(failure));
-}
 
 export class Comparison<Side> {
   steps = 0;
@@ -68,8 +61,7 @@ export class Comparison<Side> {
     for (let polls = 0; ; polls++) {
       const both = await this.onBoth(observe);
       const changes = changesBetween(...both).filter((change) => !this.#correctionOf(`${name}: ${change}`));
-      if (changes.length === 0 || (polls >= VALUE_POLLS_MAX && changes.every(isValueChange)))
-        return this.#record(name, both);
+      if (changes.length === 0) return this.#record(name, both);
       if (polls >= POLLS_MAX || this.#failedPolls >= FAILED_POLLS_MAX) {
         this.#failedPolls += polls;
         return this.#record(name, both);

@@ -10,9 +10,8 @@ import { ROOT } from '../../tools/layers.ts';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import { compareCommands } from './commands.ts';
-import { Comparison, confirmed } from './comparison.ts';
+import { Comparison } from './comparison.ts';
 import { CORRECTIONS, LAST_RELEASE } from './corrections.ts';
-import { isValueChange } from './observation.ts';
 import { bundle, declarationsOf, loadProgram, type Program } from './program.ts';
 import { compareReplication } from './replication.ts';
 import { compareRequests } from './requests.ts';
@@ -61,23 +60,16 @@ async function check(): Promise<number> {
     return loadProgram(build);
   };
   const [release, build] = [await load(values.release), await load(values.build)];
-  let comparison = await compare(release, build, folder);
-  let failures = comparison.failures();
-  if (failures.length > 0 && failures.every(isValueChange)) {
-    console.log(`These values differ. A second run shows whether by chance.\n  ${failures.join('\n  ')}`);
-    comparison = await compare(release, build, folder);
-    failures = confirmed(failures, comparison.failures());
-  }
+  const comparison = await compare(release, build, folder);
+  const failures = comparison.failures();
   for (const failure of failures) console.log(`FAILED ${failure}`);
   console.log(
     `Compared ${comparison.steps} steps and ${comparison.facts} facts with ${release.name}: ${failures.length} failures.`,
   );
-  if (failures.length > 0)
-    console.log('Undo each change, or list a corrected wrong result in tests/release/corrections.ts.');
+  if (failures.length > 0) console.log('See "When it fails" in tests/release/README.md.');
   return failures.length === 0 ? 0 : 1;
 }
 
-/** One run on new servers. */
 async function compare(
   release: Program,
   build: Program,

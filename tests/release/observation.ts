@@ -71,10 +71,6 @@ export function changesBetween(released: Observation, now: Observation): readonl
   ];
 }
 
-export function isValueChange(change: string): boolean {
-  return /(?:^|: )value of /.test(change);
-}
-
 /** Undefined unless `text` is JSON. */
 function jsonIn(text: string): unknown {
   try {

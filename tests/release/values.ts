@@ -11,7 +11,7 @@ const VARYING_SHAPES = [
   /2\d{3}-\d\d-\d\d[T ]\d\d:|^\d{10}/,
   /[0-9a-f]{8}|(?:[0-9a-f]{2}[:-]){4}/,
   /-----BEGIN /,
-  /(?=[\w+/=-]*[A-Z])(?=[\w+/=-]*[a-z])[\w+/=-]{20}/,
+  /(?=[\w+/=-]*[A-Z])(?=[\w+/=-]*[a-z])[\w+/=-]{20}|[A-Za-z\d]{20}/,
   /127\.[\d.]+:\d{4}/,
   /^\d+\.\d+\.\d+(?:$|[-+])/,
   // A duration that was measured or counts down.
@@ -28,7 +28,7 @@ const MEASURE =
 const NOT_COMPARED = /\.(?:errors|warnings|points|available)$/;
 const COUNTDOWN = /\b(?:ttl|lease_duration|token_duration)$/;
 const COUNTDOWN_SECONDS_MAX = 5;
-const RANDOM_NAME = /[0-9a-f]{8}|(?:[0-9a-f]{2}[:-]){4}|(?=\w*[A-Z])\w{20}/;
+const RANDOM_NAME = /[0-9a-f]{8}|(?:[0-9a-f]{2}[:-]){4}|(?=\w*[A-Z])\w{20}|[a-z\d]{20}/;
 
 /** `isFixed`: nothing in the document varies, so every value is compared. */
 export function valuesOf(document: unknown, isFixed = false): Values {
