@@ -7,10 +7,11 @@ import { FAILURE_EVENT } from './fail-process.ts';
 const RUNNER = 3;
 
 export type Finding =
-  /** `isSuite`: it counts as no test. `isOutermost`: no test or suite contains it. */
+  /** `isSuite`: it counts as no test. `isOutermost`: no test or suite contains it. `file` has declared it. */
   | {
       readonly kind: 'passed';
       readonly name: string;
+      readonly file: string | undefined;
       readonly isSuite: boolean;
       readonly isOutermost: boolean;
     }
@@ -47,8 +48,10 @@ function findingOf({ type, data }: TestEvent, path: readonly string[]): Finding 
   const name = [...path.slice(0, data.nesting), data.name].join(' › ');
   if (data.skip !== undefined || data.todo !== undefined)
     return { kind: 'failed', name, report: 'No test may be skipped or left for later.', isUnmet: false };
-  if (type === 'test:pass')
-    return { kind: 'passed', name, isSuite: data.details.type === 'suite', isOutermost: data.nesting === 0 };
+  if (type === 'test:pass') {
+    const isSuite = data.details.type === 'suite';
+    return { kind: 'passed', name, file: data.file, isSuite, isOutermost: data.nesting === 0 };
+  }
   // Node wraps what a test threw in an error that has a `failureType`.
   const { error } = data.details;
   const failureType = 'failureType' in error ? error.failureType : undefined;

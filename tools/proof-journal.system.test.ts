@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -13,25 +13,30 @@ const LOST = { name: 'a', report: 'a write is lost', isUnmet: false };
 
 test('a journal that is opened again has its seed, and misses only what has checked nothing or not ended', () => {
   const path = join(folder, 'proof', 'one.jsonl');
-  const first = new ProofJournal(path);
+  const files = ['passed', 'failed', 'unmet', 'interrupted', 'interrupted after a failure', 'new'];
+  const versions = new Map(files.map((file) => [file, '1']));
+  const first = new ProofJournal(path, versions);
   first.fileEnded('passed', []);
   first.fileEnded('failed', [LOST, { ...LOST, name: 'b' }]);
   first.fileEnded('unmet', [{ ...LOST, isUnmet: true }]);
   first.testPassed('interrupted', 'its first test');
   first.testFailed('interrupted after a failure', LOST);
 
-  const second = new ProofJournal(path);
+  const second = new ProofJournal(path, versions);
   assert.equal(second.seed, first.seed);
-  const files = ['passed', 'failed', 'unmet', 'interrupted', 'interrupted after a failure', 'new'];
   assert.deepEqual(second.missing(files), ['unmet', 'interrupted', 'new']);
   assert.deepEqual(second.passedIn('interrupted'), ['its first test']);
   assert.deepEqual(
     second.failed().map(({ file, why }) => `${file} ${why}`),
     ['failed a: a write is lost', 'interrupted after a failure a: a write is lost'],
   );
+
+  const edited = new ProofJournal(path, new Map([...versions, ['passed', '2'], ['interrupted', '2']]));
+  assert.deepEqual(edited.missing(files), ['passed', 'unmet', 'interrupted', 'new']);
+  assert.deepEqual(edited.passedIn('interrupted'), []);
 });
 
-test('a commit, an edit and a new file each give another revision', () => {
+test('an edit, a new file and a deletion each give another revision, but a commit and a test file do not', () => {
   const root = mkdtempSync(join(folder, 'repository-'));
   const git = (...args: string[]) =>
     must('git', ['-C', root, '-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args]);
@@ -49,6 +54,10 @@ test('a commit, an edit and a new file each give another revision', () => {
     writeFileSync(join(root, file), text);
     revisions.push(revisionOf(root));
   }
+  mkdirSync(join(root, 'folder'));
+  writeFileSync(join(root, 'folder', 'a.test.ts'), '');
   commit();
+  assert.equal(revisionOf(root), revisions.at(-1));
+  rmSync(join(root, 'a'));
   assert.equal(new Set([...revisions, revisionOf(root)]).size, 5);
 });

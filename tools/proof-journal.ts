@@ -1,16 +1,19 @@
 /** The results of `npm run proof` for one state of the sources. They are appended to a file, so an interruption loses none. */
 import { execFileSync } from 'node:child_process';
-import { createHash, randomInt } from 'node:crypto';
+import { hash, randomInt } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Journal } from './suite.ts';
 import type { Failure } from './test-process.ts';
 
-type Entry =
-  | { readonly kind: 'seed'; readonly seed: number }
-  | { readonly kind: 'test'; readonly file: string; readonly name: string }
-  | { readonly kind: 'passed'; readonly file: string }
-  | { readonly kind: 'failed'; readonly file: string; readonly why: string };
+type Result = { readonly file: string } & (
+  | { readonly kind: 'test'; readonly name: string }
+  | { readonly kind: 'passed' }
+  | { readonly kind: 'failed'; readonly why: string }
+);
+
+/** The first line is `{ seed }`. */
+type Line = Result & { readonly version: string };
 
 /** Above the fixed seeds, and those of the soak. */
 export function newSeed(): number {
@@ -20,17 +23,23 @@ export function newSeed(): number {
 export class ProofJournal implements Journal {
   readonly seed: number;
   readonly #path: string;
-  readonly #entries: Entry[];
+  readonly #versions: ReadonlyMap<string, string>;
+  readonly #entries: Result[];
 
-  /** Opens the journal at `path`, or begins one with a new seed. */
-  constructor(path: string) {
+  /**
+   * Opens the journal at `path`, or begins one with a new seed. `versions` has a hash of each test file: a result counts only for
+   * the text that gave it.
+   */
+  constructor(path: string, versions: ReadonlyMap<string, string>) {
     this.#path = path;
+    this.#versions = versions;
     mkdirSync(dirname(path), { recursive: true });
-    const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
-    this.#entries = lines.map((line) => JSON.parse(line) as Entry);
-    const [first] = this.#entries;
-    this.seed = first?.kind === 'seed' ? first.seed : newSeed();
-    if (first === undefined) this.#add({ kind: 'seed', seed: this.seed });
+    if (!existsSync(path)) appendFileSync(path, `${JSON.stringify({ seed: newSeed() })}\n`);
+    const [head = '', ...lines] = readFileSync(path, 'utf8').split('\n').filter(Boolean);
+    this.seed = (JSON.parse(head) as { seed: number }).seed;
+    this.#entries = lines
+      .map((line) => JSON.parse(line) as Line)
+      .filter(({ file, version }) => versions.get(file) === version);
   }
 
   passedIn(file: string): readonly string[] {
@@ -64,23 +73,27 @@ export class ProofJournal implements Journal {
     return this.#entries.filter((one) => one.kind === 'failed');
   }
 
-  #add(entry: Entry): void {
-    this.#entries.push(entry);
-    appendFileSync(this.#path, `${JSON.stringify(entry)}\n`);
+  #add(result: Result): void {
+    this.#entries.push(result);
+    appendFileSync(
+      this.#path,
+      `${JSON.stringify({ ...result, version: this.#versions.get(result.file) })}\n`,
+    );
   }
 }
 
-/** Names the sources in `root`: the commit, and a hash of the uncommitted changes if there are any. */
+/** Hashes the files of the repository at `root`, with uncommitted changes. Nothing imports a test file, so those are left out. */
 export function revisionOf(root: string): string {
-  const git = (...args: string[]) => execFileSync('git', args, { cwd: root, maxBuffer: 2 ** 30 });
-  const commit = git('rev-parse', 'HEAD').toString().slice(0, 12);
-  const untracked = git('ls-files', '--others', '--exclude-standard', '-z')
-    .toString()
-    .split('\0')
-    .filter(Boolean);
-  const diff = git('diff', '--binary', 'HEAD');
-  if (diff.length === 0 && untracked.length === 0) return commit;
-  const hash = createHash('sha256').update(diff);
-  for (const file of untracked) hash.update(`${file}\0`).update(readFileSync(join(root, file)));
-  return `${commit}-edited-${hash.digest('hex').slice(0, 8)}`;
+  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', ':!*.test.ts'];
+  const files = execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 30 }).split('\0');
+  const present = files.filter((file) => file !== '' && existsSync(join(root, file))).sort();
+  return digestOf(present.map((file) => `${file} ${versionOf(root, file)}`).join('\n'));
+}
+
+export function versionOf(root: string, file: string): string {
+  return digestOf(readFileSync(join(root, file)));
+}
+
+function digestOf(content: string | Buffer): string {
+  return hash('sha256', content).slice(0, 16);
 }

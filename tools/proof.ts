@@ -2,9 +2,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { origin } from '../packaging/origin.ts';
 import { argumentsOf, type Command, wholeNumber, wrongArgument } from './arguments.ts';
 import { ROOT } from './layers.ts';
-import { newSeed, ProofJournal, revisionOf } from './proof-journal.ts';
+import { newSeed, ProofJournal, revisionOf, versionOf } from './proof-journal.ts';
 import { filesFor, runSuite } from './suite.ts';
 
 const COMMAND: Command = {
@@ -12,12 +13,12 @@ const COMMAND: Command = {
   usage: `npm run proof -- [--status | --restart]
        npm run proof -- [--seed N] FOLDER|FILE...
 
-Runs the tests in folders named "proof", and every campaign at full size with a new seed. It keeps the results of each
-commit in coverage/proof, and runs only what is missing. A failure is final for the commit. Named folders and files
-always run, and are not recorded.
+Runs the tests in folders named "proof", and every campaign at full size with a new seed. It keeps its results in
+coverage/proof, and runs only what is missing for these sources. A failure is final until they change. After an edit
+of a test file alone, only that file runs again. Named folders and files always run, and are not recorded.
 
   --status   lists what has failed and what is missing, and runs nothing
-  --restart  discards this commit's results, and begins with another seed
+  --restart  discards the results, and begins with another seed
   --seed N   replays the named campaigns
   --help     this text`,
 };
@@ -46,11 +47,12 @@ async function resume(): Promise<boolean> {
   const revision = revisionOf(ROOT);
   const path = join(ROOT, 'coverage', 'proof', `${revision}.jsonl`);
   if (values.restart) rmSync(path, { force: true });
-  const journal = new ProofJournal(path);
+  const open = () => new ProofJournal(path, new Map(files.map((file) => [file, versionOf(ROOT, file)])));
+  let journal = open();
   const headline = (): string => {
     const [missing, failed] = [journal.missing(files).length, journal.failed().length];
     const counts = `${files.length - missing - failed} files have passed, ${failed} have failed, ${missing} are missing`;
-    return `Proof of ${revision} with seed ${journal.seed}: ${counts}.`;
+    return `Proof of ${origin().commit} with seed ${journal.seed}: ${counts}.`;
   };
 
   if (!values.status && journal.missing(files).length > 0) {
@@ -61,6 +63,8 @@ async function resume(): Promise<boolean> {
       console.error('The sources changed during the run, so its results are discarded.');
       return false;
     }
+    // A test file may have been edited meanwhile.
+    journal = open();
   }
   for (const file of journal.missing(files)) console.log(`missing  ${file}`);
   for (const { file, why } of journal.failed()) {

@@ -57,7 +57,7 @@ export async function runSuite(
       const [name, tier] = [isShared ? `${batch.length} files from ${first}` : first, tierOf(first)];
       progress.began(name);
       const outcome = await runProcess({
-        module: isShared ? moduleFor(batch, folder) : first,
+        ...(isShared ? { module: moduleFor(batch, folder), files: batch } : { module: first }),
         tier,
         limitMs: MINUTES_MAX[purpose][tier] * 60_000,
         env,

@@ -114,6 +114,12 @@ test('files that share a process keep their hooks, and their failures to load, t
   );
 });
 
+test('a file without tests fails the process that it shares', async () => {
+  const files = [`test('a', () => {});`, `await 0; test('b', () => {});`, '', 'await 0;'].map(planted);
+  const outcome = await run(moduleFor(files, folder), { tier: 'unit', files });
+  assert.equal(outcome.failures[0]?.report, `These files have no tests: ${files[2]}, ${files[3]}.`);
+});
+
 test('tests that have passed before are left out by their exact names', async () => {
   const file = planted(`test('a (1)', lose); test('a (1) b', () => {});`);
   const { passed, failures } = await run(file, { passedBefore: ['a (1)'] });

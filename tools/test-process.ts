@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';
+import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import type { Finding } from './findings.ts';
@@ -14,6 +15,8 @@ const OUTPUT_LENGTH_MAX = 6000;
 export type TestProcess = {
   /** A test file, or a module that loads several. */
   readonly module: string;
+  /** The files that such a module loads. Each must have a test. */
+  readonly files?: readonly string[];
   readonly tier: Tier;
   /** A process that takes longer is killed, and has failed. */
   readonly limitMs: number;
@@ -54,6 +57,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
   const failures: Failure[] = [];
   const fail = (report: string) => failures.push({ name: 'the process', report, isUnmet: false });
   let [passed, output, hasEnded] = [0, '', false];
+  let withoutTests = job.files ?? [];
   for (const stream of [stdout, stderr]) {
     stream?.setEncoding('utf8').on('data', (text: string) => {
       if (job.isVerbose) process.stdout.write(text);
@@ -64,7 +68,12 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
     const finding = JSON.parse(line) as Finding;
     if (finding.kind === 'ended') hasEnded = true;
     else if (finding.kind === 'failed') failures.push(finding);
-    else if (!finding.isSuite) passed++;
+    else if (!finding.isSuite) {
+      passed++;
+      withoutTests = withoutTests.filter(
+        (file) => !finding.name.startsWith(file) && finding.file !== resolve(ROOT, file),
+      );
+    }
     job.onFinding?.(finding);
   });
   using _watchdog = watchdog(child.pid, job.limitMs, (killed) =>
@@ -76,6 +85,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
     if (status !== 0) fail(`It ended with ${signal ?? `exit code ${status}`}.`);
     else if (!hasEnded) fail('It has no tests, or exited before they had ended.');
     else if (passed === 0 && !job.passedBefore?.length) fail('It ran no test.');
+    else if (withoutTests.length > 0) fail(`These files have no tests: ${withoutTests.join(', ')}.`);
   }
   return { passed, failures, output, ms: performance.now() - started };
 }
