@@ -26,7 +26,7 @@ const SLOW_FILES_A_PROCESS = 24;
  * The tests of packages rebuild the program that all others run.
  */
 const ALONE =
-  /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|production|release|plugins)\/|^packaging\/|\/raft\/member\//;
+  /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
 
 export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: true }): Schedule {
   const { unit = [], slow = [], system = [] } = Object.groupBy(files, tierOf);
@@ -38,8 +38,9 @@ export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: 
   };
   const stages = [
     { batches: batchesOf(unit, CORES), atOnce: CORES },
-    { batches: system.filter((file) => !isAlone(file)).map((file) => [file]), atOnce: SYSTEM_AT_ONCE },
+    // First, because they include the campaigns, which are the likeliest to fail.
     { batches: system.filter(isAlone).map((file) => [file]), atOnce: 1 },
+    { batches: system.filter((file) => !isAlone(file)).map((file) => [file]), atOnce: SYSTEM_AT_ONCE },
   ];
   return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
 }

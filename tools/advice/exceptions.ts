@@ -16,7 +16,7 @@ const FROM_GIT = 'packaging/proof/from-git.system.test.ts';
 /** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
 export const TUTORIALS: Readonly<Record<string, string>> = {
   'docs/guide.md': 'tests/acceptance/docs-guide.test.ts',
-  'docs/performance-replication.md': 'tests/proof/hosts/mount-filter.test.ts',
+  'docs/performance-replication.md': 'tests/acceptance/mount-filter.test.ts',
 };
 
 /** Only our own flags, the names of npm's scripts and the arguments of benchmarks are checked here. The first row that matches applies. */
@@ -116,7 +116,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   {
     pattern: /^(mkdir -p raft|touch raft\/isolated)$/,
     why: 'needs a copy of a Raft node',
-    runBy: ['tests/proof/nodes/raft-copy.test.ts', "'raft/isolated'"],
+    runBy: ['tests/acceptance/nodes/raft-copy.test.ts', "'raft/isolated'"],
   },
   { pattern: /^(source |type -a vault$|ulimit -n$)/, why: 'built into the shell' },
 ];

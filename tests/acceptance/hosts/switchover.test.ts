@@ -1,6 +1,6 @@
 /**
  * Switchovers and failbacks under Vault Agent, Vault Proxy and plain clients, behind HAProxy in both of its modes. ROUNDS in the
- * environment says how many of each: `ROUNDS=20 npm run proof -- tests/proof/hosts/switchover.test.ts`.
+ * environment says how many of each: `ROUNDS=20 npm run proof -- tests/acceptance/hosts/switchover.test.ts`.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -15,9 +15,9 @@ import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms, needVault } from '../../../tools/need.ts';
-import { initialize, startNode, unsealWithKeysOf } from '../../acceptance/nodes/cluster.ts';
-import { activate, activationToken, type Site, startPair } from '../../acceptance/site.ts';
-import { authoritiesOf, clientOf, Load, operatorOf } from '../../acceptance/switchover-load.ts';
+import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
+import { activate, activationToken, type Site, startPair } from '../site.ts';
+import { authoritiesOf, clientOf, Load, operatorOf } from '../switchover-load.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const CLIENT = '127.0.0.9';

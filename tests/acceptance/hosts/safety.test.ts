@@ -3,16 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import {
-  activationToken,
-  get,
-  promote,
-  put,
-  rejoin,
-  type Site,
-  startPair,
-  startSite,
-} from '../../acceptance/site.ts';
+import { activationToken, get, promote, put, rejoin, type Site, startPair, startSite } from '../site.ts';
 
 /** What `operator dr` prints, when it ends with `status`. */
 async function dr(site: Site, status: number, ...args: string[]): Promise<string> {

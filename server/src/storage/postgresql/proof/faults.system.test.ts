@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { FencedError, type FencingToken, NoRoom } from '@holdfast/core/storage/engine/engine';
-import { until } from '../../../../tools/cluster/node.ts';
-import { CuttingProxy } from '../testing/cutting-proxy.ts';
-import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
-import type { PostgresqlEngine } from './engine.ts';
-import { openPostgresqlEngine } from './open.ts';
+import { until } from '../../../../../tools/cluster/node.ts';
+import { CuttingProxy } from '../../testing/cutting-proxy.ts';
+import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
+import type { PostgresqlEngine } from '../engine.ts';
+import { openPostgresqlEngine } from '../open.ts';
 
 let server: PostgresqlServer;
 let engine: PostgresqlEngine;

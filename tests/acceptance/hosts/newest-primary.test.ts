@@ -11,7 +11,7 @@ import { callApi } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { startBalancer } from '../../../tools/cluster/production/balancer.ts';
-import { type Cleanup, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
+import { type Cleanup, promote, type Site, startPair, startSite } from '../site.ts';
 
 /** Gives a function that names the cluster which a new connection reaches. */
 async function balance(t: Cleanup, sites: readonly [Site, Site]): Promise<() => Promise<string | undefined>> {

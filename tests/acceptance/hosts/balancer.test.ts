@@ -9,16 +9,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms } from '../../../tools/need.ts';
-import {
-  type Cleanup,
-  follow,
-  get,
-  promote,
-  put,
-  rejoin,
-  type Site,
-  startSite,
-} from '../../acceptance/site.ts';
+import { type Cleanup, follow, get, promote, put, rejoin, type Site, startSite } from '../site.ts';
 
 /** Writes that are tried after the old primary has learnt of its successor. */
 const LATE_WRITES = 20;

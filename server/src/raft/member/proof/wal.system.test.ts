@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { commitLog, logEnd } from './wal.ts';
+import { commitLog, logEnd } from '../wal.ts';
 
 /** A log with two entries. That etcd reads such records is tested in member.system.test.ts. */
 async function twoEntries(t: TestContext): Promise<{ data: string; file: string }> {

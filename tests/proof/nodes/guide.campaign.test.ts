@@ -9,13 +9,19 @@ import {
   enablePrimary,
   enableSecondary,
   promoteSecondary,
-} from '../guide-steps.ts';
-import { promote, staticSeal } from '../site.ts';
-import { insist } from './cluster.ts';
-import { assertIntact, handOver, leaderOf, restartAll } from './handover.ts';
-import { addUsers, disableUnderWrites, logIn, recoverUnderWrites, startBackups } from './mishaps.ts';
-import { type RaftSites, startRaftCluster } from './raft-cluster.ts';
-import { readSecrets, type Secrets, writeSecrets } from './secrets.ts';
+} from '../../acceptance/guide-steps.ts';
+import { insist } from '../../acceptance/nodes/cluster.ts';
+import { assertIntact, handOver, leaderOf, restartAll } from '../../acceptance/nodes/handover.ts';
+import {
+  addUsers,
+  disableUnderWrites,
+  logIn,
+  recoverUnderWrites,
+  startBackups,
+} from '../../acceptance/nodes/mishaps.ts';
+import { type RaftSites, startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
+import { readSecrets, type Secrets, writeSecrets } from '../../acceptance/nodes/secrets.ts';
+import { promote, staticSeal } from '../../acceptance/site.ts';
 
 const SECRETS = sized({ gate: 1_000, proof: 20_000 });
 const SECRETS_PER_KEY = 50;

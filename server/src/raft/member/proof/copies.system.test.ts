@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
-import { until } from '../../../../tools/cluster/node.ts';
-import { needEtcd } from '../../../../tools/need.ts';
-import { isolationFile, readState } from './directory.ts';
-import { findEtcd } from './find-etcd.ts';
-import { form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
+import { until } from '../../../../../tools/cluster/node.ts';
+import { needEtcd } from '../../../../../tools/need.ts';
+import { isolationFile, readState } from '../directory.ts';
+import { findEtcd } from '../find-etcd.ts';
+import { form, isRecovered, type TestNode, testNodes } from '../testing/nodes.ts';
 
 const etcd = await findEtcd({ HOLDFAST_ETCD: needEtcd() });
 const WHOLE = 'a:voter b:voter c:voter';

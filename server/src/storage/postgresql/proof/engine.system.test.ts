@@ -1,7 +1,7 @@
 import { after, before } from 'node:test';
 import { engineConformance } from '@holdfast/core/storage/engine/testing/conformance';
-import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
-import { openPostgresqlEngine } from './open.ts';
+import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
+import { openPostgresqlEngine } from '../open.ts';
 
 let server: PostgresqlServer;
 before(async () => {

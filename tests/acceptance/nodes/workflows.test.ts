@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { type Nodes, startNodes, unseal, unsealWithKeysOf } from '../../acceptance/nodes/cluster.ts';
-import { activate, activationToken, get, operationToken, type Site } from '../../acceptance/site.ts';
+import { activate, activationToken, get, operationToken, type Site } from '../site.ts';
+import { type Nodes, startNodes, unseal, unsealWithKeysOf } from './cluster.ts';
 
 const DR = 'sys/replication/dr';
 const extraConfig = `replication { durability = "remote:1" }

@@ -7,9 +7,9 @@ import { Conflict } from '@holdfast/core/storage/ledger/ledger';
 import { followLedger, openLedger } from '@holdfast/core/storage/ledger/open';
 import type { StandbyLedger } from '@holdfast/core/storage/ledger/standby-ledger';
 import { dice } from '@holdfast/core/storage/ledger/testing/world';
-import { systemEnv } from '../../testing/system-env.ts';
-import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
-import { openPostgresqlEngine } from './open.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
+import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
+import { openPostgresqlEngine } from '../open.ts';
 
 const WRITERS = 3;
 const REIGNS = 15;

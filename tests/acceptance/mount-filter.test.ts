@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { needPrograms } from '../../../tools/need.ts';
-import { afterSetUp, followGuide } from '../../acceptance/docs-guide.ts';
+import { needPrograms } from '../../tools/need.ts';
+import { afterSetUp, followGuide } from './docs-guide.ts';
 
 needPrograms('curl', 'openssl');
 

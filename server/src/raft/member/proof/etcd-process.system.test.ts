@@ -5,11 +5,11 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { systemEnv } from '../../testing/system-env.ts';
-import { dataFolder } from './directory.ts';
-import { etcdFlags } from './etcd-flags.ts';
-import { EtcdRunner, endLeftover } from './etcd-process.ts';
-import { createSocketFolder } from './sockets.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
+import { dataFolder } from '../directory.ts';
+import { etcdFlags } from '../etcd-flags.ts';
+import { EtcdRunner, endLeftover } from '../etcd-process.ts';
+import { createSocketFolder } from '../sockets.ts';
 
 function temporary(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-process-'));

@@ -9,16 +9,16 @@ import { utf8 } from '@holdfast/core/base/bytes';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
 import { NoRoom } from '@holdfast/core/storage/engine/engine';
-import { freePort } from '../../../../tools/cluster/ports.ts';
-import { must, needPrograms, needRoot } from '../../../../tools/need.ts';
-import { systemClock, systemEntropy } from '../../process/world.ts';
-import { systemEnv } from '../../testing/system-env.ts';
-import { witnessOf } from '../../witness/testing/contract.ts';
-import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
-import { Connection } from './connection.ts';
-import { postgresqlLeaser } from './leaser.ts';
-import { openPostgresqlEngine } from './open.ts';
-import { prepareTables } from './tables.ts';
+import { freePort } from '../../../../../tools/cluster/ports.ts';
+import { must, needPrograms, needRoot } from '../../../../../tools/need.ts';
+import { systemClock, systemEntropy } from '../../../process/world.ts';
+import { systemEnv } from '../../../testing/system-env.ts';
+import { witnessOf } from '../../../witness/testing/contract.ts';
+import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
+import { Connection } from '../connection.ts';
+import { postgresqlLeaser } from '../leaser.ts';
+import { openPostgresqlEngine } from '../open.ts';
+import { prepareTables } from '../tables.ts';
 
 let server: PostgresqlServer;
 before(async () => {

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { MANUAL_PATH, manualPath, RUNBOOK_SECTIONS, runbookPath } from '@holdfast/api/manual';
-import { ROOT } from '../../tools/layers.ts';
-import { allCode } from '../../tools/tidy.ts';
-import { HOME, navigationOf, placeOf } from './navigation.ts';
-import { QUESTIONS } from './search/questions.ts';
-import { createSearch } from './search/search.ts';
-import { buildSite } from './site.ts';
-import { readSources } from './sources.ts';
+import { ROOT } from '../../../tools/layers.ts';
+import { allCode } from '../../../tools/tidy.ts';
+import { HOME, navigationOf, placeOf } from '../navigation.ts';
+import { QUESTIONS } from '../search/questions.ts';
+import { createSearch } from '../search/search.ts';
+import { buildSite } from '../site.ts';
+import { readSources } from '../sources.ts';
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-manual-'));
 after(() => folder.remove());
@@ -33,7 +33,7 @@ function isBroken(link: string, from = HOME): boolean {
 }
 
 test('every link is relative and leads somewhere, and nothing is loaded from another host', () => {
-  for (const link of ['none.html', 'runbook.html#none', 'hooks', '../index.html'])
+  for (const link of ['none.html', 'runbook.html#none', 'hooks', '../../index.html'])
     assert.ok(isBroken(link), link);
   const broken = new Map<string, string>();
   for (const [path, html] of pages) {

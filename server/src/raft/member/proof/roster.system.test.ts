@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodeCrypto } from '../../crypto/node-crypto.ts';
-import { newAuthority, newCredentials, ownPin } from './identity.ts';
-import { removalNotice, withNode } from './registry.ts';
-import { Roster } from './roster.ts';
-import { votersOf } from './testing/registries.ts';
+import { nodeCrypto } from '../../../crypto/node-crypto.ts';
+import { newAuthority, newCredentials, ownPin } from '../identity.ts';
+import { removalNotice, withNode } from '../registry.ts';
+import { Roster } from '../roster.ts';
+import { votersOf } from '../testing/registries.ts';
 
 const crypto = nodeCrypto();
 const credentials = await newCredentials(crypto, await newAuthority(crypto));

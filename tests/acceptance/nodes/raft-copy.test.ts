@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { healthOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { becomesUnsealed, startRaftCluster, startRaftNodes } from '../../acceptance/nodes/raft-cluster.ts';
-import { follow, get, promote, type Site, startSite, staticSeal } from '../../acceptance/site.ts';
+import { follow, get, promote, type Site, startSite, staticSeal } from '../site.ts';
+import { insist } from './cluster.ts';
+import { becomesUnsealed, startRaftCluster, startRaftNodes } from './raft-cluster.ts';
 
 const seal = staticSeal();
 const node = () => ({ extraConfig: seal });

@@ -3,11 +3,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
-import { until } from '../../../../tools/cluster/node.ts';
-import { systemClock } from '../../process/world.ts';
-import { databaseConfig, PostgresqlServer } from '../testing/postgresql-server.ts';
-import { type PostgresqlLeaser, postgresqlLeaser } from './leaser.ts';
-import { openPostgresqlEngine } from './open.ts';
+import { until } from '../../../../../tools/cluster/node.ts';
+import { systemClock } from '../../../process/world.ts';
+import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
+import { type PostgresqlLeaser, postgresqlLeaser } from '../leaser.ts';
+import { openPostgresqlEngine } from '../open.ts';
 
 const clock = systemClock();
 let server: PostgresqlServer;

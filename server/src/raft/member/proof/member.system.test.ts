@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { storeAt } from '@holdfast/core/cluster/testing/memory-raft';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
-import { until } from '../../../../tools/cluster/node.ts';
-import { needBundledEtcd, needEtcd } from '../../../../tools/need.ts';
-import { etcdCommitLog } from '../log/commit-log.ts';
-import { foundLog } from '../log/format.ts';
-import { MemoryCopy, readFiles } from '../log/testing/copies.ts';
-import { findEtcd } from './find-etcd.ts';
-import { openStoppedMember } from './offline.ts';
-import { ENTRY_BYTES } from './padding.ts';
-import { form, isRecovered, type TestNode, testNodes } from './testing/nodes.ts';
+import { until } from '../../../../../tools/cluster/node.ts';
+import { needBundledEtcd, needEtcd } from '../../../../../tools/need.ts';
+import { etcdCommitLog } from '../../log/commit-log.ts';
+import { foundLog } from '../../log/format.ts';
+import { MemoryCopy, readFiles } from '../../log/testing/copies.ts';
+import { findEtcd } from '../find-etcd.ts';
+import { openStoppedMember } from '../offline.ts';
+import { ENTRY_BYTES } from '../padding.ts';
+import { form, isRecovered, type TestNode, testNodes } from '../testing/nodes.ts';
 
 const [debian, bundled] = await Promise.all([
   findEtcd({ HOLDFAST_ETCD: needEtcd() }),

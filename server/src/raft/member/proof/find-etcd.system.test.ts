@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { findEtcd, installCommand } from './find-etcd.ts';
+import { findEtcd, installCommand } from '../find-etcd.ts';
 
 test('etcd is found on the PATH, and a missing or unfit one is named', async (t) => {
   const PATH = mkdtempSync(join(tmpdir(), 'holdfast-path-'));
