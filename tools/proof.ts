@@ -57,12 +57,14 @@ async function resume(): Promise<boolean> {
 
   if (!values.status && journal.missing(files).length > 0) {
     console.log(`${headline()}\nAfter an interruption, "npm run proof" resumes.`);
-    await runSuite(journal.missing(files), { purpose: 'proof', seed: journal.seed, journal });
-    if (revisionOf(ROOT) !== revision) {
+    // Also after an interruption.
+    process.once('exit', () => {
+      if (revisionOf(ROOT) === revision) return;
       rmSync(path);
       console.error('The sources changed during the run, so its results are discarded.');
-      return false;
-    }
+      process.exitCode = 1;
+    });
+    await runSuite(journal.missing(files), { purpose: 'proof', seed: journal.seed, journal });
     // A test file may have been edited meanwhile.
     journal = open();
   }

@@ -10,7 +10,7 @@ import { run } from './run.ts';
 import { type Batch, follow, scheduleOf } from './schedule.ts';
 import { moduleFor } from './shared-processes.ts';
 import { type Failure, runProcess } from './test-process.ts';
-import { asked, isCampaign, type Purpose, type Tier, tierOf } from './tiers.ts';
+import { asked, isCampaign, isTier, type Purpose, type Tier, tierOf } from './tiers.ts';
 
 /** They only end a process that hangs. A slow test may have to wait for CPU time until the system tests have ended. */
 const MINUTES_MAX: Readonly<Record<Purpose, Readonly<Record<Tier, number>>>> = {
@@ -29,8 +29,17 @@ export type Journal = {
 
 export type RunOptions = { readonly purpose: Purpose; readonly seed: number; readonly journal?: Journal };
 
-/** The files that a command line asks for. Ends this process with 2 when it names none. */
+/** Variables with which a test checks less, or records its result in place of checking it. */
+const TEST_OPTIONS =
+  /^(?:UPDATE|ADVICE|PROCEDURES|SOURCES|AREAS|ROUNDS|USERS|LEASE_SEEDS|POLICY_CASES|CHAOS_OTHER|HOLDFAST_TEST_SHAPE)$/;
+
+/** The files that a command line asks for. Ends this process with 2 when it names none, or a whole run would check less. */
 export function filesFor(purpose: Purpose, words: readonly string[]): readonly string[] {
+  const option = Object.keys(process.env).find((name) => TEST_OPTIONS.test(name));
+  if (option !== undefined && words.every(isTier)) {
+    console.error(`${option} changes what tests check. Unset it, or name a folder or a file.`);
+    process.exit(2);
+  }
   const work = asked(purpose, words, process.env['INIT_CWD'] ?? ROOT);
   if ('files' in work) return work.files;
   console.error(work.mistake);

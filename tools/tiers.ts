@@ -7,6 +7,10 @@ export const TIERS = ['unit', 'slow', 'system'] as const;
 
 export type Tier = (typeof TIERS)[number];
 
+export function isTier(word: string): word is Tier {
+  return TIERS.some((tier) => tier === word);
+}
+
 /** Which of the two runs the tests belong to. `npm test` runs tiers of the gate. */
 export type Purpose = 'gate' | 'proof';
 
@@ -44,8 +48,8 @@ export function asked(
   words: readonly string[],
   cwd: string,
 ): { readonly files: readonly string[] } | { readonly mistake: string } {
-  const tiers = words.filter((word) => TIERS.some((tier) => tier === word));
-  const paths = words.filter((word) => !tiers.includes(word));
+  const tiers = words.filter(isTier);
+  const paths = words.filter((word) => !isTier(word));
   const found = new Set<string>();
   for (const path of paths.length > 0 ? paths : [ROOT]) {
     const all = testsAt(path, cwd);

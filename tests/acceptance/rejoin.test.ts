@@ -179,7 +179,7 @@ test('ten failovers and failbacks under a writer lose no acknowledged write', as
     })();
     await until('some writes', async () => acknowledged.length > round * 5 + 5);
     // A planned change demotes first: then nothing is lost.
-    await demoteDrained(primary, standby, `back-${round}`);
+    await demoteDrained(primary, standby);
     stop = true;
     await writer;
     await promote(standby);

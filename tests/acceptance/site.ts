@@ -180,21 +180,10 @@ export async function rejoin(a: Site, b: Site, id: string): Promise<AnyJson> {
   return answer;
 }
 
-const TRIES = 5;
-
-/**
- * Demotes `primary` until `standby` has everything and knows it. A demotion waits a bounded time for its standby; when
- * that was too short for the machine the standby does not know of the end, and the operator takes it back. Gives how
- * often.
- */
-export async function demoteDrained(primary: Site, standby: Site, id: string): Promise<number> {
-  for (let back = 0; back < TRIES; back++) {
-    await primary.must('POST', 'sys/replication/dr/primary/demote', {});
-    if ((await standby.drStatus()).primary_sealed === true) return back;
-    await promote(primary);
-    await rejoin(standby, primary, `${id}-${back}`);
-  }
-  return assert.fail(`the standby was behind ${TRIES} times`);
+/** Demotes `primary`. Throws unless `standby` then has every write, and knows it. */
+export async function demoteDrained(primary: Site, standby: Site): Promise<void> {
+  await primary.must('POST', 'sys/replication/dr/primary/demote', {});
+  assert.equal((await standby.drStatus()).primary_sealed, true, 'the demotion has not reached the secondary');
 }
 
 /** Writes secret/<path> on `site`. */

@@ -5,17 +5,23 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { SEED, sampleOf, sized } from '../../tools/campaign.ts';
+import { SEED, sized } from '../../tools/campaign.ts';
 import { ABSENT } from './absent.ts';
 import { runScenario } from './run.ts';
 import { SCENARIOS } from './scenarios.ts';
 
 const FAULTS = 19;
-/** The gate runs one of this many of a scenario's cases. */
-const CASE_STRIDE = 14;
+
+/** Without `cases`, it has all of the scenario's. */
+type Run = {
+  readonly name: string;
+  readonly seed: number;
+  readonly rounds: number;
+  readonly cases?: readonly string[];
+};
 
 /** The runs of the gate. A failure that the proof finds is added here. */
-const FIXED = [
+const FIXED: readonly Run[] = [
   { name: 'kill', seed: 1, rounds: 12 },
   { name: 'failover', seed: 1, rounds: 4 },
 ];
@@ -27,12 +33,11 @@ const ALL = SCENARIOS.filter(({ onRequest }) => onRequest === undefined).map(({ 
 }));
 
 describe('chaos with real processes', { concurrency: 2 }, () => {
-  for (const { name, seed, rounds } of sized({ gate: FIXED, proof: ALL })) {
+  for (const { name, seed, rounds, ...narrowed } of sized<readonly Run[]>({ gate: FIXED, proof: ALL })) {
     const scenario =
       SCENARIOS.find((one) => one.name === name) ?? assert.fail(`no scenario is named ${name}`);
-    const cases = sampleOf(scenario.cases ?? [], CASE_STRIDE);
     it(`${name} x ${rounds} (${scenario.covers}): ${scenario.about}`, async (t) => {
-      const { held, line } = await runScenario({ ...scenario, cases }, seed, rounds);
+      const { held, line } = await runScenario({ ...scenario, ...narrowed }, seed, rounds);
       t.diagnostic(line);
       assert.ok(held, line);
     });

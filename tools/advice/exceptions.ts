@@ -9,6 +9,7 @@ export type Elsewhere = {
 
 const WORKFLOW = '.github/workflows/ci.yml';
 const SCRIPT = 'a script of this repository';
+const DEMOS = 'tools/demo/demo.system.test.ts';
 const INSTALLATION = 'installs a package';
 const PACKAGES = 'packaging/proof/packages.system.test.ts';
 const FROM_GIT = 'packaging/proof/from-git.system.test.ts';
@@ -85,8 +86,8 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     pattern: /^(vault server|bao namespace delete|curl --data-binary|kill -9)$/,
     why: 'named, but not recommended',
   },
-  { pattern: /^npm run demo -- --regions$/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo -- --regions'] },
-  { pattern: /^npm run demo -- --witness$/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo -- --witness'] },
+  { pattern: /^npm run demo -- --regions$/, why: SCRIPT, runBy: [DEMOS, "'--regions'"] },
+  { pattern: /^npm run demo -- --witness$/, why: SCRIPT, runBy: [DEMOS, "'--witness'"] },
   { pattern: /^npm run demo/, why: SCRIPT, runBy: ['.ci/run', 'npm run demo\n'] },
   { pattern: /^npm test/, why: SCRIPT, runBy: ['.ci/run', 'npm test'] },
   { pattern: /^\.ci\/run\b/, why: SCRIPT, runBy: [WORKFLOW, '.ci/run\n'] },

@@ -347,8 +347,9 @@ test('a chroot goes with the request, and its client is never redirected', async
 });
 
 test('a connection outlasts its certificate only briefly, and a request then waits for the new one', async (t) => {
-  let now = performance.now();
-  t.mock.method(performance, 'now', () => now);
+  const now = performance.now.bind(performance);
+  let skippedMs = 0;
+  t.mock.method(performance, 'now', () => now() + skippedMs);
   const lead: Lead = { active: undefined };
   const held = { active: material, standby: material };
   await using active = await openNode(lead, material, { node: { forwardedBy: () => held.active } });
@@ -368,7 +369,7 @@ test('a connection outlasts its certificate only briefly, and a request then wai
   await write();
   held.active = await clusterMaterial();
   assert.equal(await write(), material);
-  now += RETIRED_CERTIFICATE_MS_MAX;
+  skippedMs += RETIRED_CERTIFICATE_MS_MAX;
   assert.equal(await write(), held.active);
   // A standby node may also be the first to have another one. No connection comes about then.
   held.standby = await clusterMaterial();

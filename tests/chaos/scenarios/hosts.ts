@@ -1,7 +1,7 @@
 /** C3 and C4 on hosts of their own: packets are dropped, lost and shaped by the kernel, not by a relay. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { demoteDrained, follow, promote, rejoin, startSite } from '../../acceptance/site.ts';
+import { follow, promote, rejoin, type Site, startSite } from '../../acceptance/site.ts';
 import { checkBoth, demand } from '../check.ts';
 import { runInside } from '../inside.ts';
 import { Load, type Target } from '../load.ts';
@@ -80,10 +80,23 @@ async function story(world: World, lan: Lan): Promise<string> {
   }
   // A switchover over a link that loses every fifth packet: slower, and nothing is lost.
   lan.lose('b', 'a', 20);
-  const back = await demoteDrained(a.site, b.site, 'lossy');
+  const back = await demoteOverLossyLink(a.site, b.site);
   await promote(b.site);
   lan.heal('a');
   await rejoin(a.site, b.site, 'back');
   await checkBoth(world, b.site, a.site, history);
   return `equal again after: ${seen.join(', ')}; switchover over a lossy link, ${back} times taken back`;
+}
+
+const DEMOTIONS_MAX = 5;
+
+/** A demotion waits a bounded time for its secondary. If the link was slower, the operator takes it back. Gives how often. */
+async function demoteOverLossyLink(primary: Site, standby: Site): Promise<number> {
+  for (let back = 0; back < DEMOTIONS_MAX; back++) {
+    await primary.must('POST', 'sys/replication/dr/primary/demote', {});
+    if ((await standby.drStatus()).primary_sealed === true) return back;
+    await promote(primary);
+    await rejoin(standby, primary, `lossy-${back}`);
+  }
+  throw new Error(`the secondary was behind after ${DEMOTIONS_MAX} demotions`);
 }

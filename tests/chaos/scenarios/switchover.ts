@@ -15,7 +15,6 @@ export const switchoverScenario: Scenario = {
     const history = world.history();
     let gaps = 0;
     let checked = 0;
-    let back = 0;
     for (let round = 0; round < rounds; round++) {
       const load = new Load(world, primary, history, world.seed + round, {
         name: `switch-${world.seed}-${round}`,
@@ -25,7 +24,7 @@ export const switchoverScenario: Scenario = {
       }).start();
       await load.reach(world.random.between(10, 40));
       const begun = performance.now();
-      back += await demoteDrained(primary.site, standby.site, `round-${round}`);
+      await demoteDrained(primary.site, standby.site);
       await promote(standby.site);
       gaps += performance.now() - begun;
       await load.stop();
@@ -44,7 +43,6 @@ export const switchoverScenario: Scenario = {
       demand(held.missing.map((path) => `round ${round}: lost ${path}`));
     }
     await checkBoth(world, primary.site, standby.site, history);
-    const taken = back > 0 ? `, ${back} demotions taken back because the standby was slow` : '';
-    return `mean write gap ${Math.round(gaps / rounds)} ms${taken}`;
+    return `mean write gap ${Math.round(gaps / rounds)} ms`;
   },
 };

@@ -66,7 +66,7 @@ export const upgradeScenario: Scenario = {
       await load.reach(20);
       world.tally.cycles += 1;
       if (step.change) {
-        await demoteDrained(primary.site, standby.site, `upgrade-${i}`);
+        await demoteDrained(primary.site, standby.site);
         await promote(standby.site);
         await rejoin(primary.site, standby.site, `upgrade-${i}`);
         [primary, standby] = [standby, primary];

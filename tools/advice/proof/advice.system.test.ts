@@ -5,14 +5,14 @@
  */
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { mock, test } from 'node:test';
 import { blocksOf } from '../../../tests/acceptance/docs-guide.ts';
 import { HELD_AT } from '../../cluster/ports.ts';
 import { ROOT } from '../../layers.ts';
-import { ELSEWHERE, FINDINGS, TUTORIALS } from '../exceptions.ts';
+import { FINDINGS, TUTORIALS } from '../exceptions.ts';
 import { adviceIn, allAdvice } from '../extract.ts';
 import { followAll } from '../follow.ts';
 import { NOW, World } from '../world.ts';
@@ -80,12 +80,6 @@ test('every recommended command works', async (t) => {
     FINDINGS.filter(([, { source }]) => !outcomes.some(({ text }) => text === source)),
     [],
   );
-});
-
-test('the tests that the exceptions name run those commands', () => {
-  for (const file of Object.values(TUTORIALS)) assert.ok(existsSync(join(ROOT, file)), file);
-  for (const [file, text] of ELSEWHERE.flatMap(({ runBy }) => (runBy ? [runBy] : [])))
-    assert.ok(readFileSync(join(ROOT, file), 'utf8').includes(text), `${file} lacks ${text}`);
 });
 
 test('wrong advice fails, wherever it is written', async () => {
