@@ -303,6 +303,24 @@ test('a primary that takes everything and says nothing is left', async () => {
   await world.close();
 });
 
+test('a secondary whose Merkle root differs at the index of a demotion does not claim to have every write', async () => {
+  const { world, a, b } = await pairInSync();
+  let ended = 0;
+  await inPlaceOf(a, async (guest, welcome) => {
+    await guest.send(welcome);
+    for (let frame = await guest.next(); frame !== undefined; frame = await guest.next()) {
+      if (frame.kind !== 'follow') continue;
+      await guest.send({ kind: 'follow-answer', result: 'following', oldest: 1 });
+      await world.env.timers.sleep(100);
+      await guest.send({ kind: 'sealed', head: { ...welcome.head, root: welcome.head.hash } });
+    }
+    ended += 1;
+  });
+  await world.until('b has left', () => ended > 0);
+  assert.equal((await b.status())['primary_sealed'], false);
+  await world.close();
+});
+
 test('a partial sync reports no history', async () => {
   const { world, a, b } = await pairInSync();
   const who = {

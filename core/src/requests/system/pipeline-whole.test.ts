@@ -236,6 +236,17 @@ test('an answer that comes when status says fenced is no acknowledgement, howeve
   assert.match(JSON.stringify(answer.body), /fenced/);
 });
 
+test('a response waits for a check for a newer epoch that began during its request', async () => {
+  const { core, ask, become, during } = await node();
+  const check = async () => {
+    await new Promise(setImmediate);
+    become('fenced');
+  };
+  during('behind', async () => Object.assign(core.replication, { settled: check }));
+  const answer = await ask('update', 'secret/data/paused', { body: { data: { a: 'b' } } });
+  assert.equal(answer.status, 503);
+});
+
 test('before it is known who reigns a node tells of itself, and begins no ceremony', async () => {
   const { core, ask } = await node();
   const known = Promise.withResolvers<void>();
