@@ -7,6 +7,9 @@ import net from 'node:net';
 import timers from 'node:timers';
 import { failProcess } from './fail-process.ts';
 
+const ADVICE =
+  'For time, use the simulated clock of testEnv() in core/src/base/testing/env.ts. For real I/O, name the file *.system.test.ts.';
+
 let hasFailed = false;
 
 /** `mayStartProcesses`: the simulation spreads its worlds over the cores that way. */
@@ -27,7 +30,7 @@ export function forbidRealIo({ mayStartProcesses }: { readonly mayStartProcesses
 
 function forbid(what: string, owner: object, ...names: readonly string[]): void {
   const refuse = (): never => {
-    const error = new Error(`This test uses ${what}. Move it to a file named *.system.test.ts.`);
+    const error = new Error(`This test uses ${what}. ${ADVICE}`);
     // The code under test may catch the error.
     if (!hasFailed) failProcess(String(error.stack));
     hasFailed = true;

@@ -58,12 +58,16 @@ export async function runSuite(
   using progress = new Progress(files.length);
   const env = { HOLDFAST_TEST_PURPOSE: purpose, HOLDFAST_TEST_SEED: `${seed}` };
 
+  let sharedProcesses = 0;
+
   await follow(
     scheduleOf(files, { mayShare: journal === undefined }),
     async (batch: Batch, isLowPriority) => {
       const [first = ''] = batch;
       const isShared = batch.length > 1;
-      const [name, tier] = [isShared ? `${batch.length} files from ${first}` : first, tierOf(first)];
+      const name = isShared ? `process ${++sharedProcesses} (${batch.length} files)` : first;
+      const tier = tierOf(first);
+      let lastTest = '';
       progress.began(name);
       const outcome = await runProcess({
         ...(isShared ? { module: moduleFor(batch, folder), files: batch } : { module: first }),
@@ -75,9 +79,12 @@ export async function runSuite(
         isVerbose: files.length === 1,
         onFinding(finding) {
           if (finding.kind === 'failed') journal?.testFailed(first, finding);
-          if (finding.kind !== 'passed' || !finding.isOutermost) return;
-          if (batch.includes(finding.name)) progress.fileEnded(finding.name);
+          if (finding.kind !== 'passed') return;
+          if (!finding.isOutermost) lastTest = finding.name;
           else if (isCampaign(first)) journal?.testPassed(first, finding.name);
+          // The suite of a file that awaits at its top level is empty, and its tests come last.
+          else if (batch.includes(finding.name) && lastTest.startsWith(finding.name))
+            progress.fileEnded(finding.name);
         },
       });
       progress.ended(name, batch, outcome);

@@ -91,6 +91,14 @@ for (const [what, code] of Object.entries(REAL_IO)) {
   });
 }
 
+test('a forbidden call that ends its test is one failure', async () => {
+  const { failures } = await run(planted(`test('a', () => setTimeout(() => {}, 1));`), { tier: 'unit' });
+  assert.deepEqual(
+    failures.map(({ name }) => name),
+    ['a'],
+  );
+});
+
 test('a test that fails only the first time is not run again', async () => {
   const runs = join(folder, 'runs');
   const file = planted(`import { appendFileSync, readFileSync } from 'node:fs';

@@ -87,7 +87,15 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
     else if (passed === 0 && !job.passedBefore?.length) fail('It ran no test.');
     else if (withoutTests.length > 0) fail(`These files have no tests: ${withoutTests.join(', ')}.`);
   }
-  return { passed, failures, output, ms: performance.now() - started };
+  return { passed, failures: withoutRepeats(failures), output, ms: performance.now() - started };
+}
+
+/** The process reports a forbidden call itself, and so does the test unless it catches the error. */
+function withoutRepeats(failures: readonly Failure[]): readonly Failure[] {
+  const ofTests = failures.filter(({ name }) => name !== 'the process');
+  const isRepeat = ({ report }: Failure) =>
+    ofTests.some((one) => one.report.split('\n')[0] === report.split('\n')[0]);
+  return failures.filter((failure) => ofTests.includes(failure) || !isRepeat(failure));
 }
 
 function argumentsFor({ module, passedBefore = [], isVerbose }: TestProcess): readonly string[] {
