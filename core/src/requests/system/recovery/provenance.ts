@@ -50,6 +50,13 @@ export function admitRecovery(
   });
 }
 
+/** A snapshot that a failover or a restore has undone waits for the lost restrictions. */
+export async function admitUndone(run: Following, now: MountEntry, below?: string): Promise<void> {
+  if (run.caller.acl.root) return;
+  const data = { origins: [now], destination: now, below, lacks: await run.history.lacks() };
+  await admitRecovery(run, data, { remedy: REPEAT });
+}
+
 /** For what a recovery takes from the writes that followed the snapshot. `item` is absent for the whole mount. */
 export async function admitLaterWrites(
   run: Following,
@@ -58,13 +65,7 @@ export async function admitLaterWrites(
   item?: Item,
 ): Promise<void> {
   const below = item?.below;
-  const { now } = mounts;
-  if (!run.caller.acl.root)
-    await admitRecovery(
-      run,
-      { origins: [now], destination: now, below, lacks: await run.history.lacks() },
-      { remedy: REPEAT },
-    );
+  await admitUndone(run, mounts.now, below);
   await admitLaterLocations(run, mounts, later);
   if (item && !later.isKnown) await admitUnknownHolder(run, mounts, item);
   await admitLaterHolders(run, mounts, later, below);

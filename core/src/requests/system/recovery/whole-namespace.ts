@@ -41,7 +41,7 @@ import { builtinData } from './builtin-data.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
 import { refuseEscape } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
-import { admitLaterKeys } from './provenance.ts';
+import { admitLaterKeys, admitUndone } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Outcome, type Run, type Task } from './task.ts';
@@ -178,6 +178,7 @@ async function recoverNamespace(
   };
   await checkRights();
   await check(run, run.live, pair, parent);
+  await admitUndone(run, builtinMount(now, 'system'));
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
   const data = await builtinData(run, pair);

@@ -5,6 +5,7 @@
 import { sysReplicationPerformanceRevived } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrRevived } from '@holdfast/api/endpoints/sys-replication-safety';
 import { sameValue, toHex, utf8 } from '../../../base/bytes.ts';
+import { namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
@@ -257,16 +258,21 @@ async function findRestrictions(
   backdateDisables(findings, writes);
 }
 
-/** The disable of an auth method also stands for the earlier restrictions of the users and roles that it deleted. */
+/** The disable of a mount, or the deletion of a namespace, also stands for the earlier restrictions of the items that it deleted. */
 function backdateDisables({ noted }: OfSet, writes: readonly LostWrite[]): void {
+  /** By the UUID of the mount, and by the path of each namespace that contains it. */
   const earliest = new Map<string, number>();
   for (const { owner, isCollateral, firstIndex = 0 } of writes) {
-    const { table, uuid } = owner.mount;
-    if (isCollateral && table === 'auth')
-      earliest.set(uuid, Math.min(firstIndex, earliest.get(uuid) ?? firstIndex));
+    if (!isCollateral) continue;
+    const path = namespacePath(owner.mount.namespace);
+    const namespaces = [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
+    for (const name of [owner.mount.uuid, ...namespaces])
+      earliest.set(name, Math.min(firstIndex, earliest.get(name) ?? firstIndex));
   }
   for (const [id, one] of noted) {
-    const index = earliest.get(one.closedMount?.uuid ?? '');
+    const index = earliest.get(
+      (one.kind === 'namespace' ? one.closedNamespace : one.closedMount?.uuid) ?? '',
+    );
     if (index !== undefined && index < one.firstIndex) noted.set(id, { ...one, firstIndex: index });
   }
 }

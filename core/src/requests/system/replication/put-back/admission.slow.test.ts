@@ -356,6 +356,37 @@ test('a grant waits for the lost deletion of the key or the secret that it would
   assert.deepEqual(policyStates(await list('state')), ['key conflict', 'secret conflict', 'other ready']);
 });
 
+test('a policy gets no new right while a token that was revoked afterwards still has it', async () => {
+  let token = '';
+  const { list, revoke } = await failover({
+    async before(a) {
+      token = await holder(a, 'wider');
+    },
+    async lost(a) {
+      await policy(a, 'wider', 'shop/*');
+      await a.write('auth/token/revoke', { token });
+    },
+  });
+  assert.deepEqual(policyStates(await list('state')), ['wider conflict']);
+  await revoke();
+  assert.deepEqual(policyStates(await list('state')), ['wider ready']);
+});
+
+for (const closed of ['shop/sys/mounts/secret', 'sys/namespaces/shop']) {
+  test(`a grant waits for the lost deletion of a secret, also if ${closed} was deleted afterwards`, async () => {
+    const { list } = await failover({
+      before: (a) => a.write('shop/secret/gone', { v: 1 }),
+      async lost(a) {
+        await policy(a, 'first', 'shop/*');
+        await a.send('delete', 'shop/secret/gone');
+        await policy(a, 'second', 'shop/*');
+        await a.send('delete', closed);
+      },
+    });
+    assert.deepEqual(policyStates(await list('state')), ['first ready', 'second conflict']);
+  });
+}
+
 test('a role or a group gets no new policy while a credential that had lost it still works', async () => {
   let [token, entity] = ['', ''];
   const { putBack } = await failover({

@@ -14,7 +14,8 @@
  * | gives an identity rights | also: restriction of a token or a login that has an entity                             |
  * | is in an auth method     | also: MFA enforcement, and restriction of its role, its secret IDs or the settings     |
  *
- * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came.
+ * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came. A wider
+ * policy also waits for the later end of a token that has it.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -45,6 +46,7 @@ import {
   policyOf,
   RevivedAccess,
   reaches,
+  TOKENS,
 } from './revived-access.ts';
 
 type Restrictions = AsyncGenerator<LostRestriction>;
@@ -136,7 +138,10 @@ export class Prerequisites {
     yield* this.#enclosing(write.owner.mount);
     yield* this.#opened(write, ranges);
     const { byPolicy, ofAny } = await this.#holdersIn(namespace);
-    yield* earlier(write, byPolicy.get(policyOf(write)?.name ?? ''), ofAny);
+    const holders = byPolicy.get(policyOf(write)?.name ?? '') ?? [];
+    yield* earlier(write, holders, ofAny);
+    // A token that ended later had these rights, but never over what this cluster has written since.
+    yield* holders.filter((holder) => TOKENS.includes(holder.kind) && !precedes(holder, write));
     for (const other of earlier(write, this.#byKind.get('policy'))) {
       await this.#pace();
       const excess = policyOf(other.source) ? await this.#access.rangesIn(other, namespace) : [];

@@ -61,7 +61,7 @@ type LostGrants = {
 };
 
 const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
-const TOKENS = ['token', 'token-uses'];
+export const TOKENS: readonly string[] = ['token', 'token-uses'];
 
 /** Whether it concerns a policy, a token or a login. */
 export function isOfAccess(restriction: LostRestriction): boolean {
