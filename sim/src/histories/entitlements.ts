@@ -6,8 +6,15 @@
 
 import { allows, type Binding, type Place, samePlace, type View, viewOf } from './access.ts';
 import { policyKey, type State } from './state.ts';
-import { type Repair, split, type Target } from './steps.ts';
+import { type Change, type Repair, split, type Target } from './steps.ts';
 import type { Moment, Timeline } from './timeline.ts';
+
+const GRANTS: readonly (Change['kind'] | undefined)[] = [
+  'write-policy',
+  'create-token',
+  'write-login',
+  'set-policies',
+];
 
 export function isEntitled(views: readonly View[], principal: number, id: number): boolean {
   return views.some((view) => allows(view, principal, id));
@@ -23,10 +30,10 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     const previous = merged[at - 1];
     if (previous) views.push({ ...view, places: former, except: { ...previous, places: former } });
   }
-  // A policy that is written after the cut also applies to the holders that the lost writes had removed.
+  // A policy, token or login that is written after the cut is a grant under the policies and holders of this cluster.
   for (const [at, { state: after, change }] of since.entries()) {
     const before = (since[at - 1] ?? timeline.fork).state;
-    if (change?.kind === 'write-policy')
+    if (GRANTS.includes(change?.kind))
       views.push({ ...viewOf(after), places: former, except: viewOf(before) });
   }
   const mergedEnd = merged.at(-1);
@@ -42,6 +49,15 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
   const namespaces = new Map(state.namespaces);
   // A login that is put back may have been written before its method moved.
   const lostBindings = timeline.lost.flatMap((moment) => viewOf(moment.state).bindings);
+  const remaining = new Set(viewOf(timeline.lostEnd).bindings.map(({ principal }) => principal));
+  const moved = lostBindings.filter(
+    ({ principal, namespace }) =>
+      remaining.has(principal) &&
+      !viewOf(timeline.lostEnd).bindings.some(
+        (one) => one.principal === principal && one.namespace.id === namespace.id,
+      ),
+  );
+  views.push(...merged.map((view) => ({ ...view, bindings: moved })));
   const ofLostLogins: View = { policies: new Map(), bindings: lostBindings, places: placesIn(moments) };
   for (const repair of timeline.repairs) {
     const then = repair.kind === 'recover' ? timeline.snapshots.get(repair.snapshot) : undefined;

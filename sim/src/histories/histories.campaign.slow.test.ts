@@ -9,7 +9,10 @@ const HISTORIES = sized({ gate: 200, proof: 1000 });
 const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at) => SEED + at * HISTORIES) });
 
 /** Seeds that once failed. A failure that the proof finds is added here. */
-const REGRESSIONS = [1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780];
+const REGRESSIONS = [
+  1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780, 563495300, 563497560, 563500539,
+  563502853, 563504239,
+];
 
 async function mustPass(first: number, last: number): Promise<readonly Result[]> {
   const results = await Array.fromAsync(resultsOf(first, last));
