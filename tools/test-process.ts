@@ -57,7 +57,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
   const failures: Failure[] = [];
   const fail = (report: string) => failures.push({ name: 'the process', report, isUnmet: false });
   let [passed, output, hasEnded] = [0, '', false];
-  let withoutTests = job.files ?? [];
+  let withoutTests = (job.files ?? []).map((file) => ({ file, path: resolve(ROOT, file) }));
   for (const stream of [stdout, stderr]) {
     stream?.setEncoding('utf8').on('data', (text: string) => {
       if (job.isVerbose) process.stdout.write(text);
@@ -71,7 +71,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
     else if (!finding.isSuite) {
       passed++;
       withoutTests = withoutTests.filter(
-        (file) => !finding.name.startsWith(file) && finding.file !== resolve(ROOT, file),
+        ({ file, path }) => !finding.name.startsWith(file) && finding.file !== path,
       );
     }
     job.onFinding?.(finding);
@@ -85,7 +85,8 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
     if (status !== 0) fail(`It ended with ${signal ?? `exit code ${status}`}.`);
     else if (!hasEnded) fail('It has no tests, or exited before they had ended.');
     else if (passed === 0 && !job.passedBefore?.length) fail('It ran no test.');
-    else if (withoutTests.length > 0) fail(`These files have no tests: ${withoutTests.join(', ')}.`);
+    else if (withoutTests.length > 0)
+      fail(`These files have no tests: ${withoutTests.map(({ file }) => file).join(', ')}.`);
   }
   return { passed, failures: withoutRepeats(failures), output, ms: performance.now() - started };
 }

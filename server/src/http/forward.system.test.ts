@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
+import { skippedTime } from '../testing/system-env.ts';
 import { RETIRED_CERTIFICATE_MS_MAX } from './forwarded.ts';
 import { testCertificates } from './testing/certificates.ts';
 import { exchange, OK, RawClient } from './testing/edge.ts';
@@ -347,9 +348,7 @@ test('a chroot goes with the request, and its client is never redirected', async
 });
 
 test('a connection outlasts its certificate only briefly, and a request then waits for the new one', async (t) => {
-  const now = performance.now.bind(performance);
-  let skippedMs = 0;
-  t.mock.method(performance, 'now', () => now() + skippedMs);
+  const skipped = skippedTime(t);
   const lead: Lead = { active: undefined };
   const held = { active: material, standby: material };
   await using active = await openNode(lead, material, { node: { forwardedBy: () => held.active } });
@@ -369,7 +368,7 @@ test('a connection outlasts its certificate only briefly, and a request then wai
   await write();
   held.active = await clusterMaterial();
   assert.equal(await write(), material);
-  skippedMs += RETIRED_CERTIFICATE_MS_MAX;
+  skipped.ms += RETIRED_CERTIFICATE_MS_MAX;
   assert.equal(await write(), held.active);
   // A standby node may also be the first to have another one. No connection comes about then.
   held.standby = await clusterMaterial();

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import { skippedTime } from '../testing/system-env.ts';
 import type { Forwarder, Outgoing, Place } from './forward.ts';
 import { redirect, runRequest } from './run-request.ts';
 
 test('a read that a standby node declines after a long wait still goes to the active node', async (t) => {
-  const now = performance.now.bind(performance);
-  let skippedMs = 0;
-  t.mock.method(performance, 'now', () => now() + skippedMs);
+  const skipped = skippedTime(t);
   const apiAddress = 'https://active.test:8200';
   const elsewhere: RequestHandler['elsewhere'] = async ({ declined }) =>
     declined ? { kind: 'redirect', apiAddress } : undefined;
@@ -17,7 +16,7 @@ test('a read that a standby node declines after a long wait still goes to the ac
     head: { method: 'GET', path: 'kv/a', noForwarding: true },
     url: '/v1/kv/a',
     here: async () => {
-      skippedMs += 6000;
+      skipped.ms += 6000;
       return { status: 503, headers: {}, body: new Uint8Array(0), misdirected: true };
     },
     outgoing: () => assert.fail('it is redirected'),
@@ -26,19 +25,17 @@ test('a read that a standby node declines after a long wait still goes to the ac
 });
 
 test('a request outlasts the longer lease of a dead node under a performance_multiplier', async (t) => {
-  const now = performance.now.bind(performance);
-  let skippedMs = 0;
-  t.mock.method(performance, 'now', () => now() + skippedMs);
+  const skipped = skippedTime(t);
   const to = { apiAddress: 'https://dead.test:8200', clusterAddress: 'https://dead.test:8201' };
   const served = { status: 200, headers: {}, body: new Uint8Array(0) };
   const send = async () => {
-    skippedMs += 7000;
+    skipped.ms += 7000;
     return undefined;
   };
   const answer = await runRequest({
     handler: {
       handle: async () => served,
-      elsewhere: async () => (skippedMs < 12_500 ? ({ kind: 'forward', to } as Place) : undefined),
+      elsewhere: async () => (skipped.ms < 12_500 ? ({ kind: 'forward', to } as Place) : undefined),
     },
     forwarder: { multiplier: 5, send, isCutOff: () => false },
     head: { method: 'GET', path: 'kv/a', noForwarding: false },

@@ -1,4 +1,5 @@
 /** The environment of a test with real I/O. Time is real. Entropy, log and metrics are those of `testEnv`. */
+import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { envWith, type TestClock, type TestEnv } from '@holdfast/core/base/testing/env';
 import { systemClock, systemTimers } from '../process/world.ts';
@@ -31,4 +32,12 @@ export function systemEnv(seed?: string): SystemEnv {
     },
   };
   return { ...envWith({ clock, timers }, seed), clock };
+}
+
+/** For code that reads `performance.now` itself: until the test ends, it runs ahead of real time by `ms`. */
+export function skippedTime(t: TestContext): { ms: number } {
+  const now = performance.now.bind(performance);
+  const skipped = { ms: 0 };
+  t.mock.method(performance, 'now', () => now() + skipped.ms);
+  return skipped;
 }
