@@ -95,7 +95,7 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'policy-ignores-lost-holder',
     file: PREREQUISITES,
-    find: "yield* earlier(write, byPolicy.get(policyOf(write)?.name ?? ''), ofAny);",
+    find: 'yield* earlier(write, holders, ofAny);',
     replace: '',
     breaks: 'a policy is widened for a token or user that had been removed before',
   },

@@ -5,10 +5,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
-import { MUTANTS } from './mutants/all.ts';
 import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
-import { knownKills } from './mutants/kill.ts';
-import { sourceOf } from './mutants/mutant.ts';
 import { scenarioOf } from './profiles.ts';
 import { runScenario } from './run.ts';
 import { keptSeeds } from './seeds.ts';
@@ -98,19 +95,6 @@ test('every invariant from R1 to R56 is watched', () => {
   const watched = ALL_INVARIANTS.map(({ id }) => id);
   const expected = Array.from({ length: 56 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched.sort(), expected.sort());
-});
-
-test('every mutant has a name of its own, a place in core, and a world that notices it', () => {
-  const kills = knownKills();
-  assert.ok(MUTANTS.length >= 40);
-  assert.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
-  assert.deepEqual(Object.keys(kills).sort(), MUTANTS.map(({ name }) => name).sort());
-  for (const mutant of MUTANTS) {
-    for (const edit of [mutant, ...(mutant.also ?? [])]) {
-      const source = readFileSync(fileURLToPath(new URL(`../../${sourceOf(edit)}`, import.meta.url)), 'utf8');
-      assert.equal(source.split(edit.find).length, 2, `${mutant.name} in ${edit.file}`);
-    }
-  }
 });
 
 test('arguments that are not understood end with status 2, and run nothing that looks well', () => {

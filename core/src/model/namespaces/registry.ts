@@ -18,6 +18,8 @@ export type NamespaceEntry = Namespace & {
   readonly isDeleting?: true;
   /** Of the namespace in a snapshot that it was recovered from. */
   readonly originId?: string;
+  /** Its ID in the snapshot of its last recovery, and that snapshot's WAL index and time. Releases before 0.5.0 do not record it. */
+  readonly source?: { readonly id: string; readonly index: number; readonly time: number };
 };
 
 /** The namespaces that a path leads through, outermost first, and the path inside the last. */

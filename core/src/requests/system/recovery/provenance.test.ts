@@ -219,3 +219,49 @@ test('a recovered token role does not allow a new policy that it disallows now',
   await a.write('sys/policies/acl/app', { policy: 'path "payroll/*" { capabilities = ["read"] }' });
   await assert.rejects(past.as(onCall).recover(path), /403.*app.* created/s);
 });
+
+test('later data does not return to a namespace that was recovered with its earlier policies', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/mounts/kv', { type: 'kv' });
+  await a.write('team/sys/policies/acl/dev', { policy: 'path "*" { capabilities = ["read"] }' });
+  await a.write('team/kv/old', { v: 1 });
+  const token = await world.token(a, ON_CALL);
+  const earlier = await world.snapshot(a);
+  await world.remove(a, 'team/sys/policies/acl/dev');
+  await a.write('team/kv/new', { v: 2 });
+  await a.write('team/sys/mounts/more', { type: 'kv' });
+  const later = await world.snapshot(a);
+  await world.remove(a, 'sys/namespaces/team');
+  const early = (await earlier.on(a)).as(token);
+  await early.recover('team/');
+  await world.remove(a, 'team/kv/old');
+  assert.equal((await early.recover('team/kv/old')).counts.create, 1);
+
+  const late = await later.on(a);
+  for (const path of ['team/kv/new', 'team/more/'])
+    await assert.rejects(late.as(token).recover(path), /403.*team\/ was recovered as of another time/s);
+  assert.equal((await late.as(token).recover('team/')).counts.create, 0);
+  const reader = await world.token(a, { 'team/kv/new': 'read recover' });
+  assert.equal((await late.as(reader).recover('team/kv/new')).counts.create, 1);
+
+  const since = (await world.snapshot(a)).as(token);
+  await world.remove(a, 'team/kv/new');
+  assert.equal((await since.recover('team/kv/new')).counts.create, 1);
+});
+
+test('a namespace of a time that a restore has undone returns after the restrictions of that time', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/policies/acl/dev', { policy: 'path "team/*" { capabilities = ["read"] }' });
+  const onCall = await world.token(a, ON_CALL);
+  const early = await world.settle(snapshotOf(a.vault.core));
+  await world.remove(a, 'sys/policies/acl/dev');
+  await a.write('sys/namespaces/team');
+  const late = await world.snapshot(a);
+  await restore(world, a, early);
+  await world.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  const undone = (await late.on(a)).as(onCall);
+  await assert.rejects(undone.recover('team/'), /403.*policy at sys\/policies\/acl\/dev/s);
+  await a.write('sys/replication/dr/revived/revoke', { all: true });
+  assert.equal((await undone.recover('team/')).counts.create, 1);
+});

@@ -1,11 +1,13 @@
 /** Presents what a recovery brings back to the rule of kernel/provenance.ts. */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { familyOf } from '../../../model/logical/key-table.ts';
 import type { Later, RecoveryPlan } from '../../../model/logical/recovery.ts';
 import { sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { descend, namespaceById } from '../../../model/namespaces/registry.ts';
 import { mayAllowMore } from '../../../model/policy/grants.ts';
 import { POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.ts';
 import { roleOnlyWidens } from '../../../model/policy/widening.ts';
@@ -31,6 +33,7 @@ const LATER_KEYS =
 const REPEAT =
   'repeat the lost restrictions with "holdfast operator dr revived -revoke", or ask an administrator';
 const OF_REUSED = 'give that policy another name, or ask an administrator';
+const OF_EARLIER = 'choose the time of that recovery, or ask an administrator';
 const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
 
 /** The path of a recovery is its destination, unless it is the path that the snapshot has. */
@@ -50,11 +53,27 @@ export function admitRecovery(
   });
 }
 
-/** A snapshot that a failover or a restore has undone waits for the lost restrictions. */
-export async function admitUndone(run: Following, now: MountEntry, below?: string): Promise<void> {
+/** The restrictions of the snapshot's time may be missing here: a failover or a restore has lost them, or a recovery has undone them. */
+export async function admitSnapshot(run: Following, now: MountEntry, below?: string): Promise<void> {
   if (run.caller.acl.root) return;
-  const data = { origins: [now], destination: now, below, lacks: await run.history.lacks() };
-  await admitRecovery(run, data, { remedy: REPEAT });
+  const data = { origins: [now], destination: now, below };
+  await admitRecovery(run, { ...data, lacks: await run.history.lacks() }, { remedy: REPEAT });
+  await admitRecovery(run, { ...data, lacks: await recoveredEarlier(run, now) }, { remedy: OF_EARLIER });
+}
+
+/** See `Return.lacks`. Names a namespace around the mount that was recovered after the snapshot, as of a time before it. */
+async function recoveredEarlier(
+  { live, past, snapshot }: Comparison,
+  { namespace }: MountEntry,
+): Promise<string | undefined> {
+  for (const { id, path, originId, source } of (await descend(live, undefined, namespacePath(namespace)))
+    .chain) {
+    if (originId === undefined || (await namespaceById(past, id))) continue;
+    const isAsLate = source && snapshot.index <= source.index && snapshot.time <= source.time;
+    if (!isAsLate || !(await namespaceById(past, source.id)))
+      return `the namespace ${path} was recovered as of another time, and may have policies or logins that were removed before this one`;
+  }
+  return undefined;
 }
 
 /** For what a recovery takes from the writes that followed the snapshot. `item` is absent for the whole mount. */
@@ -65,7 +84,7 @@ export async function admitLaterWrites(
   item?: Item,
 ): Promise<void> {
   const below = item?.below;
-  await admitUndone(run, mounts.now, below);
+  await admitSnapshot(run, mounts.now, below);
   await admitLaterLocations(run, mounts, later);
   if (item && !later.isKnown) await admitUnknownHolder(run, mounts, item);
   await admitLaterHolders(run, mounts, later, below);

@@ -50,12 +50,12 @@ async function parted() {
       return notes.join();
     },
     past,
-    async putBack() {
+    async putBack(more = {}, field = 'result') {
       const id = (await world.settle(b.read(`${DR}/put-back`))).text('data.sets.0.id');
-      return (await world.settle(b.write(`${DR}/put-back/${id}`, { all: true }))).rows(
+      return (await world.settle(b.write(`${DR}/put-back/${id}`, { all: true, ...more }))).rows(
         'data.results',
         'path',
-        'result',
+        field,
       );
     },
   };
@@ -115,4 +115,25 @@ test('a stranded disable and recovery cancel out, and the stranded writes after 
     [await login('ended'), await login('kept'), (await b.read('kv/old')).status],
     [400, 400, 200],
   );
+});
+
+test('a stranded write waits for an administrator where a recovery has brought back earlier rules', async () => {
+  const { world, a, b, revoke, again, putBack, isRevoked, login } = await parted();
+  await revoke();
+  await a.write('team/kv/new', { v: 'new' });
+  await a.write('pki/keys/generate/internal', { key_type: 'ec', key_name: 'new' });
+  await a.write(`${ROLE}/custom-secret-id`, { secret_id: 'new' });
+  await world.settle(b.operate('promote'));
+  await again(b, [...MOUNTS, 'sys/namespaces/team']);
+  await world.rejoin(b, a);
+  await world.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  assert.ok(await isRevoked());
+  assert.deepEqual(
+    (await putBack({}, 'reason')).flatMap((row) => /^(\w+)\/.* was recovered, /.exec(row)?.[1] ?? []),
+    ['pki', 'team', 'auth'],
+  );
+  const statuses = async () => [(await b.read('team/kv/new')).status, await login('new')];
+  assert.deepEqual(await statuses(), [404, 400]);
+  for (const to of ['team/kv/', 'auth/approle/']) await putBack({ to });
+  assert.deepEqual(await statuses(), [200, 200]);
 });

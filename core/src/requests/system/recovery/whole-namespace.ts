@@ -41,7 +41,7 @@ import { builtinData } from './builtin-data.ts';
 import { type Comparison, mountsOfNamespace, servedChildren } from './comparison.ts';
 import { refuseEscape } from './copy-rights.ts';
 import { mountPermit, namespacePermit, type Permit, refuseLocked } from './permits.ts';
-import { admitLaterKeys, admitUndone } from './provenance.ts';
+import { admitLaterKeys, admitSnapshot } from './provenance.ts';
 import { recoverQuotas } from './quotas.ts';
 import { type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Outcome, type Run, type Task } from './task.ts';
@@ -69,7 +69,7 @@ export async function* namespaceTasks(
   name: string,
   permits: Task['permits'] = [namespacePermit(parent, nameOf(past)), namespacePermit(parent, name)],
 ): AsyncGenerator<Task> {
-  const { core, live, pace } = comparison;
+  const { core, live, pace, snapshot } = comparison;
   const there = await childNamespace(live, parent, name);
   const path = `${namespacePath(parent)}${name}/`;
   const originId = (path === past.path && past.originId) || past.id;
@@ -82,6 +82,7 @@ export async function* namespaceTasks(
         path,
         parentId: namespaceId(parent),
         originId,
+        source: { id: past.id, index: snapshot.index, time: snapshot.time },
       };
   yield {
     kind: 'namespace',
@@ -178,7 +179,7 @@ async function recoverNamespace(
   };
   await checkRights();
   await check(run, run.live, pair, parent);
-  await admitUndone(run, builtinMount(now, 'system'));
+  await admitSnapshot(run, builtinMount(now, 'system'));
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
   const data = await builtinData(run, pair);

@@ -17,6 +17,7 @@ import { policiesIn, policiesNamedIn, policiesOfGroups } from './login-policies.
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite, Plan } from './plan.ts';
 import { Prerequisites } from './prerequisites.ts';
+import { undoneByRecovery } from './recovered-mounts.ts';
 import { ReusedPolicies } from './reused-policies.ts';
 import { groupsOf, isOfLogin, type LostRestriction, policyOf } from './revived-access.ts';
 import { divergenceOf, WritesSince } from './writes-since.ts';
@@ -128,6 +129,11 @@ export class Admission {
         ...data,
         lacks: `a lost restriction that governed it is not in force here (${kind} at ${path})`,
       };
+    }
+    const undone = await undoneByRecovery(tx, write);
+    if (undone !== undefined) {
+      const remedy = `review them, and have an administrator pass -to=${mountRequestPath(destination)}`;
+      return { ...data, lacks: undone, remedy };
     }
     const { namespace } = destination;
     const lacks = await this.#reused.among(

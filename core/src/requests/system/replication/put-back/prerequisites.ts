@@ -59,7 +59,7 @@ type Holders = {
 };
 
 const CLOSING = ['mount', 'namespace', 'namespace-lock'];
-const KEYS = ['key', 'issuer'];
+export const KEYS = ['key', 'issuer'];
 const RULES = ['role', 'config'];
 /** These record that something was revoked, spent or issued, and give nobody access. */
 const RECORDS = ['revocation', 'code', 'certificate', 'one-time-password', 'check-out'];
@@ -99,7 +99,7 @@ export class Prerequisites {
 
   /** The restrictions that `write` waits for, as `tx` sees them. `mount` is where it would take effect. */
   async *missing(tx: Tx, write: LostWrite, mount: MountEntry, together?: Together): Restrictions {
-    if (this.#all.length === 0 || (await onlyNarrows(tx, write))) return;
+    if (this.#all.length === 0 || (await isHarmless(tx, write))) return;
     for await (const restriction of this.#before(tx, write, mount)) {
       const { source } = restriction;
       if (this.#inForce.has(restriction)) continue;
@@ -119,7 +119,6 @@ export class Prerequisites {
 
   async *#beforeData(write: LostWrite, mount: MountEntry): Restrictions {
     const { how, below } = write;
-    if (RECORDS.includes(how.kind)) return;
     yield* this.#enclosing(mount);
     const governing = await this.#governingOf(mount);
     const isByPath = how.kind === 'secret' && below !== undefined && governing.size <= COMPARED_BY_PATH_MAX;
@@ -281,8 +280,9 @@ function isEngine({ table, type }: MountEntry): boolean {
   return table === 'mounts' && !SINGLETON_TYPES.has(type);
 }
 
-/** Whether it is a role or a user that certainly allows nothing new. */
-async function onlyNarrows(tx: ReadTx, { how, owner, changes }: LostWrite): Promise<boolean> {
+/** Whether it is a record of a secrets engine, or a role or a user that certainly allows nothing new. */
+export async function isHarmless(tx: ReadTx, { how, owner, changes }: LostWrite): Promise<boolean> {
+  if (isEngine(owner.mount) && RECORDS.includes(how.kind)) return true;
   const [change, another] = changes;
   if (!['role', 'user'].includes(how.kind) || change?.value === undefined || another) return false;
   const here = await getJson<unknown>(tx, keyOfOwner(owner, change.key));
