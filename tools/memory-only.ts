@@ -16,6 +16,7 @@ let hasFailed = false;
 export function forbidRealIo({ mayStartProcesses }: { readonly mayStartProcesses: boolean }): void {
   for (const owner of [globalThis, timers, timers.promises])
     forbid('a real timer', owner, 'setTimeout', 'setInterval');
+  forbid('a real timer', AbortSignal, 'timeout');
   forbid('a listener', net.Server.prototype, 'listen');
   forbid('a connection', net.Socket.prototype, 'connect');
   forbid('a UDP socket', dgram, 'createSocket');

@@ -57,14 +57,17 @@ async function resume(): Promise<boolean> {
 
   if (!values.status && journal.missing(files).length > 0) {
     console.log(`${headline()}\nAfter an interruption, "npm run proof" resumes.`);
-    // Also after an interruption.
-    process.once('exit', () => {
-      if (revisionOf(ROOT) === revision) return;
+    const discardsIfChanged = (): boolean => {
+      if (revisionOf(ROOT) === revision) return false;
       rmSync(path);
       console.error('The sources changed during the run, so its results are discarded.');
-      process.exitCode = 1;
-    });
+      return true;
+    };
+    // For an interruption.
+    process.once('exit', discardsIfChanged);
     await runSuite(journal.missing(files), { purpose: 'proof', seed: journal.seed, journal });
+    process.off('exit', discardsIfChanged);
+    if (discardsIfChanged()) return false;
     // A test file may have been edited meanwhile.
     journal = open();
   }

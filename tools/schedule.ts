@@ -45,24 +45,21 @@ export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: 
   return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
 }
 
-/** Runs `stages` and `background` with `run`. The background takes every core once the stages have ended. */
+/** Runs `stages` and `background` with `run`. */
 export async function follow(
   { stages, background }: Schedule,
-  run: (batch: Batch, isBackground: boolean) => Promise<void>,
+  run: (batch: Batch, isLowPriority: boolean) => Promise<void>,
 ): Promise<void> {
-  const drain = async (queue: Batch[], places: number, isBackground: boolean): Promise<void> => {
+  const drain = async ({ batches, atOnce }: Stage, isLowPriority: boolean): Promise<void> => {
+    const queue = [...batches];
     const place = async (): Promise<void> => {
       for (let batch = queue.shift(); batch !== undefined; batch = queue.shift())
-        await run(batch, isBackground);
+        await run(batch, isLowPriority);
     };
-    await Promise.all(Array.from({ length: places }, place));
+    await Promise.all(Array.from({ length: atOnce }, place));
   };
-  const waiting = [...background];
-  const behind = drain(
-    waiting,
-    1,
-    stages.some(({ batches }) => batches.length > 0),
-  );
-  for (const { batches, atOnce } of stages) await drain([...batches], atOnce, false);
-  await Promise.all([behind, drain(waiting, CORES - 1, false)]);
+  const hasStages = stages.some(({ batches }) => batches.length > 0);
+  const behind = drain({ batches: background, atOnce: CORES }, hasStages);
+  for (const stage of stages) await drain(stage, false);
+  await behind;
 }

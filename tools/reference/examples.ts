@@ -1,4 +1,4 @@
-/** The requests and responses of the API reference. tests/acceptance/api-examples records them from real servers. */
+/** The requests and responses of the API reference. tests/proof/api-examples records them from real servers. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '@holdfast/api';

@@ -3,8 +3,8 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 type World = ReturnType<typeof sites>;
 

@@ -3,10 +3,10 @@ import { createReadStream } from 'node:fs';
 import { test } from 'node:test';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
-import { until } from '../../../tools/cluster/node.ts';
-import { SAMPLE_FILE, UNSEAL_KEY } from '../snapshot/testing/sample.ts';
-import { systemEnv } from '../testing/system-env.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { SAMPLE_FILE, UNSEAL_KEY } from '../../snapshot/testing/sample.ts';
+import { systemEnv } from '../../testing/system-env.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 const RESTORE = `${DR}/backup/restore`;
 

@@ -8,7 +8,7 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { must, needPrograms } from '../../../tools/need.ts';
 import { type Example, examplesIn, RECORDINGS } from '../../../tools/reference/examples.ts';
-import type { Site } from '../site.ts';
+import type { Site } from '../../acceptance/site.ts';
 import { type Elisions, StableValues } from './stable-values.ts';
 
 type Options = {

@@ -3,8 +3,8 @@ import { renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Destination } from '@holdfast/core/backup/deps';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 const restore = (site: Site, order: object) => site.call('POST', `${DR}/backup/restore`, order);
 const secrets = async (site: Site) => (await site.call('LIST', 'secret')).keys;

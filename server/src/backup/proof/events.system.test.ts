@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testRequest } from '@holdfast/core/model/logical/testing/request';
-import { until } from '../../../tools/cluster/node.ts';
-import { sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { sites } from '../testing/sites.ts';
 
 test('subscribers learn of a backup, its restore test and its failure', async (t) => {
   const world = sites(t);

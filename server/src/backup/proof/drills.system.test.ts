@@ -7,8 +7,8 @@ import { OUTAGE_STATUS } from '@holdfast/core/base/outage';
 import { nobodyOutside } from '@holdfast/core/base/testing/outside';
 import { lastDrill } from '@holdfast/core/replication/operations/facts/last-drill';
 import { CachingPlugin, mountAcme } from '@holdfast/core/testing/backends/caching-plugin';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 const order = (site: Site, verb: string, body: object) =>
   site.call('POST', `${DR}/drill/${verb}`, body, OPERATION_TOKEN);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
-import { systemEnv } from '../testing/system-env.ts';
-import { DR, OPERATION_TOKEN, sites } from './testing/sites.ts';
+import { systemEnv } from '../../testing/system-env.ts';
+import { DR, OPERATION_TOKEN, sites } from '../testing/sites.ts';
 
 function keyService(type: string) {
   const service = new TestKeyService(systemEnv(type), type);

@@ -10,8 +10,8 @@ import { noteDeleted } from '@holdfast/core/model/mounts/recently-deleted';
 import { fileOf, snapshotOf } from '@holdfast/core/replication/testing/snapshot';
 import { mountDeps } from '@holdfast/core/requests/kernel/mounts/deps';
 import { restoreFrom } from '@holdfast/core/requests/system/storage/raft/restore-from';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 async function load({ call }: Site, order: object) {
   const { snapshot_id } = await call('POST', `${DR}/backup/load`, order);

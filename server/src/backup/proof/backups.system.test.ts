@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Throttle } from '@holdfast/core/base/budget';
 import { damageRecord } from '@holdfast/core/storage/ledger/testing/world';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -3,7 +3,7 @@ import { ON_CALL, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-po
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { activationToken, decodeModern, type Site } from '../site.ts';
+import { activationToken, decodeModern, type Site } from '../../acceptance/site.ts';
 import type { Show } from './recorder.ts';
 
 const DR = 'sys/replication/dr';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storedEntry } from '@holdfast/core/testing/damage';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, type Site, sites } from '../testing/sites.ts';
 
 const isDamaged = async (site: Site) => (await site.call('GET', 'sys/health')).storage_damaged === true;
 

@@ -6,7 +6,7 @@ import { signer } from '../../../core/src/backends/auth/jose/testing/issuer.ts';
 import { nodeCrypto } from '../../../server/src/crypto/node-crypto.ts';
 import { directLibraries } from '../../../server/src/libraries/direct.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import type { Site } from '../site.ts';
+import type { Site } from '../../acceptance/site.ts';
 import type { Show } from './recorder.ts';
 
 const GRANT = { token_policies: ['shop'], token_ttl: '1h' };

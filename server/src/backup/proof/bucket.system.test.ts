@@ -8,9 +8,9 @@ import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
 import { httpProxy, listening, withVariables } from '../../outside/testing/proxies.ts';
+import { Bucket } from '../s3/bucket.ts';
+import { forgetServerCredentials } from '../s3/credentials.ts';
 import { DR, sites } from '../testing/sites.ts';
-import { Bucket } from './bucket.ts';
-import { forgetServerCredentials } from './credentials.ts';
 
 for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
 Object.assign(process.env, {

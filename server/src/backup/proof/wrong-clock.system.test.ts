@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, type Site, sites } from '../testing/sites.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 

@@ -4,11 +4,11 @@ import { readFileSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import type { Site } from '../site.ts';
-import { goOn, initialize, insist, startWriters, unseal } from './cluster.ts';
-import { assertIntact, handOver } from './handover.ts';
-import { becomesUnsealed, sealStatus, startRaftNodes } from './raft-cluster.ts';
-import { readSecrets, writeSecrets } from './secrets.ts';
+import { goOn, initialize, insist, startWriters, unseal } from '../../acceptance/nodes/cluster.ts';
+import { assertIntact, handOver } from '../../acceptance/nodes/handover.ts';
+import { becomesUnsealed, sealStatus, startRaftNodes } from '../../acceptance/nodes/raft-cluster.ts';
+import { readSecrets, writeSecrets } from '../../acceptance/nodes/secrets.ts';
+import type { Site } from '../../acceptance/site.ts';
 
 const SECRET = 'secret/data/first';
 const WITH_WORKERS = { launch: { env: { HOLDFAST_REQUEST_WORKERS: '2' } } };

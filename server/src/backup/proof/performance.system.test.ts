@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
 import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, OPERATION_TOKEN, type Site, sites } from './testing/sites.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 
 const PERFORMANCE = 'sys/replication/performance';
 

@@ -11,9 +11,9 @@ import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { encodeMessages, messagesIn } from '@holdfast/core/storage/archive/message';
 import { writeState } from '@holdfast/core/storage/archive/write';
-import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { until } from '../../../tools/cluster/node.ts';
-import { DR, type Site, sites } from './testing/sites.ts';
+import type { AnyJson } from '../../../../tools/cluster/api.ts';
+import { until } from '../../../../tools/cluster/node.ts';
+import { DR, type Site, sites } from '../testing/sites.ts';
 
 const LOAD = 'sys/storage/raft/snapshot-load';
 const PERFORMANCE = 'sys/replication/performance';
