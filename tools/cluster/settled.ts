@@ -154,10 +154,11 @@ async function checkHealth(site: Site): Promise<void> {
 }
 
 async function checkVoters({ servers, operatorToken }: Members, active: Site): Promise<void> {
-  const { mode, fenced } = await statusOf({ site: active, token: operatorToken ?? '' }, 'dr');
+  const token = operatorToken ?? active.rootToken;
+  const { mode, fenced } = await statusOf({ site: active, token }, 'dr');
   // A fenced primary refuses the request, and a DR secondary refuses the root token.
   if (fenced || (mode === 'secondary' && operatorToken === undefined)) return;
-  const { data } = await read(active, 'sys/storage/raft/autopilot/state', operatorToken ?? active.rootToken);
+  const { data } = await read(active, 'sys/storage/raft/autopilot/state', token);
   const known = Object.keys(data.servers).sort().join(', ');
   demand(known === namesOf(servers), `the Raft members are ${known}, not ${namesOf(servers)}`);
   for (const { name } of servers.map(({ node }) => node).filter(({ running }) => running)) {

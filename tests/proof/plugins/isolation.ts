@@ -1,5 +1,6 @@
 /** Plugins bring the SDKs of clouds, so their tests run in a network namespace that has only loopback. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { must, needPrograms, needRoot } from '../../../tools/need.ts';
 
@@ -12,7 +13,12 @@ export function isolate(install: () => void): void {
     needPrograms('ip', 'unshare');
     install();
     const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-    process.execve?.('/usr/bin/env', ['env', `${MARK}=1`, 'unshare', '--net', ...again], process.env);
+    // Descriptor 3 leads to the test runner, and `process.execve` would close it.
+    const { status } = spawnSync('unshare', ['--net', ...again], {
+      env: { ...process.env, [MARK]: '1' },
+      stdio: [0, 1, 2, 3],
+    });
+    process.exit(status ?? 1);
   }
   must('ip', ['link', 'set', 'lo', 'up']);
   assert.deepEqual(Object.keys(networkInterfaces()), ['lo']);
