@@ -81,7 +81,7 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'login-ignores-lost-policy',
     file: PREREQUISITES,
-    find: 'precedes(restriction, write) || restriction.changedSince',
+    find: "names === 'any' || names.includes(name)",
     replace: 'false',
     breaks: 'a user returns with a wider version of its policy than it ever had',
   },
@@ -95,7 +95,7 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'policy-ignores-lost-holder',
     file: PREREQUISITES,
-    find: 'yield* earlier(write, holders, ofAny);',
+    find: "yield* [...(byPolicy.get(policyOf(write)?.name ?? '') ?? []), ...ofAny];",
     replace: '',
     breaks: 'a policy is widened for a token or user that had been removed before',
   },

@@ -292,7 +292,7 @@ function asRestriction(core: Core, write: LostWrite): LostRestriction {
     const plan = await planOf(core, tx, write);
     return plan?.state === 'ready' || plan?.state === 'conflict' ? plan : undefined;
   };
-  return { kind: 'overwrite', path, owner, source: write, changedSince: false, firstIndex, findIn };
+  return { kind: 'overwrite', path, owner, source: write, firstIndex, findIn };
 }
 
 /** Only a plugin can read its entries, so any lost one may be a restriction. */
@@ -369,13 +369,12 @@ async function note(
   if (found === undefined) return;
   const id = toHex(core.env.crypto.sha256(utf8(name))).slice(0, ID_DIGITS);
   const { owner } = source;
-  const { path = mountRequestPath(owner.mount), changedSince = false } = found;
+  const { path = mountRequestPath(owner.mount) } = found;
   const item = 'item' in source ? source.item : undefined;
   noted.set(id, {
     ...found,
     id,
     path,
-    changedSince,
     firstIndex: source.firstIndex ?? 0,
     owner,
     source,
@@ -397,7 +396,7 @@ async function addFindings(
     [...noted.values()].filter(({ found }) => found.doubt === undefined),
   );
   const pace = paceOf(core.env);
-  for (const { id, kind, path, changedSince, owner, source, item, found, findIn } of noted.values()) {
+  for (const { id, kind, path, owner, source, item, found, findIn } of noted.values()) {
     await pace();
     // The former primary and a performance secondary may both keep a write. An incomplete set knows less about it.
     if (!set.complete && revived.has(id)) continue;
@@ -416,7 +415,7 @@ async function addFindings(
       action,
       revoked_time: source.time === undefined || kind === LOST_LEASE ? null : rfc3339(source.time),
       set: set.id,
-      changed_since: changedSince,
+      changed_since: found.changedSince ?? false,
       needs_id: doubt !== undefined,
       reason: doubt ?? '',
     };

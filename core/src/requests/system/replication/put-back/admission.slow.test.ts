@@ -372,6 +372,31 @@ test('a policy gets no new right while a token that was revoked afterwards still
   assert.deepEqual(policyStates(await list('state')), ['wider ready']);
 });
 
+test('a grant waits for the later restrictions of its policy and of its holders', async () => {
+  const user = (site: Site, name: string, token_policies: string) =>
+    site.write(`auth/people/users/${name}`, { password: 'secret', token_policies });
+  const { putBack, revoke } = await failover({
+    async before(a) {
+      await a.write('sys/auth/people', { type: 'userpass' });
+      await policy(a, 'app', 'shop/*');
+      await user(a, 'leaver', 'wider');
+    },
+    async lost(a) {
+      await user(a, 'joiner', 'app');
+      await policy(a, 'wider', 'payroll/*');
+      await a.send('delete', 'sys/policies/acl/app');
+      await a.send('delete', 'auth/people/users/leaver');
+    },
+  });
+  const each = async () => [
+    ...(await putBack({ all: true, prefix: 'auth/people/users/joiner' })),
+    ...(await putBack({ all: true, prefix: 'sys/policies/acl/wider' })),
+  ];
+  assert.deepEqual(await each(), ['auth/people/users/joiner conflict', 'sys/policies/acl/wider conflict']);
+  await revoke();
+  assert.deepEqual(await each(), ['auth/people/users/joiner put-back', 'sys/policies/acl/wider put-back']);
+});
+
 for (const closed of ['shop/sys/mounts/secret', 'sys/namespaces/shop']) {
   test(`a grant waits for the lost deletion of a secret, also if ${closed} was deleted afterwards`, async () => {
     const { list } = await failover({

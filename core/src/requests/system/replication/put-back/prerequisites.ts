@@ -14,8 +14,8 @@
  * | gives an identity rights | also: restriction of a token or a login that has an entity                             |
  * | is in an auth method     | also: MFA enforcement, and restriction of its role, its secret IDs or the settings     |
  *
- * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came. A wider
- * policy also waits for the later end of a token that has it.
+ * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came. For a
+ * grant, the later restrictions of policies, tokens and logins count too: its holders never had what this cluster has written since.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -46,7 +46,6 @@ import {
   policyOf,
   RevivedAccess,
   reaches,
-  TOKENS,
 } from './revived-access.ts';
 
 type Restrictions = AsyncGenerator<LostRestriction>;
@@ -137,11 +136,8 @@ export class Prerequisites {
     yield* this.#enclosing(write.owner.mount);
     yield* this.#opened(write, ranges);
     const { byPolicy, ofAny } = await this.#holdersIn(namespace);
-    const holders = byPolicy.get(policyOf(write)?.name ?? '') ?? [];
-    yield* earlier(write, holders, ofAny);
-    // A token that ended later had these rights, but never over what this cluster has written since.
-    yield* holders.filter((holder) => TOKENS.includes(holder.kind) && !precedes(holder, write));
-    for (const other of earlier(write, this.#byKind.get('policy'))) {
+    yield* [...(byPolicy.get(policyOf(write)?.name ?? '') ?? []), ...ofAny];
+    for (const other of this.#byKind.get('policy') ?? []) {
       await this.#pace();
       const excess = policyOf(other.source) ? await this.#access.rangesIn(other, namespace) : [];
       if (excess.some((range) => reaches(ranges, range))) yield other;
@@ -162,12 +158,10 @@ export class Prerequisites {
       for (const restriction of this.#byKind.get('policy') ?? []) {
         const name = policyOf(restriction.source)?.name;
         if (name === undefined || !sameNamespace(restriction.owner.mount.namespace, namespace)) continue;
-        // A later one counts too if this cluster has given its name to other rules.
-        const counts = precedes(restriction, write) || restriction.changedSince;
-        if (counts && (names === 'any' || names.includes(name))) yield restriction;
+        if (names === 'any' || names.includes(name)) yield restriction;
       }
       yield* this.#opened(write, await rangesOf(home, names, this.#pace));
-      if (mount.type === 'identity') yield* earlier(write, (await this.#holdersIn(namespace)).withEntity);
+      if (mount.type === 'identity') yield* (await this.#holdersIn(namespace)).withEntity;
     }
     if (mount.table !== 'auth') return;
     // A role decides what its secret IDs are good for.

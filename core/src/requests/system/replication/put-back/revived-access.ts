@@ -40,7 +40,6 @@ export type LostRestriction = {
   readonly closedMount?: MountEntry | undefined;
   /** The path of the namespace that it deletes or locks. */
   readonly closedNamespace?: string | undefined;
-  readonly changedSince: boolean;
   /** The WAL entry in which it began. 0 when it precedes all entries of the set. */
   readonly firstIndex: number;
   /** Undefined once it is in force. */
@@ -61,7 +60,7 @@ type LostGrants = {
 };
 
 const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
-export const TOKENS: readonly string[] = ['token', 'token-uses'];
+const TOKENS: readonly string[] = ['token', 'token-uses'];
 
 /** Whether it concerns a policy, a token or a login. */
 export function isOfAccess(restriction: LostRestriction): boolean {
