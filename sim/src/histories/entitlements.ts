@@ -14,6 +14,7 @@ const GRANTS: readonly (Change['kind'] | undefined)[] = [
   'create-token',
   'write-login',
   'set-policies',
+  'move',
 ];
 
 export function isEntitled(views: readonly View[], principal: number, id: number): boolean {
@@ -30,7 +31,7 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     const previous = merged[at - 1];
     if (previous) views.push({ ...view, places: former, except: { ...previous, places: former } });
   }
-  // A policy, token or login that is written after the cut is a grant under the policies and holders of this cluster.
+  // A policy, token or login that is written or moved after the cut is a grant under the policies and holders of this cluster.
   for (const [at, { state: after, change }] of since.entries()) {
     const before = (since[at - 1] ?? timeline.fork).state;
     if (GRANTS.includes(change?.kind))
@@ -64,8 +65,8 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     if (repair.kind !== 'recover' || then === undefined) continue;
     const { target } = repair;
     const asThen = { ...viewOf(then.state), places: placesIn(moments.slice(0, moments.indexOf(then) + 1)) };
-    present = present.flatMap((view) => [view, ...recovered(view, namespaces, then.state, target)]);
-    views.push(...present, ...recovered(ofLostLogins, namespaces, then.state, target), asThen);
+    present = present.flatMap((view) => [view, ...recovered(view, namespaces, then.state, target, moments)]);
+    views.push(...present, ...recovered(ofLostLogins, namespaces, then.state, target, moments), asThen);
     // A namespace that has returned exists for the later repairs.
     const returned = [...then.state.namespaces].filter(
       ([path]) => target.kind === 'namespace' && path.startsWith(target.namespace) && !namespaces.has(path),
@@ -87,11 +88,11 @@ export function placesIn(moments: readonly Moment[]): readonly Place[] {
 function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly View[] {
   const end = viewOf(lostEnd);
   // A grant on a mount also covers an entry whose deletion stays lost.
-  const deleted = [...common, ...lost].flatMap(({ state }) =>
-    [...state.mounts]
-      .filter(([path, { id }]) => lostEnd.mounts.get(path)?.id === id)
-      .flatMap(([path]) => viewOf(state).places.filter((place) => place.path.startsWith(path))),
-  );
+  const everIn = (path: string, id: number | undefined) =>
+    [...common, ...lost]
+      .filter(({ state }) => state.mounts.get(path)?.id === id)
+      .flatMap(({ state }) => viewOf(state).places.filter((place) => place.path.startsWith(path)));
+  const deleted = [...lostEnd.mounts].flatMap(([path, { id }]) => everIn(path, id));
   let view: View = { ...end, places: [...end.places, ...deleted] };
   let before = viewOf(fork.state);
   const views = [view];
@@ -122,6 +123,8 @@ function mergedViews({ common, lost, since, fork, lostEnd }: Timeline): readonly
       places: [
         ...view.places,
         ...after.places.filter((place) => !before.places.some((old) => samePlace(old, place))),
+        // What was written while the mount had this path returns there.
+        ...(change?.kind === 'move' ? everIn(change.to, state.mounts.get(change.to)?.id) : []),
       ],
     };
     for (const key of after.policies.keys())
@@ -166,8 +169,17 @@ function withLostPolicies(merged: View, lostEnd: State): readonly View[] {
   return views.slice(1);
 }
 
-/** To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. */
-function recovered(view: View, existing: State['namespaces'], then: State, target: Target): readonly View[] {
+/**
+ * To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. A login
+ * keeps its last credential, whose holder the oracle holds to the policies that it had.
+ */
+function recovered(
+  view: View,
+  existing: State['namespaces'],
+  then: State,
+  target: Target,
+  moments: readonly Moment[],
+): readonly View[] {
   const path = 'mount' in target ? split(target.mount)[0] : target.namespace;
   const covered = [...then.namespaces.values()].filter(
     (one) =>
@@ -180,15 +192,21 @@ function recovered(view: View, existing: State['namespaces'], then: State, targe
         ? key === policyKey(id, target.name)
         : target.kind === 'namespace' && key.startsWith(policyKey(id, '')),
     );
-  const principals = [...then.mounts]
-    .filter(([mount]) => ('mount' in target ? mount === target.mount : target.kind === 'namespace'))
-    .flatMap(([, { entries }]) => [...entries])
-    .filter(([name]) => target.kind !== 'item' || name === target.name)
-    .map(([, { holder }]) => holder?.principal);
-  const bindings = viewOf(then).bindings.filter(
-    ({ principal, namespace }) =>
-      principals.includes(principal) && covered.some(({ id }) => id === namespace.id),
-  );
+  const holdersOf = (id: number, name: string) =>
+    new Set(
+      moments
+        .flatMap(({ state }) => [...state.mounts.values()].filter((mount) => mount.id === id))
+        .flatMap(({ entries }) => entries.get(name)?.holder?.principal ?? []),
+    );
+  const bindings: Binding[] = [];
+  for (const [mount, { id, entries }] of then.mounts) {
+    const namespace = covered.find((one) => one.path === split(mount)[0]);
+    if (!namespace || ('mount' in target ? mount !== target.mount : target.kind !== 'namespace')) continue;
+    for (const [name, { holder }] of entries)
+      if (holder && (target.kind !== 'item' || name === target.name))
+        for (const principal of holdersOf(id, name))
+          bindings.push({ principal, namespace, policies: holder.policies });
+  }
   const policies = [...then.policies].filter(([key]) => isRecovered(key));
   if (bindings.length + policies.length === 0) return [];
   return [

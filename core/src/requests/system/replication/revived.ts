@@ -20,6 +20,7 @@ import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { SYSTEM_MOUNT } from '../../kernel/routing/system-mount.ts';
 import { Admission, givesNothing, type Lacking } from './put-back/admission.ts';
+import { InterimRules } from './put-back/interim-rules.ts';
 import { lostWrites, type MountWrites, mountWrites } from './put-back/lost-writes.ts';
 import { movedTo } from './put-back/of-mounts.ts';
 import { isNameTaken } from './put-back/of-namespaces.ts';
@@ -75,6 +76,7 @@ type OfSet = {
   readonly grants: LostWrite[];
   /** See `Lacking`. */
   readonly policies: LostWrite[];
+  readonly interim: InterimRules;
   readonly gaps: string[];
 };
 
@@ -96,7 +98,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     );
   const findings: Findings = { revived: new Map(), gaps };
   for (const kept of sets) {
-    const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], policies: [], gaps };
+    const ofSet = nothingFound(gaps);
     let isKnown = true;
     const leaveOut = (error: unknown): undefined => {
       if (!(error instanceof Refusal)) throw error;
@@ -110,7 +112,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     const admission = new Admission(
       core,
       kept,
-      lacking && isKnown ? lacking : { restrictions: [], grants: [], policies: [], isKnown: false },
+      lacking && isKnown ? lacking : { ...nothingFound([]), restrictions: [], isKnown: false },
     );
     await addFindings(core, kept, ofSet, admission, findings);
     const start = kept.set.cause === 'restore' ? 'the restore point' : 'the failover';
@@ -120,6 +122,10 @@ export async function findRevived(core: Core): Promise<Findings> {
   return findings;
 }
 
+function nothingFound(gaps: string[]): OfSet {
+  return { noted: new Map(), overwrites: [], grants: [], policies: [], interim: new InterimRules(), gaps };
+}
+
 /** What the writes of a set may have to wait for. Refusal when a set cannot be read. */
 export async function lostRestrictions(core: Core, kept: KeptSet, mounts?: MountWrites): Promise<Lacking> {
   return withUnderlying(core, kept, await restrictionsIn(core, kept, mounts));
@@ -127,7 +133,7 @@ export async function lostRestrictions(core: Core, kept: KeptSet, mounts?: Mount
 
 async function restrictionsIn(core: Core, kept: KeptSet, known?: MountWrites): Promise<OfSet> {
   const mounts = known ?? (await mountWrites(core, kept));
-  const ofSet: OfSet = { noted: new Map(), overwrites: [], grants: [], policies: [], gaps: [] };
+  const ofSet = nothingFound([]);
   for (const search of [findCredentials, findRestrictions]) await search(core, kept, ofSet, mounts);
   return ofSet;
 }
@@ -142,7 +148,13 @@ async function withUnderlying(core: Core, { set }: KeptSet, own: OfSet): Promise
     restrictions = restrictions.concat(all(earlier).map((one) => ({ ...one, firstIndex: 0 })));
     policies = earlier.policies.concat(policies);
   }
-  return { restrictions, grants: own.grants, policies, isKnown: underlying !== undefined };
+  return {
+    restrictions,
+    grants: own.grants,
+    policies,
+    interim: own.interim,
+    isKnown: underlying !== undefined,
+  };
 }
 
 export function completeness({ gaps }: Findings): Json {
@@ -227,6 +239,7 @@ async function findRestrictions(
   const writes = await lostWrites(core, kept, {
     rule: (rule) => 'restrictions' in rule || 'restricts' in rule,
     carriesRows: false,
+    sees: (op, ruling) => findings.interim.see(op, ruling),
     mounts,
   });
   const pace = paceOf(core.env);

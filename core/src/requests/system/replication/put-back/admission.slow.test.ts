@@ -269,6 +269,46 @@ test('a key and a policy that were changed in turn return together, or not at al
   assert.deepEqual(await (await failover(story)).revoke(), ['key revoked', 'policy revoked']);
 });
 
+test('a secret that a policy excluded for a while also waits for the later restrictions', async () => {
+  let token = '';
+  const { b, putBack, revoke } = await failover({
+    async before(a) {
+      await policy(a, 'dev', 'shop/*');
+      token = await holder(a, 'dev');
+    },
+    async lost(a) {
+      await a.write('shop/secret/early', { v: 1 });
+      await policy(a, 'dev', 'other/*');
+      await a.write('shop/secret/hidden', { v: 1 });
+      await a.write('auth/token/revoke', { token });
+      await policy(a, 'dev', 'shop/*');
+    },
+  });
+  const secrets = () => putBack({ all: true, prefix: 'shop/secret/' });
+  assert.deepEqual(await secrets(), ['shop/secret/early put-back', 'shop/secret/hidden conflict']);
+  await revoke();
+  await secrets();
+  assert.deepEqual(
+    [await reads(b, 'shop/secret/hidden'), await reads(b, 'shop/secret/hidden', token)],
+    [1, undefined],
+  );
+});
+
+test('only an administrator moves an auth method to another namespace, if a user was restricted there', async () => {
+  const { root, withCas } = await failover({
+    async before(a) {
+      await a.write('shop/sys/auth/people', { type: 'userpass' });
+      await a.write('shop/auth/people/users/ann', { password: 'secret', token_policies: 'admin' });
+    },
+    async lost(a) {
+      await move(a, 'shop/auth/people', 'payroll/auth/people');
+      await a.write('payroll/auth/people/users/ann/policies', { token_policies: 'app' });
+    },
+  });
+  assert.deepEqual(await withCas('sys/remount'), ['sys/remount conflict']);
+  assert.deepEqual(await withCas('sys/remount', root), ['sys/remount put-back']);
+});
+
 test('a secret waits for the lost revocation of a token that could read it', async () => {
   let token = '';
   const { putBack, revoke } = await failover({

@@ -13,6 +13,7 @@ import type { Core } from '../../../kernel/core.ts';
 import { admitReturn, isDisplaced, objectionTo, type Return } from '../../../kernel/provenance.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
 import { deniedTo, type Outcome, type Together } from '../stranded/mend.ts';
+import type { InterimRules } from './interim-rules.ts';
 import { policiesIn, policiesNamedIn, policiesOfGroups } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite, Plan } from './plan.ts';
@@ -42,6 +43,7 @@ export type Lacking = {
   readonly grants: readonly LostWrite[];
   /** The writes of ACL policies, also in lost namespaces and underlying sets. The last of a name counts. */
   readonly policies: readonly LostWrite[];
+  readonly interim: InterimRules;
   /** False when some are in a set that was dropped, or cannot be read. */
   readonly isKnown: boolean;
 };
@@ -62,11 +64,16 @@ export class Admission {
   /** By the ID of the namespace and the name. */
   readonly #lostPolicies = new Map<string, PolicyEntry | undefined>();
 
-  constructor(core: Core, kept: KeptSet, { restrictions, grants, policies, isKnown }: Lacking) {
+  constructor(core: Core, kept: KeptSet, { restrictions, grants, policies, interim, isKnown }: Lacking) {
     this.#core = core;
     this.#isKnown = isKnown;
     // What a repair has replaced is no history.
-    this.#prerequisites = new Prerequisites(core, kept.set.cause === 'damage' ? [] : restrictions, grants);
+    this.#prerequisites = new Prerequisites(
+      core,
+      kept.set.cause === 'damage' ? [] : restrictions,
+      grants,
+      interim,
+    );
     this.#writesSince = new WritesSince(core, kept);
     this.#reused = new ReusedPolicies(core, divergenceOf(core, kept));
     for (const write of policies) {

@@ -16,6 +16,7 @@
  *
  * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came. For a
  * grant, the later restrictions of policies, tokens and logins count too: its holders never had what this cluster has written since.
+ * They and a later move also count for data that interim rules may have governed, which is safe only under the last ones.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -31,6 +32,7 @@ import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier
 import type { Core } from '../../../kernel/core.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
 import type { Together } from '../stranded/mend.ts';
+import type { InterimRules } from './interim-rules.ts';
 import { policiesIn, policiesOfGroups, rangesOf } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite } from './plan.ts';
@@ -68,6 +70,7 @@ const COMPARED_BY_PATH_MAX = 1000;
 export class Prerequisites {
   readonly #pace: Pace;
   readonly #access: RevivedAccess;
+  readonly #interim: InterimRules;
   /** All lists are in the order of the WAL. */
   readonly #all: readonly LostRestriction[];
   readonly #ofAccess: readonly LostRestriction[];
@@ -82,7 +85,13 @@ export class Prerequisites {
   readonly #holders = new Map<string, Promise<Holders>>();
   readonly #inForce = new Set<LostRestriction>();
 
-  constructor(core: Core, restrictions: readonly LostRestriction[], grants: readonly LostWrite[]) {
+  constructor(
+    core: Core,
+    restrictions: readonly LostRestriction[],
+    grants: readonly LostWrite[],
+    interim: InterimRules,
+  ) {
+    this.#interim = interim;
     this.#pace = paceOf(core.env);
     this.#access = new RevivedAccess(core, this.#pace, grants);
     this.#all = inWalOrder(restrictions);
@@ -109,20 +118,32 @@ export class Prerequisites {
   }
 
   async *#before(tx: Tx, write: LostWrite, mount: MountEntry): Restrictions {
-    if (movedTo(write.item)) yield* this.#inMount(write, mount);
+    if (movedTo(write.item)) yield* this.#beforeMove(write, mount);
     const engine = isEngine(mount) ? mount : newNamespaceAsEngine(write);
     if (engine) yield* this.#beforeData(write, engine);
     else if (policyOf(write)) yield* this.#beforePolicy(tx, write);
     else if (isOfLogin(mount, write.how.kind)) yield* this.#beforeLogin(tx, write, mount);
   }
 
+  /** An auth method takes its logins to the policies of another namespace, so that is a grant. */
+  *#beforeMove(write: LostWrite, mount: MountEntry): Generator<LostRestriction> {
+    for (const restriction of [...(this.#byMount.get(mount.uuid)?.values() ?? [])].flat()) {
+      const isGrant =
+        mount.table === 'auth' && !sameNamespace(restriction.owner.mount.namespace, mount.namespace);
+      if (isGrant || precedes(restriction, write)) yield restriction;
+    }
+  }
+
   async *#beforeData(write: LostWrite, mount: MountEntry): Restrictions {
     const { how, below } = write;
+    const isUnderInterim = this.#interim.mayGovern(write.lastIndex);
     yield* this.#enclosing(mount);
+    if (isUnderInterim)
+      yield* this.#byKind.get('mount')?.filter(({ closedMount }) => closedMount?.uuid === mount.uuid) ?? [];
     const governing = await this.#governingOf(mount);
     const isByPath = how.kind === 'secret' && below !== undefined && governing.size <= COMPARED_BY_PATH_MAX;
     for (const [restriction, covers] of governing) {
-      if (!precedes(restriction, write)) break;
+      if (!isUnderInterim && !precedes(restriction, write)) break;
       if (this.#inForce.has(restriction)) governing.delete(restriction);
       else if (!isByPath || covers(below)) yield restriction;
     }
@@ -206,10 +227,9 @@ export class Prerequisites {
     }
   }
 
-  /** The earlier ones in a mount, of all kinds by default. */
-  #inMount(write: LostWrite, { uuid }: MountEntry, kinds?: readonly string[]): Generator<LostRestriction> {
-    const byKind = this.#byMount.get(uuid);
-    return earlier(write, ...(kinds?.map((kind) => byKind?.get(kind)) ?? byKind?.values() ?? []));
+  /** The earlier ones in a mount. */
+  #inMount(write: LostWrite, { uuid }: MountEntry, kinds: readonly string[]): Generator<LostRestriction> {
+    return earlier(write, ...kinds.map((kind) => this.#byMount.get(uuid)?.get(kind)));
   }
 
   /** The restrictions on who may use a secrets engine at its location. */
