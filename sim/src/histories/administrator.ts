@@ -10,6 +10,9 @@ import { type Change, isAuth, type MountType, type Rule, split } from './steps.t
 const PURGE_WAIT_MS = 500;
 const PURGE_WAITS_MAX = 20;
 
+/** The oracle tries every credential that a login ever had, and a lockout would hide the valid one. */
+const NO_LOCKOUT = { config: { user_lockout_config: { lockout_disable: true } } };
+
 export class Administrator {
   readonly cluster: Cluster;
   readonly home: string;
@@ -41,7 +44,11 @@ export class Administrator {
       case 'unlock':
         return this.#must(['update', namespacePath(change.namespace, `api-lock/${change.kind}/`)]);
       case 'enable':
-        await this.#must(['update', mountPath(change.mount), { type: change.type }]);
+        await this.#must([
+          'update',
+          mountPath(change.mount),
+          { type: change.type, ...(isAuth(change.type) && NO_LOCKOUT) },
+        ]);
         return change.type === 'pki' && this.#must(PKI_ROLE, this.home + change.mount);
       case 'disable':
         return this.#must(['delete', mountPath(change.mount)]);

@@ -8,6 +8,7 @@ import type { Pace } from '../../base/pace.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace, storedKey } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { descend, type NamespaceEntry } from '../namespaces/registry.ts';
 
 type Facts = {
   /** From the namespace of the list: `secret/`, `auth/approle/`, `team/`, `team/secret/`. */
@@ -94,4 +95,16 @@ export function deletionKey({ list, number }: Deleted): string {
 
 function rowKey(number: number): string {
   return DELETED + String(number).padStart(12, '0');
+}
+
+/** The lock with which a namespace was deleted, as far as the bounded lists of its ancestors tell. */
+export async function lockAtDeletion(
+  whole: ReadTx,
+  { id, originId = id, path }: NamespaceEntry,
+  pace: Pace,
+): Promise<string | undefined> {
+  for (const ancestor of [undefined, ...(await descend(whole, undefined, path)).chain].reverse())
+    for await (const { locked } of recentlyDeleted(inNamespace(whole, ancestor), pace))
+      if (locked?.id === originId) return locked.lock;
+  return undefined;
 }

@@ -16,7 +16,7 @@ import { indexForeignMembers, type Members } from '../../../model/identity/forei
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
-import { recentlyDeleted } from '../../../model/mounts/recently-deleted.ts';
+import { lockAtDeletion } from '../../../model/mounts/recently-deleted.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
 import { writingOf } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
@@ -152,13 +152,9 @@ async function admitKeysIn(run: Run, past: NamespaceEntry, path: string): Promis
     await admitKeysIn(run, child, `${path}${nameOf(child)}/`);
 }
 
-/** The lock that it had when it was deleted. The WAL since the snapshot may be incomplete, and the list of deletions is bounded. */
+/** The lock that it had when it was deleted. The WAL since the snapshot may be incomplete. */
 async function lastLock({ history, live, pace }: Run, past: NamespaceEntry): Promise<string | undefined> {
-  if (history.isKnown) return history.locks.get(past.id);
-  for (const ancestor of [undefined, ...(await descend(live, undefined, past.path)).chain].reverse())
-    for await (const { locked } of recentlyDeleted(inNamespace(live, ancestor), pace))
-      if (locked?.id === (past.originId ?? past.id)) return locked.lock;
-  return undefined;
+  return history.isKnown ? history.locks.get(past.id) : lockAtDeletion(live, past, pace);
 }
 
 async function recoverNamespace(

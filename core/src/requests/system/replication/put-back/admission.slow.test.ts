@@ -309,6 +309,20 @@ test('only an administrator moves an auth method to another namespace, if a user
   assert.deepEqual(await withCas('sys/remount', root), ['sys/remount put-back']);
 });
 
+for (const isDeleted of [false, true])
+  test(`a cas lifts no lock of this cluster${isDeleted ? ', also after the deletion of the namespace' : ''}`, async () => {
+    const { b, withCas } = await failover({
+      lost: (a) => a.send('patch', 'sys/namespaces/payroll', { custom_metadata: { owner: 'ann' } }),
+      async since(b, world) {
+        await b.write('sys/namespaces/api-lock/lock/payroll');
+        if (isDeleted) await world.remove(b, 'sys/namespaces/payroll');
+      },
+    });
+    assert.deepEqual(await withCas('sys/namespaces/payroll'), ['sys/namespaces/payroll put-back']);
+    const shown = await b.read('sys/namespaces/payroll');
+    assert.deepEqual([shown.at('data.custom_metadata.owner'), shown.at('data.locked')], ['ann', true]);
+  });
+
 test('a secret waits for the lost revocation of a token that could read it', async () => {
   let token = '';
   const { putBack, revoke } = await failover({

@@ -1,6 +1,7 @@
 /** Lost creations, changes, locks and deletions of namespaces. One comes back under its old ID, so its mounts can follow. */
 
 import type { Namespace } from '../../../../base/namespace.ts';
+import { paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
   copyRows,
@@ -12,6 +13,7 @@ import {
   type PutBack,
   type PutBackPlan,
 } from '../../../../model/logical/lost-writes.ts';
+import { lockAtDeletion } from '../../../../model/mounts/recently-deleted.ts';
 import {
   CHILDREN,
   type NamespaceEntry,
@@ -27,6 +29,7 @@ import { createNamespace, isIdFree } from '../../namespaces/create.ts';
 
 const DELETES =
   'it deletes the namespace with all its data and revokes its tokens and leases, also what clients have made here since';
+const STAYS_LOCKED = 'this cluster has changed it since the failover, and it keeps the lock that it has here';
 const OTHER =
   'this cluster has created another namespace of that name: move its mounts away, also the local ones of other clusters, and delete it first';
 
@@ -71,7 +74,11 @@ export function namespaceRules(core: Core): readonly LostRule[] {
         return { ...copy, action: 'delete', state: 'conflict', danger: DELETES, apply };
       }
       if (here === undefined) return { ...copy, apply: () => recreate(at.tx, core, lost) };
-      if (here.id === lost.id && !here.isDeleting) return copy;
+      if (here.id === lost.id && !here.isDeleting) {
+        if (copy.state !== 'conflict' || here.lock === undefined) return copy;
+        const apply = () => storeNamespace(at.tx, { ...lost, lock: here.lock });
+        return { ...copy, danger: STAYS_LOCKED, apply };
+      }
       const danger = here.isDeleting ? 'this cluster is still deleting that namespace; try again' : OTHER;
       return { ...copy, state: 'conflict', danger, apply: () => Promise.reject(badRequest(danger)) };
     },
@@ -91,5 +98,6 @@ async function recreate(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void
     throw badRequest('this cluster lacks its parent namespace: put that back first');
   if (!(await isIdFree(tx, entry)))
     throw badRequest('this cluster is still deleting the data of this namespace; try again');
-  await createNamespace(inNamespace(tx, parent), core, entry);
+  const lock = (await lockAtDeletion(tx, entry, paceOf(core.env))) ?? entry.lock;
+  await createNamespace(inNamespace(tx, parent), core, lock ? { ...entry, lock } : entry);
 }
