@@ -64,7 +64,11 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
     const then = repair.kind === 'recover' ? timeline.snapshots.get(repair.snapshot) : undefined;
     if (repair.kind !== 'recover' || then === undefined) continue;
     const { target } = repair;
-    const asThen = { ...viewOf(then.state), places: placesIn(moments.slice(0, moments.indexOf(then) + 1)) };
+    const asThen = {
+      ...viewOf(then.state),
+      bindings: [...viewOf(then.state).bindings, ...loginsOf(then.state, moments)],
+      places: placesIn(moments.slice(0, moments.indexOf(then) + 1)),
+    };
     present = present.flatMap((view) => [view, ...recovered(view, namespaces, then.state, target, moments)]);
     views.push(...present, ...recovered(ofLostLogins, namespaces, then.state, target, moments), asThen);
     // A namespace that has returned exists for the later repairs.
@@ -169,10 +173,7 @@ function withLostPolicies(merged: View, lostEnd: State): readonly View[] {
   return views.slice(1);
 }
 
-/**
- * To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. A login
- * keeps its last credential, whose holder the oracle holds to the policies that it had.
- */
+/** To recover a policy or a login into a namespace that exists is to write it again, so it applies to the present data. */
 function recovered(
   view: View,
   existing: State['namespaces'],
@@ -192,21 +193,10 @@ function recovered(
         ? key === policyKey(id, target.name)
         : target.kind === 'namespace' && key.startsWith(policyKey(id, '')),
     );
-  const holdersOf = (id: number, name: string) =>
-    new Set(
-      moments
-        .flatMap(({ state }) => [...state.mounts.values()].filter((mount) => mount.id === id))
-        .flatMap(({ entries }) => entries.get(name)?.holder?.principal ?? []),
-    );
-  const bindings: Binding[] = [];
-  for (const [mount, { id, entries }] of then.mounts) {
-    const namespace = covered.find((one) => one.path === split(mount)[0]);
-    if (!namespace || ('mount' in target ? mount !== target.mount : target.kind !== 'namespace')) continue;
-    for (const [name, { holder }] of entries)
-      if (holder && (target.kind !== 'item' || name === target.name))
-        for (const principal of holdersOf(id, name))
-          bindings.push({ principal, namespace, policies: holder.policies });
-  }
+  const bindings = loginsOf(then, moments)
+    .filter(({ mount }) => ('mount' in target ? mount === target.mount : target.kind === 'namespace'))
+    .filter(({ name }) => target.kind !== 'item' || name === target.name)
+    .filter(({ namespace }) => covered.some(({ id }) => id === namespace.id));
   const policies = [...then.policies].filter(([key]) => isRecovered(key));
   if (bindings.length + policies.length === 0) return [];
   return [
@@ -216,4 +206,25 @@ function recovered(
       policies: new Map([...view.policies, ...policies]),
     },
   ];
+}
+
+/** A recovered login keeps its last credential, which may be another holder's. The check `login` limits the policies of that one. */
+function loginsOf(then: State, moments: readonly Moment[]) {
+  const mounts = moments.flatMap(({ state }) => [...state.mounts.values()]);
+  return [...then.mounts].flatMap(([mount, { id, entries }]) =>
+    [...entries].flatMap(([name, { holder }]) => {
+      const namespace = then.namespaces.get(split(mount)[0]);
+      if (holder === undefined || namespace === undefined) return [];
+      const holders = mounts.flatMap((one) =>
+        one.id === id ? (one.entries.get(name)?.holder?.principal ?? []) : [],
+      );
+      return [...new Set(holders)].map((principal) => ({
+        mount,
+        name,
+        principal,
+        namespace,
+        policies: holder.policies,
+      }));
+    }),
+  );
 }

@@ -12,7 +12,7 @@ const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at)
 const REGRESSIONS = [
   1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780, 563495300, 563497560, 563497818,
   563500539, 563502853, 563504239, 700001672, 700004328, 700004459, 700004777, 700005162, 701008414,
-  702000170, 702002000,
+  702000170, 702002000, 702005161, 704000619,
 ];
 
 async function mustPass(first: number, last: number): Promise<readonly Result[]> {

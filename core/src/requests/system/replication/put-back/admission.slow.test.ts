@@ -323,6 +323,19 @@ for (const isDeleted of [false, true])
     assert.deepEqual([shown.at('data.custom_metadata.owner'), shown.at('data.locked')], ['ann', true]);
   });
 
+test('a user waits for the move of what its policy opens, also before that policy is back', async () => {
+  const { putBack } = await failover({
+    before: (a) => a.write('sys/auth/people', { type: 'userpass' }),
+    async lost(a) {
+      await policy(a, 'app', 'shop/*');
+      await move(a, 'shop/secret', 'payroll/secret');
+      await a.write('auth/people/users/ann', { password: 'secret', token_policies: 'app' });
+    },
+  });
+  assert.deepEqual(await putBack({ all: true, prefix: 'auth/' }), ['auth/people/users/ann conflict']);
+  assert.deepEqual(await putBack({ all: true, prefix: 'sys/policies/' }), ['sys/policies/acl/app put-back']);
+});
+
 test('a secret waits for the lost revocation of a token that could read it', async () => {
   let token = '';
   const { putBack, revoke } = await failover({

@@ -175,13 +175,14 @@ export class Prerequisites {
           ...write.changes.flatMap(({ value }) => policiesIn(value)),
           ...(await policiesOfGroups(home, groupsOf(write))),
         ];
-    if (names.length > 0) {
+    if (names.length > 0 || groupsOf(write).length > 0) {
       for (const restriction of this.#byKind.get('policy') ?? []) {
         const name = policyOf(restriction.source)?.name;
         if (name === undefined || !sameNamespace(restriction.owner.mount.namespace, namespace)) continue;
         if (names === 'any' || names.includes(name)) yield restriction;
       }
-      yield* this.#opened(write, await rangesOf(home, names, this.#pace));
+      const ranges = [await rangesOf(home, names, this.#pace), await this.#access.grantedTo(mount, names)];
+      yield* this.#opened(write, ranges.flat());
       if (mount.type === 'identity') yield* (await this.#holdersIn(namespace)).withEntity;
     }
     if (mount.table !== 'auth') return;

@@ -108,10 +108,27 @@ export class RevivedAccess {
       const added = [...(home.byMount.get(loginOf(restriction)?.uuid ?? '') ?? [])];
       if (home.ofIdentity.size > 0 && (await this.hasEntity(restriction, home.namespace)))
         added.push(...home.ofIdentity);
-      for (const name of added) found.push(await this.#rangesOfPolicy(home.namespace, name));
-      for (const name of held === 'any' ? home.policies.keys() : [...held, ...added])
-        found.push(home.policies.get(name) ?? []);
+      found.push(await this.#addedBy(home, held, added));
     }
+    return found.flat();
+  }
+
+  /** What the lost grants would add to a login with these policies. They may be put back after it. */
+  async grantedTo({ namespace, type }: MountEntry, held: PolicyNames): Promise<readonly PathRange[]> {
+    const home = (await this.#grantsByNamespace()).find((one) => sameNamespace(one.namespace, namespace));
+    return home ? this.#addedBy(home, held, type === 'identity' ? [...home.ofIdentity] : []) : [];
+  }
+
+  /** The paths of the policies that are `added`, and those that lost writes add to these and to the `held` ones. */
+  async #addedBy(
+    home: LostGrants,
+    held: PolicyNames,
+    added: readonly string[],
+  ): Promise<readonly PathRange[]> {
+    const found: (readonly PathRange[])[] = [];
+    for (const name of added) found.push(await this.#rangesOfPolicy(home.namespace, name));
+    for (const name of held === 'any' ? home.policies.keys() : [...held, ...added])
+      found.push(home.policies.get(name) ?? []);
     return found.flat();
   }
 
