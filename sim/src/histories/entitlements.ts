@@ -76,7 +76,13 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
       ([path]) => target.kind === 'namespace' && path.startsWith(target.namespace) && !namespaces.has(path),
     );
     for (const [path, namespace] of returned) namespaces.set(path, namespace);
-    if (returned.length > 0) present = [...present, asThen];
+    // Its later keys have returned with it. Neither half of its view allows anything by itself.
+    const halves = [{ bindings: [] }, { policies: new Map() }].map((half) => ({
+      ...asThen,
+      places: placesIn(moments),
+      ...half,
+    }));
+    if (returned.length > 0) present = [...present, asThen, ...halves];
   }
   return views;
 }
