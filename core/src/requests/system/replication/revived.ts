@@ -244,7 +244,12 @@ async function findRestrictions(
   });
   const pace = paceOf(core.env);
   const moved = new Set(writes.map(({ item }) => movedTo(item)?.uuid));
-  for (const write of writes) if (policyOf(write)) findings.policies.push(write);
+  for (const write of writes) {
+    const isPolicy = policyOf(write) !== undefined;
+    if (isPolicy) findings.policies.push(write);
+    if (!write.isCollateral && (isPolicy || isOfLogin(write.owner.mount, write.how.kind)))
+      findings.grants.push(write);
+  }
   // A lost mount comes back with its restrictions, and a lost disable stands for all that it deleted.
   for (const write of writes.filter(({ owner, isCollateral }) => !owner.isLost && !isCollateral)) {
     for (const { kind } of await core.store.read((tx) =>
@@ -254,7 +259,6 @@ async function findRestrictions(
         (await restrictionsOf(core, tx, kept, write)).find((one) => one.kind === kind);
       await note(core, findings, `${write.id} ${kind}`, write, findIn);
     }
-    if (policyOf(write) || isOfLogin(write.owner.mount, write.how.kind)) findings.grants.push(write);
     const plan =
       write.how.kind === 'namespace' &&
       (await core.store.read((tx) => planOf(core, withoutWrites(tx), write)));

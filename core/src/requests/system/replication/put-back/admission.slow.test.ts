@@ -336,6 +336,72 @@ test('a user waits for the move of what its policy opens, also before that polic
   assert.deepEqual(await putBack({ all: true, prefix: 'sys/policies/' }), ['sys/policies/acl/app put-back']);
 });
 
+const secretId: Act = (a) => a.write('auth/apps/role/ci/custom-secret-id', { secret_id: 'later' });
+const ann: Act = (a) => a.write('auth/people/users/ann', { password: 'secret' });
+const role = (a: Site, ...names: string[]) => a.write('auth/apps/role/ci', { token_policies: names });
+const entityOfAnn: Act = async (a) => {
+  const entity = (await a.write('identity/entity', { name: 'ann' })).text('data.id');
+  const accessor = (await a.read('sys/auth/people')).text('data.accessor');
+  await a.write('identity/entity-alias', { name: 'ann', canonical_id: entity, mount_accessor: accessor });
+  await a.write('identity/group', { policies: ['app'], member_entity_ids: [entity] });
+};
+
+/** Logins that get the policy `app` without naming it. `earlier` is lost too, and precedes the move. */
+const INDIRECT: Record<string, { path: string; before?: Act; earlier?: Act; login: Act }> = {
+  'a secret ID of its role': {
+    path: 'auth/apps/role/ci/secret-id',
+    before: (a) => role(a, 'app'),
+    login: secretId,
+  },
+  'a secret ID of a lost version of its role': {
+    path: 'auth/apps/role/ci/secret-id',
+    before: (a) => role(a),
+    earlier: (a) => role(a, 'app'),
+    login: secretId,
+  },
+  'a secret ID that returns with its mount': {
+    path: 'sys/auth/new',
+    async earlier(a) {
+      await a.write('sys/auth/new', { type: 'approle' });
+      await a.write('auth/new/role/ci', { token_policies: 'app' });
+    },
+    login: (a) => a.write('auth/new/role/ci/secret-id'),
+  },
+  'a user of its entity': { path: 'auth/people/users/ann', before: entityOfAnn, login: ann },
+  'a user of a lost entity': { path: 'auth/people/users/ann', earlier: entityOfAnn, login: ann },
+  'an LDAP user of its group': {
+    path: 'auth/ldap/users/ann',
+    before: (a) => a.write('auth/ldap/groups/shop', { policies: 'app' }),
+    login: (a) => a.write('auth/ldap/users/ann', { groups: 'shop' }),
+  },
+};
+
+for (const [name, { path, before, earlier, login }] of Object.entries(INDIRECT)) {
+  for (const opened of ['shop', 'other']) {
+    const waits = opened === 'shop';
+    test(`with the policy that it gets as ${name}, a login ${waits ? 'waits for the move of what that opens' : 'waits for no other move'}`, async () => {
+      const { putBack, withCas } = await failover({
+        async before(a, world) {
+          for (const [at, type] of Object.entries({ apps: 'approle', people: 'userpass', ldap: 'ldap' }))
+            await a.write(`sys/auth/${at}`, { type });
+          await policy(a, 'app', `${opened}/*`);
+          await before?.(a, world);
+        },
+        async lost(a, world) {
+          await earlier?.(a, world);
+          await move(a, 'shop/secret', 'payroll/secret');
+          await login(a, world);
+        },
+      });
+      if (waits) {
+        assert.deepEqual(await putBack({ all: true, prefix: path }), [`${path} conflict`]);
+        assert.deepEqual(await withCas('sys/remount'), ['sys/remount put-back']);
+      }
+      assert.deepEqual(await putBack({ all: true, prefix: path }), [`${path} put-back`]);
+    });
+  }
+}
+
 test('a secret waits for the lost revocation of a token that could read it', async () => {
   let token = '';
   const { putBack, revoke } = await failover({

@@ -20,6 +20,13 @@ import { keyTableOf } from '../../storage-keys.ts';
 /** Names in one namespace. */
 export type PolicyNames = readonly string[] | 'any';
 
+/** A key or a folder, and the policies that each of its entries leads to. */
+type Source = {
+  readonly from: ReadTx;
+  readonly keys: string;
+  readonly read: (key: string) => Promise<readonly string[]>;
+};
+
 /** With more roles, users or aliases, an auth method is taken to lead to any policy. */
 const ENTRIES_MAX = 1000;
 
@@ -47,15 +54,28 @@ export async function policiesOfMethod(
   if (mount.plugin !== undefined || mount.type === 'token') return 'any';
   const tx = inNamespace(whole, mount.namespace);
   const view = await core.mounts.of(mount).view(tx);
-  const names = ['default'];
+  const entries = grantingKeys(core, mount).map((keys) => ({
+    from: view,
+    keys,
+    read: async (key: string) => policiesIn(await view.get(key)),
+  }));
+  return policiesFrom([...entries, ...aliasesOf(tx, mount)], pace);
+}
+
+/** Those that a login to an auth method can have beside the ones of its own role or user. */
+export function policiesOfAliases(whole: Tx, mount: MountEntry, pace: Pace): Promise<PolicyNames> {
+  return policiesFrom(aliasesOf(inNamespace(whole, mount.namespace), mount), pace);
+}
+
+/** Whether a stored user is a member of groups that its auth method maps to policies. */
+export function hasGroups(stored: Bytes | undefined): boolean {
+  return stored !== undefined && /"groups":\["/.test(textIn(stored) ?? '');
+}
+
+function aliasesOf(tx: ReadTx, { accessor }: MountEntry): readonly Source[] {
   const aliased = (prefix: string) => [prefix, localKey(prefix)];
-  const sources = [
-    ...grantingKeys(core, mount).map((keys) => ({
-      from: view,
-      keys,
-      read: async (key: string) => policiesIn(await view.get(key)),
-    })),
-    ...aliased(factorKey(mount.accessor, '')).map((keys) => ({
+  return [
+    ...aliased(factorKey(accessor, '')).map((keys) => ({
       from: tx,
       keys,
       async read(key: string) {
@@ -64,21 +84,25 @@ export async function policiesOfMethod(
         return [...own, ...(await policiesOfGroups(tx, await directGroupIds(tx, id)))];
       },
     })),
-    ...aliased(groupFactorKey(mount.accessor, '')).map((keys) => ({
+    ...aliased(groupFactorKey(accessor, '')).map((keys) => ({
       from: tx,
       keys,
       read: async (key: string) => policiesOfGroups(tx, [(await getJson<string>(tx, key)) ?? '']),
     })),
   ];
+}
+
+async function policiesFrom(sources: readonly Source[], pace: Pace): Promise<PolicyNames> {
+  const names = new Set(['default']);
   for (const { from, keys, read } of sources) {
     const found = keys.endsWith('/') ? await from.scan(keys, ENTRIES_MAX) : [keys];
     if (found.length === ENTRIES_MAX) return 'any';
     for (const key of found) {
-      names.push(...(await read(key)));
+      for (const name of await read(key)) names.add(name);
       await pace();
     }
   }
-  return names;
+  return [...names];
 }
 
 /** Those that the roles, users and settings of an auth method name, however many they are. `view` is its storage. */

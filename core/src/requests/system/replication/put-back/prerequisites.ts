@@ -9,7 +9,7 @@
  * | is a key or an issuer    | also: restriction of a role or a setting in its mount                                  |
  * | is a role there          | also: removal of a key or an issuer in its mount                                       |
  * | moves a mount            | the same as a write at the destination, and each restriction or overwrite in the mount |
- * | grants access            | change of a policy that it names; move, lock, deletion or restriction of what it opens |
+ * | grants access            | change of a policy that it leads to; move, lock, deletion or restriction of its paths  |
  * | widens a policy          | also: restriction of a token or a login that has it, or of another policy on its paths |
  * | gives an identity rights | also: restriction of a token or a login that has an entity                             |
  * | is in an auth method     | also: MFA enforcement, and restriction of its role, its secret IDs or the settings     |
@@ -33,7 +33,7 @@ import type { Core } from '../../../kernel/core.ts';
 import { keyOfOwner } from '../stranded/lost-changes.ts';
 import type { Together } from '../stranded/mend.ts';
 import type { InterimRules } from './interim-rules.ts';
-import { policiesIn, policiesOfGroups, rangesOf } from './login-policies.ts';
+import { rangesOf } from './login-policies.ts';
 import { movedTo } from './of-mounts.ts';
 import type { LostWrite } from './plan.ts';
 import {
@@ -169,12 +169,7 @@ export class Prerequisites {
     const { namespace } = mount;
     const home = inNamespace(tx, namespace);
     yield* this.#enclosing(mount);
-    const names = movedTo(write.item)
-      ? 'any'
-      : [
-          ...write.changes.flatMap(({ value }) => policiesIn(value)),
-          ...(await policiesOfGroups(home, groupsOf(write))),
-        ];
+    const names = movedTo(write.item) ? 'any' : await this.#access.policiesOfWrite(home, write, mount);
     if (names.length > 0 || groupsOf(write).length > 0) {
       for (const restriction of this.#byKind.get('policy') ?? []) {
         const name = policyOf(restriction.source)?.name;

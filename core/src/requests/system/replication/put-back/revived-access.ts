@@ -21,8 +21,10 @@ import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier
 import type { Core } from '../../../kernel/core.ts';
 import type { LostChange, Owner } from '../stranded/lost-changes.ts';
 import {
+  hasGroups,
   type PolicyNames,
   policiesIn,
+  policiesOfAliases,
   policiesOfGroups,
   policiesOfMethod,
   rangesOf,
@@ -60,7 +62,7 @@ type LostGrants = {
 };
 
 const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
-const TOKENS: readonly string[] = ['token', 'token-uses'];
+const TOKENS = ['token', 'token-uses'];
 
 /** Whether it concerns a policy, a token or a login. */
 export function isOfAccess(restriction: LostRestriction): boolean {
@@ -78,7 +80,7 @@ export class RevivedAccess {
   readonly #ranges = new Map<string, Promise<readonly PathRange[]>>();
   readonly #foreign = new Map<string, Promise<boolean>>();
   readonly #callers = new Map<string, ReturnType<typeof callerAt>>();
-  #byNamespace: Promise<readonly LostGrants[]> | undefined;
+  #byNamespace: Promise<ReadonlyMap<string, LostGrants>> | undefined;
 
   /** `grants` are the lost writes that may give the same tokens and logins more, if they are put back. */
   constructor(core: Core, pace: Pace, grants: readonly LostWrite[]) {
@@ -102,7 +104,7 @@ export class RevivedAccess {
     namespace: Namespace | undefined,
   ): Promise<readonly PathRange[]> {
     const found: (readonly PathRange[])[] = [];
-    for (const home of await this.#grantsByNamespace()) {
+    for (const home of (await this.#grantsByNamespace()).values()) {
       if (!isWithin(namespace, home.namespace)) continue;
       const held = await this.policiesIn(restriction, home.namespace);
       const added = [...(home.byMount.get(loginOf(restriction)?.uuid ?? '') ?? [])];
@@ -113,10 +115,30 @@ export class RevivedAccess {
     return found.flat();
   }
 
+  /** The policies that a lost write to an auth method or to the identity store leads to. `mount` is where it would take effect. */
+  async policiesOfWrite(home: ReadTx, write: LostWrite, mount: MountEntry): Promise<PolicyNames> {
+    const { how, changes } = write;
+    const named = changes.flatMap(({ value }) => policiesIn(value));
+    if (mount.table !== 'auth') return [...named, ...(await policiesOfGroups(home, groupsOf(write)))];
+    const isOfAnyRole = admitsToAnyRole(write);
+    if (!isOfAnyRole && named.length === 0 && !['role', 'user'].includes(how.kind)) return [];
+    const unnamed = await cached(this.#policies, `${mount.uuid}${isOfAnyRole ? '' : ' aliases'}`, () =>
+      this.#core.store.read((tx) =>
+        isOfAnyRole
+          ? policiesOfMethod(this.#core, withoutWrites(tx), mount, this.#pace)
+          : policiesOfAliases(withoutWrites(tx), mount, this.#pace),
+      ),
+    );
+    if (unnamed === 'any') return 'any';
+    const lost = (await this.#grantsByNamespace()).get(namespacePath(write.owner.mount.namespace));
+    const ofLostRoles = (isOfAnyRole && lost?.byMount.get(write.owner.mount.uuid)) || [];
+    return [...named, ...unnamed, ...ofLostRoles];
+  }
+
   /** What the lost grants would add to a login with these policies. They may be put back after it. */
-  async grantedTo({ namespace, type }: MountEntry, held: PolicyNames): Promise<readonly PathRange[]> {
-    const home = (await this.#grantsByNamespace()).find((one) => sameNamespace(one.namespace, namespace));
-    return home ? this.#addedBy(home, held, type === 'identity' ? [...home.ofIdentity] : []) : [];
+  async grantedTo({ namespace }: MountEntry, held: PolicyNames): Promise<readonly PathRange[]> {
+    const home = (await this.#grantsByNamespace()).get(namespacePath(namespace));
+    return home ? this.#addedBy(home, held, [...home.ofIdentity]) : [];
   }
 
   /** The paths of the policies that are `added`, and those that lost writes add to these and to the `held` ones. */
@@ -138,7 +160,8 @@ export class RevivedAccess {
     );
   }
 
-  #grantsByNamespace(): Promise<readonly LostGrants[]> {
+  /** By the path of the namespace. */
+  #grantsByNamespace(): Promise<ReadonlyMap<string, LostGrants>> {
     const collect = async () => {
       const all = new Map<string, LostGrants>();
       for (const write of this.#grants) {
@@ -160,7 +183,7 @@ export class RevivedAccess {
         else for (const name of write.changes.flatMap(({ value }) => policiesIn(value))) names.add(name);
         await this.#pace();
       }
-      return [...all.values()];
+      return all;
     };
     this.#byNamespace ??= collect();
     return this.#byNamespace;
@@ -311,6 +334,12 @@ export function reaches(ranges: readonly PathRange[], target: PathRange): boolea
 function loginOf({ kind, owner, closedMount }: LostRestriction): MountEntry | undefined {
   const mount = closedMount ?? owner.mount;
   return isOfLogin(mount, kind) ? mount : undefined;
+}
+
+/** Whether a write to an auth method admits somebody to roles that it does not name. A lost mount brings its secret IDs and settings. */
+function admitsToAnyRole({ how: { kind }, owner, changes }: LostWrite): boolean {
+  if (kind === 'mount') return owner.isLost === true;
+  return kind === 'secret-id' || kind === 'config' || changes.some(({ value }) => hasGroups(value));
 }
 
 function nameOfLogin({ source }: LostRestriction, login: MountEntry): string {
