@@ -92,8 +92,11 @@ async function checkCluster(members: Members): Promise<Serving> {
   const { servers, isLone, operatorToken } = members;
   const running = isLone ? servers : servers.filter(({ node }) => node.running);
   assert.ok(running.length > 0, `${namesOf(servers)} are all stopped`);
-  const [seal] = await Promise.all(running.map(checkSeal));
+  const seals = await Promise.all(running.map(checkSeal));
   const site = await (isLone ? checkLoneNode(running[0] ?? assert.fail()) : findActive(running));
+  const seal = seals[running.indexOf(site)];
+  // A standby node that is prepared for a migration reports one until the operator makes it active.
+  demand(!seal.migration, `${site.node.name} is migrating its seal`);
   if (!isLone && seal.storage_type === 'raft') await checkVoters(members, site);
   return {
     site,
@@ -108,7 +111,6 @@ async function checkSeal(site: Site): Promise<AnyJson> {
   demand(status.initialized, `${name} is not initialized`);
   demand(!status.sealed, `${name} is sealed`);
   demand(status.storage_problem === undefined, `${name} cannot use its storage: ${status.storage_problem}`);
-  demand(!status.migration, `${name} is migrating its seal`);
   demand(status.restore === undefined, `${name} is restoring a snapshot: ${status.restore?.message}`);
   return status;
 }
