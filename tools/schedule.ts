@@ -29,7 +29,7 @@ const ALONE =
   /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
 
 export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: true }): Schedule {
-  const { unit = [], slow = [], system = [] } = Object.groupBy(files, tierOf);
+  const { unit = [], slow = [], system = [] } = Object.groupBy(campaignsFirst(files), tierOf);
   const isAlone = (file: string) => ALONE.test(file);
   const batchesOf = (some: readonly string[], sharedProcesses: number): readonly Batch[] => {
     const sharing = some.filter((file) => mayShare && !isCampaign(file) && mayShareProcess(file));
@@ -38,11 +38,15 @@ export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: 
   };
   const stages = [
     { batches: batchesOf(unit, CORES), atOnce: CORES },
-    // First, because they include the campaigns, which are the likeliest to fail.
     { batches: system.filter(isAlone).map((file) => [file]), atOnce: 1 },
     { batches: system.filter((file) => !isAlone(file)).map((file) => [file]), atOnce: SYSTEM_AT_ONCE },
   ];
   return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
+}
+
+/** They are the likeliest to fail, and the fix of a failure begins the proof anew. */
+function campaignsFirst(files: readonly string[]): readonly string[] {
+  return files.toSorted((one, other) => Number(isCampaign(other)) - Number(isCampaign(one)));
 }
 
 /** Runs `stages` and `background` with `run`. */
