@@ -127,6 +127,10 @@ function trueLagMs(world: World, primary: Machine, secondary: Machine): number |
   const chain = world.history.chain(theirs.head.hash);
   const { index, hash } = durableHead(world, secondary) ?? ours.head;
   if (index > 0 && chain[index - 1] !== hash) return undefined;
-  const missing = world.history.records.get(chain[index] ?? '');
+  const originAt = (at: number) => world.history.records.get(chain[at] ?? '')?.origin;
+  // A primary that was replaced, and is promoted again, may have sent heartbeats without knowing of its successor's records.
+  const wasReplaced = originAt(index - 1) === primary.name && originAt(index) !== primary.name;
+  const first = wasReplaced ? chain.findIndex((_, at) => at > index && originAt(at) === primary.name) : index;
+  const missing = world.history.records.get(chain[first] ?? '');
   return missing === undefined ? 0 : world.now - missing.time;
 }

@@ -7,7 +7,7 @@ import { primaryAddresses } from '../../link/primary-link.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import type { DrContext } from '../context.ts';
 import { isPast } from '../fencing/threat.ts';
-import type { Link, Peer, RoleRow, Successor } from '../rows.ts';
+import type { Link, Peer, RoleRow, Succession, Successor } from '../rows.ts';
 import type { SecondaryView } from '../secondary/view.ts';
 import type { SourceView } from '../source/follower.ts';
 
@@ -64,14 +64,21 @@ export function servingOf(facts: ServingFacts): Serving | undefined {
     }
     case 'bootstrapping':
       return row.link && primaryOf(facts, row.link);
-    case 'secondary':
-      if (row.succession !== undefined && !isPast(facts.ledger.epochs(), row.succession.epoch))
-        return successor(row.succession.epoch, row.succession.peer, now);
+    case 'secondary': {
+      const succession = successionOf(facts);
+      if (succession !== undefined) return successor(succession.epoch, succession.peer, now);
       if (row.link === undefined)
         return successor(row.formerPrimary?.successor, row.formerPrimary?.successorPeer, now);
       // A demoted primary serves no clients, and its successor is unknown until one is promoted.
       return facts.view.contact?.sealed === true ? undefined : primaryOf(facts, row.link);
+    }
   }
+}
+
+/** The promotion of another secondary, as long as this one does not have its epoch. */
+export function successionOf({ row, ledger }: Pick<ServingFacts, 'row' | 'ledger'>): Succession | undefined {
+  const succession = row.mode === 'secondary' ? row.succession : undefined;
+  return succession === undefined || isPast(ledger.epochs(), succession.epoch) ? undefined : succession;
 }
 
 function successor(epoch: Epoch | undefined, peer: Successor | undefined, now: number): Serving | undefined {

@@ -1,11 +1,21 @@
 /** The replication lag of a secondary in time. Pure. */
+import { type ServingFacts, successionOf } from '../../dr/facts/serving.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /**
  * The current RPO: writes that the primary acknowledged in this many seconds may be missing here. It is also correct for an
  * idle primary, because heartbeats carry its head (R29).
  */
-export function lagSeconds(facts: Pick<Snapshot, 'view' | 'monotonic'>): number | null {
+export function lagSeconds(facts: Omit<ServingFacts, 'self'>): number | null {
+  const seconds = secondsBehindItsPrimary(facts);
+  const promoted = successionOf(facts)?.epoch.time;
+  // A fenced or demoted primary still sends heartbeats, but the writes now go to its successor.
+  return seconds === null || promoted === undefined
+    ? seconds
+    : Math.max(seconds, (facts.now - promoted) / 1000);
+}
+
+function secondsBehindItsPrimary(facts: Pick<Snapshot, 'view' | 'monotonic'>): number | null {
   const { fresh, contact } = facts.view;
   if (contact?.sealed === true) return 0;
   return fresh === undefined ? null : Math.max(0, Math.round(facts.monotonic - fresh.monotonic) / 1000);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TestEnv } from '../../../base/testing/env.ts';
-import { pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 
 const SINCE = /unknown since \d\d:\d\d:\d\d UTC/;
@@ -33,6 +33,24 @@ test('the lag behind an unreachable primary is unknown, also after a restart', a
   assert.equal(typeof row?.lag_unknown_since, 'string');
   await world.close();
 });
+
+for (const isPlanned of [false, true]) {
+  test(`the lag counts from the promotion of another secondary, behind a ${isPlanned ? 'demoted' : 'fenced'} primary`, async () => {
+    const { world, a, b } = await pairInSync();
+    const c = await world.cluster('c');
+    await enable(a, c);
+    await world.env.clock.advance(2000);
+    if (isPlanned) await a.command((replication) => replication.demote());
+    await promote(b);
+    await world.until('c knows of the promotion', async () => (await c.status())['role'] === 'replaced');
+    for (let second = 0; second < 10; second++) await world.env.clock.advance(1000);
+    assert.ok(Number((await c.status())['lag_seconds']) >= 10);
+
+    await updatePrimary(b, c, 'c');
+    await world.until('c follows b', async () => Number((await c.status())['lag_seconds']) < 3);
+    await world.close();
+  });
+}
 
 test('a sealed node leaves no last value in its gauges', async () => {
   const { world, b } = await pairInSync();
