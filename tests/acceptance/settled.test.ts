@@ -1,13 +1,14 @@
 /** The barrier of the system tests: what it waits for, and what it says meanwhile. */
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { type Part, settled, unsettled } from '../../tools/cluster/settled.ts';
 import { Random } from '../chaos/random.ts';
 import { Relay } from '../chaos/relay.ts';
-import { unseal } from './nodes/cluster.ts';
-import { startRaftCluster } from './nodes/raft-cluster.ts';
-import { follow, joinPerformanceSet, put, startSite } from './site.ts';
+import { insist, unseal } from './nodes/cluster.ts';
+import { becomesUnsealed, sealStatus, startRaftCluster } from './nodes/raft-cluster.ts';
+import { follow, joinPerformanceSet, put, startSite, staticSeal } from './site.ts';
 
 const EXAMINATIONS = 10;
 
@@ -84,4 +85,21 @@ test('the barrier waits for every running node of a Raft cluster', async (t) => 
   await former.node.start();
   await assertHolds([sites], [new RegExp(`^${former.node.name} is sealed$`)], () => unseal(former));
   assert.ok((await former.must('GET', 'sys/leader')).raft_applied_index >= index);
+});
+
+test('the barrier does not wait for a standby node that is prepared for a seal migration', async (t) => {
+  const seal = staticSeal();
+  const { sites, active } = await startRaftCluster(t, 'raft', 3, { node: () => ({ extraConfig: seal }) });
+  const leader = await active();
+  const standby = sites.find((site) => site !== leader) ?? assert.fail();
+  const { configFile } = standby.node;
+  const both = `${seal.replace('{', '{\n  disabled = "true"')}\n${staticSeal('two')}`;
+  await standby.stop();
+  writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(seal, both));
+  await standby.node.start();
+  for (const key of standby.keys.slice(0, standby.threshold))
+    await insist(standby, 'sys/unseal', { key, migrate: true });
+  await becomesUnsealed(standby);
+  assert.equal((await sealStatus(standby)).migration, true);
+  await settled(sites);
 });
