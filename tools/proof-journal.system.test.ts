@@ -15,7 +15,7 @@ test('a journal that is opened again has its seed, and misses only what has chec
   const path = join(folder, 'proof', 'one.jsonl');
   const files = ['passed', 'failed', 'unmet', 'interrupted', 'interrupted after a failure', 'new'];
   const versions = new Map(files.map((file) => [file, '1']));
-  const first = new ProofJournal(path, versions);
+  const first = new ProofJournal(path, versions, 7);
   first.fileEnded('passed', []);
   first.fileEnded('failed', [LOST, { ...LOST, name: 'b' }]);
   first.fileEnded('unmet', [{ ...LOST, isUnmet: true }]);
@@ -23,7 +23,7 @@ test('a journal that is opened again has its seed, and misses only what has chec
   first.testFailed('interrupted after a failure', LOST);
 
   const second = new ProofJournal(path, versions);
-  assert.equal(second.seed, first.seed);
+  assert.deepEqual([first.seed, second.seed], [7, 7]);
   assert.deepEqual(second.missing(files), ['unmet', 'interrupted', 'new']);
   assert.deepEqual(second.passedIn('interrupted'), ['its first test']);
   assert.deepEqual(

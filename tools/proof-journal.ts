@@ -27,14 +27,14 @@ export class ProofJournal implements Journal {
   readonly #entries: Result[];
 
   /**
-   * Opens the journal at `path`, or begins one with a new seed. `versions` has a hash of each test file: a result counts only for
+   * Opens the journal at `path`, or begins one with `seed`. `versions` has a hash of each test file: a result counts only for
    * the text that gave it.
    */
-  constructor(path: string, versions: ReadonlyMap<string, string>) {
+  constructor(path: string, versions: ReadonlyMap<string, string>, seed: number = newSeed()) {
     this.#path = path;
     this.#versions = versions;
     mkdirSync(dirname(path), { recursive: true });
-    if (!existsSync(path)) appendFileSync(path, `${JSON.stringify({ seed: newSeed() })}\n`);
+    if (!existsSync(path)) appendFileSync(path, `${JSON.stringify({ seed })}\n`);
     const [head = '', ...lines] = readFileSync(path, 'utf8').split('\n').filter(Boolean);
     this.seed = (JSON.parse(head) as { seed: number }).seed;
     this.#entries = lines

@@ -10,7 +10,7 @@ import { filesFor, runSuite } from './suite.ts';
 
 const COMMAND: Command = {
   name: 'proof',
-  usage: `npm run proof -- [--status | --restart]
+  usage: `npm run proof -- [--status | --restart] [--seed N]
        npm run proof -- [--seed N] FOLDER|FILE...
 
 Runs the tests in folders named "proof", and every campaign at full size with a new seed. It keeps its results in
@@ -19,7 +19,7 @@ of a test file alone, only that file runs again. Named folders and files always 
 
   --status   lists what has failed and what is missing, and runs nothing
   --restart  discards the results, and begins with another seed
-  --seed N   replays the named campaigns
+  --seed N   takes this seed in place of a new one: for a replay, or for the whole proof after a fix
   --help     this text`,
 };
 
@@ -30,15 +30,15 @@ const { values, positionals } = argumentsOf(COMMAND, () =>
   }),
 );
 const isWhole = positionals.length === 0;
-if (isWhole && values.seed !== undefined) wrongArgument(COMMAND, '--seed needs a folder or a file');
 if ([!isWhole, values.status, values.restart].filter(Boolean).length > 1)
-  wrongArgument(COMMAND, '--status and --restart take no other argument');
+  wrongArgument(COMMAND, '--status and --restart exclude each other, and take no folder or file');
+const givenSeed = values.seed === undefined ? undefined : wholeNumber(COMMAND, 'seed', values.seed, 1);
 
 const files = filesFor('proof', positionals);
 process.exitCode = (await (isWhole ? resume() : runNamed())) ? 0 : 1;
 
 function runNamed(): Promise<boolean> {
-  const seed = values.seed === undefined ? newSeed() : wholeNumber(COMMAND, 'seed', values.seed, 1);
+  const seed = givenSeed ?? newSeed();
   console.log(`Campaigns run with --seed ${seed}.`);
   return runSuite(files, { purpose: 'proof', seed });
 }
@@ -47,8 +47,14 @@ async function resume(): Promise<boolean> {
   const revision = revisionOf(ROOT);
   const path = join(ROOT, 'coverage', 'proof', `${revision}.jsonl`);
   if (values.restart) rmSync(path, { force: true });
-  const open = () => new ProofJournal(path, new Map(files.map((file) => [file, versionOf(ROOT, file)])));
+  const open = () =>
+    new ProofJournal(path, new Map(files.map((file) => [file, versionOf(ROOT, file)])), givenSeed);
   let journal = open();
+  if (givenSeed !== undefined && givenSeed !== journal.seed)
+    wrongArgument(
+      COMMAND,
+      `the proof of these sources began with seed ${journal.seed}; --restart discards it`,
+    );
   const headline = (): string => {
     const [missing, failed] = [journal.missing(files).length, journal.failed().length];
     const counts = `${files.length - missing - failed} files have passed, ${failed} have failed, ${missing} are missing`;
