@@ -31,6 +31,20 @@ export async function replaceRootKey(
   for (const one of servers) await cluster.unseal(one);
 }
 
+/** A rekey on `server`, the active node. */
+export async function replaceShares(primary: Cluster, server: Server): Promise<void> {
+  const path = primary.seal === '' ? 'sys/rekey' : 'sys/rekey-recovery-key';
+  let answer = await server.must('PUT', `${path}/init`, {
+    secret_shares: primary.keys.length,
+    secret_threshold: primary.threshold,
+  });
+  const { nonce } = answer;
+  for (const key of primary.keys.slice(-primary.threshold))
+    answer = await server.must('PUT', `${path}/update`, { key, nonce });
+  assert.ok(answer.complete, 'a quorum of shares did not complete the rekey');
+  primary.use(answer.keys_base64);
+}
+
 /** A secondary, a standby node that the primary's quorum can do without, or nobody. */
 async function chooseAbsence(deployment: Deployment, random: Random): Promise<Absence | undefined> {
   const { primary } = deployment;

@@ -157,7 +157,7 @@ async function checkHealth(site: Site): Promise<void> {
 
 async function checkVoters({ servers, operatorToken }: Members, active: Site): Promise<void> {
   const token = operatorToken ?? active.rootToken;
-  const { mode, fenced } = await statusOf({ site: active, token }, 'dr');
+  const { mode, fenced } = (await overviewOf({ site: active, token })).dr ?? {};
   // A fenced primary refuses the request, and a DR secondary refuses the root token.
   if (fenced || (mode === 'secondary' && operatorToken === undefined)) return;
   const { data } = await read(active, 'sys/storage/raft/autopilot/state', token);
@@ -170,9 +170,8 @@ async function checkVoters({ servers, operatorToken }: Members, active: Site): P
 }
 
 async function checkReindex(reader: Reader): Promise<void> {
-  // A hardened listener of 0.3.0 shows the replication status to nobody.
-  const { json } = await askForStatus(reader, `${REPLICATION}/status`);
-  const isRunning = json.data?.dr?.reindex_in_progress || json.data?.performance?.reindex_in_progress;
+  const { dr, performance } = await overviewOf(reader);
+  const isRunning = dr?.reindex_in_progress || performance?.reindex_in_progress;
   demand(!isRunning, `${reader.site.node.name} is reindexing`);
 }
 
@@ -197,6 +196,11 @@ async function checkReplication(primary: Reader, secondary: Reader): Promise<voi
     : [ours.last_performance_wal, theirs.last_remote_wal];
   demand(applied >= index, `${name} is at WAL index ${applied}, and ${source} at ${index}`);
   demand(theirs.merkle_root === ours.merkle_root, `the Merkle roots of ${name} and ${source} differ`);
+}
+
+/** Empty behind a hardened listener of 0.3.0, which shows the replication status to nobody. */
+async function overviewOf(reader: Reader): Promise<AnyJson> {
+  return (await askForStatus(reader, `${REPLICATION}/status`)).json.data ?? {};
 }
 
 async function statusOf(reader: Reader, kind: string): Promise<AnyJson> {
