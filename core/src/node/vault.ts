@@ -88,6 +88,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const handlers = createHandlerTable(PROBES, deps.handlers);
   const gate = new Gate();
   const rateLimits = new RateLimits(env.clock);
+  ledger.integrity.isSealed = true;
   const barrier = createBarrier(ledger, env);
   const initialized = await barrier.initialized();
   const { fitness = new Fitness(env) } = ha;

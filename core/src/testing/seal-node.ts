@@ -42,6 +42,11 @@ export class SealedSite {
     return this.#vault.node;
   }
 
+  /** That of the running node, or of the next start. */
+  get disk(): VolumeDisk {
+    return this.#disk;
+  }
+
   /** Starts the node, or restarts it. */
   async start(...wrappers: readonly KeyWrapper[]): Promise<void> {
     await this.close();

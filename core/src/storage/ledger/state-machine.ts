@@ -89,6 +89,8 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   onWritten: (() => void) | undefined;
   /** Awaited before each batch of a backlog. */
   beforeBatch: (() => Promise<void>) | undefined;
+  /** After DamagedPage, outside `exclusive`. Undefined where the index has no pages. */
+  repairPages: (() => Promise<void>) | undefined;
 
   constructor(
     engine: StorageEngine,

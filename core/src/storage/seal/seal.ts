@@ -430,6 +430,7 @@ export class Seal implements SealControl {
   async #startNode(): Promise<void> {
     try {
       await this.#hooks.unsealed();
+      this.#barrier.ledger.integrity.isSealed = false;
     } catch (error) {
       this.#barrier.seal();
       this.#log.write('warn', 'post-unseal setup failed; this node is sealed again');
@@ -453,6 +454,7 @@ export class Seal implements SealControl {
 
   #close(): void {
     this.#barrier.seal();
+    this.#barrier.ledger.integrity.isSealed = true;
     this.#opener.reset();
   }
 }

@@ -23,6 +23,7 @@ import { compareKeys } from '../../engine/key-order.ts';
 import { keyClassOf } from '../layout/rows.ts';
 import { DamagedEntry, type LedgerTransaction, type ReadSet } from '../ledger.ts';
 import { find, lookup } from '../merkle/trie.ts';
+import { DamagedPage } from '../pages/pages.ts';
 import type { StateMachine } from '../state-machine.ts';
 import type { ReadRange } from './recent-writes.ts';
 
@@ -64,14 +65,17 @@ export class Transaction implements LedgerTransaction {
       } catch (error) {
         throw error instanceof DamagedData && keyClassOf(key) !== 'own' ? this.#damaged(key) : error;
       }
-      const isWhole = await this.#isWhole(key, value, sequence).catch((error: unknown) => {
-        if (machine.content.rows === content.rows) throw error;
+      const isWhole = await this.#isWhole(key, value, sequence).catch(async (error: unknown) => {
+        if (machine.content.rows !== content.rows) return;
+        if (!(error instanceof DamagedPage && machine.integrity.isSealed) || attempt >= READS_MAX)
+          throw error;
+        await machine.repairPages?.();
       });
-      // Another generation took its place meanwhile, and the rows of this one are being deleted.
-      if (machine.content.rows !== content.rows) continue;
+      // The pages are new, or another generation took its place meanwhile and the rows of this one are being deleted.
+      if (isWhole === undefined || machine.content.rows !== content.rows) continue;
       if (isWhole) return value;
       const { catchUp } = machine;
-      if (catchUp === undefined || attempt === READS_MAX) throw this.#damaged(key);
+      if (catchUp === undefined || attempt >= READS_MAX) throw this.#damaged(key);
       await catchUp();
     }
   }

@@ -231,7 +231,7 @@ test('a full inbox takes more only as it is applied', async () => {
       env,
       await new Generations(new PagedLayout(engine), fence, env).open(),
     );
-    const inbox = new FileInbox(machine, engine.folders, () => assert.fail('no page is damaged'), limits);
+    const inbox = new FileInbox(machine, engine.folders, limits);
     const unapplied: number[] = [];
     for (let last = 5; last <= 30; last += 5) {
       await inbox.receive(between(last - 4, last), undefined);

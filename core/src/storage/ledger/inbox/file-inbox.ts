@@ -35,7 +35,6 @@ export type InboxLimits = { readonly bytesMax: number; readonly opsMax: number }
 export class FileInbox implements Inbox {
   readonly #machine: StateMachine;
   readonly #folder: () => GenerationFolder;
-  readonly #repairPages: () => Promise<void>;
   readonly #limits: InboxLimits;
   readonly #files: InboxFiles;
   /** Whoever needs both takes `#applying` first. */
@@ -51,12 +50,10 @@ export class FileInbox implements Inbox {
   constructor(
     machine: StateMachine,
     folders: GenerationFolders,
-    repairPages: () => Promise<void>,
     limits: InboxLimits = { bytesMax: INBOX_BYTES_MAX, opsMax: INBOX_OPS_MAX },
   ) {
     this.#machine = machine;
     this.#folder = () => folders.of(machine.content.rows.generation);
-    this.#repairPages = repairPages;
     this.#limits = limits;
     this.#files = new InboxFiles(this.#folder);
   }
@@ -221,7 +218,7 @@ export class FileInbox implements Inbox {
   async #applyDespiteDamage(file: InboxFile): Promise<void> {
     await this.#apply(file).catch(async (error: unknown) => {
       if (!(error instanceof DamagedPage)) throw error;
-      await this.#repairPages();
+      await this.#machine.repairPages?.();
       await this.#apply(file);
     });
   }

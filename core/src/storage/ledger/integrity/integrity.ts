@@ -27,6 +27,11 @@ type Source = { readonly content: { readonly damaged: boolean }; sha256(message:
 export class Integrity {
   /** Told of new damage, of its end, and of a requested check. */
   onChange: (() => void) | undefined;
+  /**
+   * The node is starting or sealed. Neither an operator nor a peer can repair it then, so a damaged page of the Merkle index is
+   * rebuilt even from damaged data, and a read waits for that.
+   */
+  isSealed = false;
   readonly #source: Source;
   #findings = new Map<string, Finding>();
   #isUnlocated = false;

@@ -45,7 +45,7 @@ export class Checkpointer {
 
   /** After a commit, or a change of the generation. */
   review(): void {
-    const { index, env, failure } = this.#machine;
+    const { index, env, failure, integrity } = this.#machine;
     const { pages } = index;
     if (failure !== undefined) return;
     pages.onDamage = () => this.#noteDamage(pages);
@@ -53,7 +53,8 @@ export class Checkpointer {
     if (this.#running !== undefined || !(rebuilds || this.#isDue(pages)) || Number.isFinite(this.#deadline))
       return;
     if (env.clock.monotonic() < this.#retryAt) return;
-    this.#running = (rebuilds ? this.rebuild('only-if-intact') : this.#writeSpread(pages))
+    const rule = integrity.isSealed ? 'despite-damage' : 'only-if-intact';
+    this.#running = (rebuilds ? this.rebuild(rule) : this.#writeSpread(pages))
       .catch((error: unknown) => this.#failed(pages, error, rebuilds))
       .then(() => {
         this.#running = undefined;
@@ -128,7 +129,7 @@ export class Checkpointer {
     });
   }
 
-  /** After DamagedPage, for writes that must not wait for an operator. Resolves when the pages are whole. */
+  /** After DamagedPage, for work that must not wait for an operator. Resolves when the pages are whole. */
   async repairPages(): Promise<void> {
     this.review();
     await this.#hurried();

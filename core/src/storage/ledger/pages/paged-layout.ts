@@ -64,9 +64,9 @@ class PagedUpkeep implements Upkeep<IndexPages> {
     this.#machine = machine;
     this.#generations = generations;
     // An inbox would let a Raft cluster acknowledge WAL entries from one disk.
-    if (machine.membership === undefined)
-      this.inbox = new FileInbox(machine, machine.index.folders, () => this.#checkpointer.repairPages());
+    if (machine.membership === undefined) this.inbox = new FileInbox(machine, machine.index.folders);
     this.#checkpointer = new Checkpointer(machine);
+    machine.repairPages = () => this.#checkpointer.repairPages();
     machine.beforeBatch = () => this.#checkpointer.beforeBatch();
     machine.onWritten = () => this.#checkpointer.review();
     this.#checkpointer.review();
