@@ -16,6 +16,7 @@ const ORDER_MS_MAX = 20_000;
 export type Backup = {
   readonly file: ArchiveFile;
   readonly index: number;
+  readonly hash: string;
   readonly keys: readonly string[];
   readonly tokens: readonly string[];
 };
@@ -30,9 +31,9 @@ export async function backUp(world: World, machine: Machine): Promise<Backup | u
   return { ...taken, keys: machine.unsealKeys, tokens: machine.rootTokens };
 }
 
-async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index'>> {
+async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index' | 'hash'>> {
   const { env, barrier, replication } = core;
-  const { index } = barrier.ledger.head();
+  const { index, hash } = barrier.ledger.head();
   const pieces: Bytes[] = [];
   const facts = { env, software: '0.1.0', own: () => replication.ownEntries(), ended: () => undefined };
   for await (const piece of writeState(barrier.ledger, facts)) pieces.push(piece);
@@ -46,7 +47,7 @@ async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index'>> {
       return { taken: await take(stream()), sums: SUMS, sealedSums };
     },
   };
-  return { file, index };
+  return { file, index, hash };
 }
 
 /** Makes `machine` a new server with nothing of its own, restores `backup` there and unseals it with the keys of that time. */
@@ -76,11 +77,12 @@ export async function restoreElsewhere(world: World, machine: Machine, backup: B
 }
 
 /** Replaces the data of `machine` with an earlier `backup` of its own. */
-export async function restoreInPlace(world: World, machine: Machine, { file }: Backup): Promise<void> {
+export async function restoreInPlace(world: World, machine: Machine, { file, hash }: Backup): Promise<void> {
   const core = machine.vault?.core;
   if (core === undefined) return;
   const order = world.order('restore', machine);
   world.rolledBack.add(machine.name);
+  world.history.restores(machine.name, hash);
   await bounded(
     world,
     core.replication.restore({ file, force: false, seal: (behind) => core.seal.seal(behind) }),

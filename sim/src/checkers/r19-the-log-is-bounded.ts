@@ -21,12 +21,12 @@ export const R19: Invariant = {
   watch: (world) => {
     const upSince = new Map<string, number>();
     const lastLook = new Map<string, number>();
-    /** Where several nodes are a cluster, the one that cuts the log. */
-    const actives = new Map<string, string | undefined>();
+    /** Where several nodes are a cluster, the core that cuts the log. A node has a new one each time it becomes active. */
+    const actives = new Map<string, object | undefined>();
     const checkBudget = (machine: Machine): void => {
       const budget = world.scenario.logRetainedBytesMax;
       const { name, disk } = machine;
-      const active = world.several.find((cluster) => cluster === machine)?.active?.id;
+      const active = world.several.find((cluster) => cluster === machine)?.vault?.core;
       if (active !== actives.get(name)) upSince.set(name, world.now);
       actives.set(name, active);
       const standing = world.history.standing(name);

@@ -76,6 +76,8 @@ export class History {
   readonly roots: Map<string, string> = new Map();
   readonly #generations = new Map<string, Map<number, Standing>>();
   readonly #current = new Map<string, number>();
+  /** The last record of the snapshot that each disk is restoring in place. */
+  readonly #restoring = new Map<string, Fact | undefined>();
   readonly #watch: HistoryWatch;
   readonly #now: () => number;
 
@@ -95,6 +97,11 @@ export class History {
     return [...(this.#generations.get(disk) ?? new Map<number, Standing>()).values()].sort(
       (a, b) => a.generation - b.generation,
     );
+  }
+
+  /** A restore in place goes on behind a random hash. For `holds`, its first record follows the record `hash` of the snapshot. */
+  restores(disk: string, hash: string): void {
+    this.#restoring.set(disk, this.records.get(hash));
   }
 
   /** Reads a disk whose content was there before the world began, or was exchanged. */
@@ -230,9 +237,10 @@ export class History {
     const { index } = record;
     const before = this.records.get(record.previousHash);
     const goesOn = before !== undefined && before.branch.tip === before.index;
+    const parent = before ?? this.#restoring.get(disk.name);
     const branch: Branch = goesOn
       ? before.branch
-      : { parent: before?.branch, fork: before?.index ?? 0, tip: index };
+      : { parent: parent?.branch, fork: parent?.index ?? 0, tip: index };
     branch.tip = index;
     const fact = { hash, record, bytes, origin: disk.name, time: this.#now(), index, branch };
     this.records.set(hash, fact);

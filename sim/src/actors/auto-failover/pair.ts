@@ -81,12 +81,12 @@ export function cutLinks(world: World, site: Machine): void {
 }
 
 /** Waits for a promotion, for as long as one can take. Whether there was one. */
-export function outlastDelay(world: World): Promise<boolean> {
+export function outlastDelay(world: World, extraMs = 0): Promise<boolean> {
   const { failovers } = world;
   const { primary } = failovers;
   return until(
     world,
-    Math.max(...failovers.possible('delayMs')) + VERDICT_MS,
+    Math.max(...failovers.possible('delayMs')) + VERDICT_MS + extraMs,
     () => failovers.primary !== primary,
   );
 }

@@ -24,6 +24,8 @@ type Races = Readonly<Record<string, Story>>;
 
 /** The default. It outlasts a call to the witness that times out. */
 const TTL_MS = 10_000;
+/** A secondary that has not heard the primary since its start may be a copy, and waits this long after its claim. */
+const OBJECTION_MS = 3000;
 /** Of a disk image that the witness must reject. */
 const IMAGE_AGE_MS = 14_000;
 
@@ -319,7 +321,8 @@ async function writeEverywhere(world: World): Promise<void> {
 }
 
 async function mustFailOver(world: World, why: string): Promise<void> {
-  if (!(await outlastDelay(world))) world.violate('R53', `the secondary does not take over, although ${why}`);
+  if (!(await outlastDelay(world, OBJECTION_MS)))
+    world.violate('R53', `the secondary does not take over, although ${why}`);
   await world.scheduler.sleep(1000);
   await recover(world);
 }
