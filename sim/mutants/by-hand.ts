@@ -224,8 +224,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
     also: [
       {
         file: 'storage/ledger/commit/transaction.ts',
-        find: '      // Another generation took its place meanwhile,',
-        replace: '      this.observe(key);\n      // Another generation took its place meanwhile,',
+        find: '      // The pages are new,',
+        replace: '      this.observe(key);\n      // The pages are new,',
       },
     ],
     breaks: 'a read takes its sequence number too late, and misses a concurrent commit',
