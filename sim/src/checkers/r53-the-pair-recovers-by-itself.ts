@@ -3,7 +3,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /** From the end of `delay` to the first acknowledged write. */
-const TAKEOVER_MS_MAX = 5000;
+export const TAKEOVER_MS_MAX = 5000;
 /** A silent connection closes after 10 s, and the retries of a rejoin are as far apart. */
 const RECOVERY_MS_MAX = 60_000;
 const LOOK_MS = 250;

@@ -81,14 +81,10 @@ export function cutLinks(world: World, site: Machine): void {
 }
 
 /** Waits for a promotion, for as long as one can take. Whether there was one. */
-export function outlastDelay(world: World, extraMs = 0): Promise<boolean> {
+export function outlastDelay(world: World, byMs: number = VERDICT_MS): Promise<boolean> {
   const { failovers } = world;
   const { primary } = failovers;
-  return until(
-    world,
-    Math.max(...failovers.possible('delayMs')) + VERDICT_MS + extraMs,
-    () => failovers.primary !== primary,
-  );
+  return until(world, Math.max(...failovers.possible('delayMs')) + byMs, () => failovers.primary !== primary);
 }
 
 /**

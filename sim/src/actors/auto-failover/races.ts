@@ -1,7 +1,9 @@
 /** Races that are too narrow for chance. Each begins with an idle, armed pair that may lose nothing: `a` is its primary. */
+
 import type { Frame } from '@holdfast/core/replication/dr/protocol/frames';
 import { PERMITS } from '@holdfast/core/replication/dr/witness/messages';
 import { frameIn } from '../../checkers/frames.ts';
+import { TAKEOVER_MS_MAX } from '../../checkers/r53-the-pair-recovers-by-itself.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Random } from '../../world/random.ts';
 import { type Leg, REFUSED, RESTORE_MS } from '../../world/witness.ts';
@@ -24,8 +26,6 @@ type Races = Readonly<Record<string, Story>>;
 
 /** The default. It outlasts a call to the witness that times out. */
 const TTL_MS = 10_000;
-/** A secondary that has not heard the primary since its start may be a copy, and waits this long after its claim. */
-const OBJECTION_MS = 3000;
 /** Of a disk image that the witness must reject. */
 const IMAGE_AGE_MS = 14_000;
 
@@ -321,7 +321,7 @@ async function writeEverywhere(world: World): Promise<void> {
 }
 
 async function mustFailOver(world: World, why: string): Promise<void> {
-  if (!(await outlastDelay(world, OBJECTION_MS)))
+  if (!(await outlastDelay(world, TAKEOVER_MS_MAX)))
     world.violate('R53', `the secondary does not take over, although ${why}`);
   await world.scheduler.sleep(1000);
   await recover(world);
