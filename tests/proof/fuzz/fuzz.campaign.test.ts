@@ -1,8 +1,10 @@
 /** A smoke run of every target, and proof that the engine finds what it is for. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { SEED } from '../../../tools/campaign.ts';
-import { fuzz, tryLarge } from './engine.ts';
+import { type Finding, fuzz, tryLarge } from './engine.ts';
 import { seed, type Target } from './target.ts';
 import { TARGETS, WATCHED } from './targets.ts';
 
@@ -26,10 +28,25 @@ for (const target of TARGETS) {
   test(`${target.name}: nothing but declared refusals, no block, no hoarding`, async () => {
     const execs = Math.ceil(SMOKE_EXECS / (target.cost ?? 1));
     const report = await fuzz(target, { seed: SEED, execs, watch: WATCHED });
-    assert.deepEqual(report.findings, []);
+    assert.deepEqual((await Array.fromAsync(report.findings, confirmed)).flat(), []);
     assert.equal(report.execs, execs);
     assert.ok(report.refused < report.execs, 'every input was refused: the seeds are not valid');
   });
+}
+
+/** Measures a slow input again in a new thread, where V8 counts no blocks. The counters make some code ten times as slow. */
+async function confirmed(finding: Finding): Promise<readonly Finding[]> {
+  if (finding.kind !== 'slow') return [finding];
+  const source = `
+    import { parentPort, workerData } from 'node:worker_threads';
+    import { tryLarge } from '${import.meta.resolve('./engine.ts')}';
+    import { TARGETS } from '${import.meta.resolve('./targets.ts')}';
+    const target = TARGETS.find(({ name }) => name === workerData.target);
+    parentPort.postMessage(await tryLarge({ ...target, large: [Buffer.from(workerData.input, 'base64')] }));`;
+  const url = new URL(`data:text/javascript,${encodeURIComponent(source)}`);
+  await using worker = new Worker(url, { workerData: finding, execArgv: [] });
+  const [findings] = await once(worker, 'message');
+  return findings;
 }
 
 /** Keeps this thread at work, however little of the processor it gets. */
