@@ -60,7 +60,7 @@ async function failureOf(
  * Time that this thread works on `input`, ms: what others do on the machine is no work of a parser. The clock of that may
  * tick slowly, so several runs are one measurement; the least of some counts, for neighbours slow a processor down too.
  */
-async function workMs(target: Target, input: Uint8Array): Promise<number> {
+export async function workMs(target: Target, input: Uint8Array): Promise<number> {
   let least = Number.POSITIVE_INFINITY;
   for (let i = 0; i < MEASUREMENTS; i++) {
     const before = process.threadCpuUsage();
@@ -132,7 +132,13 @@ export async function tryLarge(
 /** Runs `execs` inputs; the same seed gives the same ones as long as the code under test does not change. */
 export async function fuzz(
   target: Target,
-  options: { readonly seed: number; readonly execs: number; readonly watch: readonly string[] },
+  options: {
+    readonly seed: number;
+    readonly execs: number;
+    readonly watch: readonly string[];
+    /** Decides on an input that is slow in this thread. */
+    readonly measure: typeof workMs;
+  },
 ): Promise<Report> {
   const random = seededRandom(options.seed);
   const words = target.dictionary.map(seed);
@@ -158,8 +164,8 @@ export async function fuzz(
       const outcome = await failureOf(target, input);
       if (outcome.refused) refused += 1;
       if (outcome.crash !== undefined) find('crash', outcome.crash, input);
-      else if (performance.now() - began > BLOCK_MS_MAX) {
-        const ms = await workMs(target, input);
+      else if (performance.now() - began > BLOCK_MS_MAX && (await workMs(target, input)) > BLOCK_MS_MAX) {
+        const ms = await options.measure(target, input);
         if (ms > BLOCK_MS_MAX) find('slow', msFor(ms, input), input);
       }
     }

@@ -1,12 +1,12 @@
 /** A smoke run of every target, and proof that the engine finds what it is for. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { test } from 'node:test';
-import { Worker } from 'node:worker_threads';
 import { SEED } from '../../../tools/campaign.ts';
-import { type Finding, fuzz, tryLarge } from './engine.ts';
+import { fuzz, tryLarge, workMs } from './engine.ts';
+import { EVENT_FILTER } from './event-filter.ts';
 import { seed, type Target } from './target.ts';
 import { TARGETS, WATCHED } from './targets.ts';
+import { uncountedMs } from './uncounted.ts';
 
 const SMOKE_EXECS = 30_000;
 const LARGE_BYTES_MIN = 60_000;
@@ -27,26 +27,11 @@ for (const target of TARGETS) {
 for (const target of TARGETS) {
   test(`${target.name}: nothing but declared refusals, no block, no hoarding`, async () => {
     const execs = Math.ceil(SMOKE_EXECS / (target.cost ?? 1));
-    const report = await fuzz(target, { seed: SEED, execs, watch: WATCHED });
-    assert.deepEqual((await Array.fromAsync(report.findings, confirmed)).flat(), []);
+    const report = await fuzz(target, { seed: SEED, execs, watch: WATCHED, measure: uncountedMs });
+    assert.deepEqual(report.findings, []);
     assert.equal(report.execs, execs);
     assert.ok(report.refused < report.execs, 'every input was refused: the seeds are not valid');
   });
-}
-
-/** Measures a slow input again in a new thread, where V8 counts no blocks. The counters make some code ten times as slow. */
-async function confirmed(finding: Finding): Promise<readonly Finding[]> {
-  if (finding.kind !== 'slow') return [finding];
-  const source = `
-    import { parentPort, workerData } from 'node:worker_threads';
-    import { tryLarge } from '${import.meta.resolve('./engine.ts')}';
-    import { TARGETS } from '${import.meta.resolve('./targets.ts')}';
-    const target = TARGETS.find(({ name }) => name === workerData.target);
-    parentPort.postMessage(await tryLarge({ ...target, large: [Buffer.from(workerData.input, 'base64')] }));`;
-  const url = new URL(`data:text/javascript,${encodeURIComponent(source)}`);
-  await using worker = new Worker(url, { workerData: finding, execArgv: [] });
-  const [findings] = await once(worker, 'message');
-  return findings;
 }
 
 /** Keeps this thread at work, however little of the processor it gets. */
@@ -57,6 +42,8 @@ function work(ms: number): void {
     done = user + system;
   }
 }
+
+const PLANTED = { watch: ['fuzz.campaign.test.ts'], measure: workMs };
 
 function planted(run: Target['run']): Target {
   return {
@@ -75,7 +62,7 @@ test('the engine finds a crash that needs a word of the dictionary', async () =>
     planted((input) => {
       if (Buffer.from(input).includes('xyxy')) throw new TypeError('planted');
     }),
-    { seed: 1, execs: 20_000, watch: ['fuzz.campaign.test.ts'] },
+    { seed: 1, execs: 20_000, ...PLANTED },
   );
   assert.equal(report.findings[0]?.kind, 'crash');
   assert.match(report.findings[0]?.detail ?? '', /planted/);
@@ -86,9 +73,21 @@ test('the engine finds an input that blocks', async () => {
     planted((input) => {
       if (input.length > 200) work(30);
     }),
-    { seed: 1, execs: 5000, watch: ['fuzz.campaign.test.ts'] },
+    { seed: 1, execs: 5000, ...PLANTED },
   );
   assert.equal(report.findings[0]?.kind, 'slow');
+});
+
+test('a new thread measures the work of a target', async () => {
+  const [large = seed('')] = EVENT_FILTER.large.slice(-2);
+  assert.ok((await uncountedMs(EVENT_FILTER, large)) > 0);
+  await assert.rejects(
+    uncountedMs(
+      planted(() => {}),
+      large,
+    ),
+    /unknown target planted/,
+  );
 });
 
 test('the engine finds a large input that is kept many times over, and one that blocks', async () => {
@@ -108,7 +107,7 @@ test('declared refusals are no findings', async () => {
     planted(() => {
       throw new SyntaxError('declared');
     }),
-    { seed: 1, execs: 1000, watch: ['fuzz.campaign.test.ts'] },
+    { seed: 1, execs: 1000, ...PLANTED },
   );
   assert.deepEqual([report.findings.length, report.refused], [0, 1000]);
 });

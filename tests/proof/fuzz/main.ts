@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { argumentsOf, type Command, wholeNumber, wrongArgument } from '../../../tools/arguments.ts';
 import { fuzz, tryLarge } from './engine.ts';
 import { TARGETS, WATCHED } from './targets.ts';
+import { uncountedMs } from './uncounted.ts';
 
 const NAMES = TARGETS.map((target) => target.name).join(', ');
 
@@ -37,7 +38,7 @@ const large = new Map(
 );
 let findings = 0;
 for (const target of targets) {
-  const report = await fuzz(target, { seed, execs, watch: WATCHED });
+  const report = await fuzz(target, { seed, execs, watch: WATCHED, measure: uncountedMs });
   const found = [...(large.get(target) ?? []), ...report.findings];
   const rate = Math.round(report.execs / report.seconds);
   console.log(
