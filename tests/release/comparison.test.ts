@@ -7,6 +7,7 @@ const json = (body: unknown, status = 200) => observeResponse(status, JSON.strin
 const table = (...lines: string[]) => observeCommand(0, lines.join('\n'), '');
 const keys = (...rows: string[]) => table('Key    Value', '---    -----', ...rows);
 const metrics = (text: string) => ({ outcome: 'status 200', facts: metricsIn(text) });
+const events = (...kinds: string[]) => json({ events: kinds.map((kind) => ({ kind })) });
 const EMPTY = observeResponse(204, '');
 
 async function failuresOf(released: Observation, now: Observation, corrections: readonly Correction[] = []) {
@@ -24,6 +25,7 @@ for (const [released, now, change] of [
   [json({ max_bytes: 1 }), json({ max_bytes: 2 }), 'value of .max_bytes: 1 became 2'],
   [json({ policies: ['a'] }), json({ policies: ['a', 'b'] }), 'value of .policies: ["a"] became ["a","b"]'],
   [json({ rows: [{ on: true }] }), json({ rows: [{ on: false }] }), 'value of .rows[].on: true became false'],
+  [events('enabled'), events('copying', 'began'), 'value of .events[].kind: "enabled" became "began"'],
   [json({ id: 'a2dc491f' }), json({ id: '' }), 'value of .id: "…" became ""'],
   [
     keys('token_type    batch'),
@@ -52,6 +54,7 @@ test('additions, and values that differ by nature, pass', async () => {
     [json({ accessor: 'MIY2NQU47BAO1YIKOUXIDHG1' }), json({ accessor: 'edwiy0oml4uhbungplcn91ik' })],
     [json({ time: '2026-03-01T09:00:00Z' }), json({ time: '2026-03-01T09:00:01Z' })],
     [json({ rows: [{ id: 'a' }] }), json({ rows: [{ id: 'b' }, { id: 'a' }] })],
+    [events('verdict-changed', 'copying', 'following'), events('following')],
     [json({ errors: ['unsupported path'] }, 404), EMPTY],
     [keys('Sealed    true'), keys('Sealed    false', 'Window    1h')],
     [metrics('up 1'), metrics('up 0\ndown 1')],

@@ -26,6 +26,8 @@ const MEASURE =
   /^(?!max_|min_|default_).*(?:(?:^|_)(?:index|wal|ms|seconds|bytes|entries|files|encryptions|port|code)(?:$|_)|(?:Index|Size|Count)(?:KV)?$)/;
 /** Messages, samples over time, and catalogs that grow with each version. */
 const NOT_COMPARED = /\.(?:errors|warnings|points|available)$/;
+/** Events of a state that passes. The server samples its state by a timer, so a run may lack them by chance. */
+const SAMPLED_EVENT = /^(?:verdict-changed|copying|synchronizing|(?:primary|secondary)-silent)$/;
 const COUNTDOWN = /\b(?:ttl|lease_duration|token_duration)$/;
 const COUNTDOWN_SECONDS_MAX = 5;
 const RANDOM_NAME = /[0-9a-f]{8}|(?:[0-9a-f]{2}[:-]){4}|(?=\w*[A-Z])\w{20}|[a-z\d]{20}/;
@@ -37,6 +39,7 @@ export function valuesOf(document: unknown, isFixed = false): Values {
   const add = (path: string, value: string) => values.set(path, [...(values.get(path) ?? []), value]);
   const visit = (value: unknown, path: string, name: string): void => {
     if (value === null || value === undefined || NOT_COMPARED.test(path)) return;
+    if (path.endsWith('.events[]') && isObject(value) && SAMPLED_EVENT.test(String(value['kind']))) return;
     if (Array.isArray(value)) {
       // The order of a list may follow its random IDs.
       if (!value.some(isObject)) add(path, `[${value.map((item) => shown(item, name)).sort()}]`);

@@ -85,6 +85,9 @@ test('a full disk shows in the metrics within a minute; it stops a failover, and
   await world.env.clock.advance(66_000);
   const gauge = (name: string) => (b.env.metrics as TestEnv['metrics']).value(`vault.replication.dr.${name}`);
   assert.deepEqual([gauge('verdict'), gauge('can_take_over')], [2, 0]);
+  assert.partialDeepStrictEqual(await b.replication.history.events(), [
+    { kind: 'verdict-changed', level: 'warn' },
+  ]);
   assert.equal((await b.replication.workflows.plan('failover', '')).possible, 'force');
   assert.match(String((await promote(b)).warnings), /Only 0 MiB of disk space is free/);
   await world.close();
