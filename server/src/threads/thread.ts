@@ -3,6 +3,7 @@
  * process alive only while a call is under way.
  */
 import type { Worker } from 'node:worker_threads';
+import { messageOf } from '@holdfast/api/values';
 import { DatabaseFailure } from '@holdfast/core/base/databases';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { startWorker, type ThreadName } from './programs.ts';
@@ -44,8 +45,8 @@ export class Thread<Served extends Operations> {
   #start(): Worker {
     const worker = startWorker(this.#name);
     worker.on('message', (reply: Reply) => this.#settle(worker, reply));
-    worker.on('error', (error) => this.#end(worker, error));
-    worker.on('exit', () => this.#end(worker));
+    worker.on('error', (error) => this.#end(worker, messageOf(error)));
+    worker.on('exit', (code) => this.#end(worker, `exit code ${code}`));
     return worker;
   }
 
@@ -59,15 +60,15 @@ export class Thread<Served extends Operations> {
       );
     if (this.#calls.size > 0) return;
     worker.unref();
-    this.#idle = setTimeout(() => this.#end(worker), this.#limits.idleMsMax).unref();
+    this.#idle = setTimeout(() => this.#end(worker, 'idle'), this.#limits.idleMsMax).unref();
   }
 
-  #end(worker: Worker, cause?: unknown): void {
+  #end(worker: Worker, cause: string): void {
     if (worker !== this.#worker) return;
     this.#worker = undefined;
     void worker.terminate();
     for (const call of this.#calls.values())
-      call.reject(new Fault(`the thread of ${this.#name} exited`, cause));
+      call.reject(new Fault(`the thread of ${this.#name} exited: ${cause}`));
     this.#calls.clear();
   }
 }
