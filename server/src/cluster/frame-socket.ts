@@ -10,7 +10,8 @@ import type { Connection, FrameBuffers } from '@holdfast/core/replication/link/n
 import { FrameAssembler, LENGTH_BYTES } from './frame-assembler.ts';
 import { FramePool } from './frame-pool.ts';
 
-const SMALL_FRAME_BYTES = 128 * 1024;
+/** A socket reports only whole writes, so a larger frame is written in parts of this size, one after the other. */
+const PART_BYTES = 128 * 1024;
 /** Bytes read ahead of `receive` before the socket is paused. */
 const READ_AHEAD_BYTES = 2 * 1024 * 1024;
 /** A dead path is noticed by the kernel too, when nothing is sent for this long, ms. */
@@ -22,6 +23,8 @@ export class FrameSocket implements Connection {
   readonly buffers: FrameBuffers = new FramePool();
   readonly #socket: TLSSocket;
   readonly #frames: FrameAssembler;
+  /** A frame that is being written in parts, and those that wait behind it. */
+  readonly #outbox: Bytes[] = [];
   #sent = 0;
   #received = 0;
   #failure: Fault | undefined;
@@ -76,16 +79,9 @@ export class FrameSocket implements Connection {
     if (frame.length > FRAME_BYTES_MAX)
       throw new Fault(`a frame of ${frame.length} bytes is too large to send`);
     if (this.#ended || this.#socket.destroyed) throw this.#over();
-    const length = Buffer.allocUnsafe(LENGTH_BYTES);
-    length.writeUInt32BE(frame.length);
-    // TLS would copy corked buffers into one, which pays only for a small frame.
-    const isSmall = frame.length <= SMALL_FRAME_BYTES;
-    if (isSmall) this.#socket.cork();
-    this.#socket.write(length);
-    this.#socket.write(frame, isSmall ? undefined : () => this.buffers.recycle(frame));
-    if (isSmall) this.#socket.uncork();
-    this.#sent += LENGTH_BYTES + frame.length;
-    while (this.#socket.writableNeedDrain) {
+    if (this.#outbox.length === 0 && frame.length <= PART_BYTES) this.#write(frame, 0);
+    else if (this.#outbox.push(frame) === 1) this.#flush(0);
+    while (this.#outbox.length > 0 || this.#socket.writableNeedDrain) {
       if (this.#ended || this.#socket.destroyed) throw this.#over();
       await this.#change();
     }
@@ -112,6 +108,40 @@ export class FrameSocket implements Connection {
   close(): void {
     this.#end();
     this.#socket.destroy();
+  }
+
+  /** Writes the outbox, from `offset` in its first frame on. */
+  #flush(offset: number): void {
+    const [frame] = this.#outbox;
+    if (frame === undefined) {
+      this.#changed();
+      return;
+    }
+    this.#write(frame, offset, () => {
+      const isWritten = offset + PART_BYTES >= frame.length;
+      if (isWritten) {
+        this.#outbox.shift();
+        this.buffers.recycle(frame);
+      }
+      this.#flush(isWritten ? 0 : offset + PART_BYTES);
+    });
+  }
+
+  /** One part of `frame`. The first one follows its length. */
+  #write(frame: Bytes, offset: number, written?: () => void): void {
+    const part = frame.subarray(offset, offset + PART_BYTES);
+    const length = Buffer.allocUnsafe(offset === 0 ? LENGTH_BYTES : 0);
+    this.#socket.cork();
+    if (offset === 0) {
+      length.writeUInt32BE(frame.length);
+      this.#socket.write(length);
+    }
+    this.#socket.write(part, (error) => {
+      if (error) return;
+      this.#sent += length.length + part.length;
+      written?.();
+    });
+    this.#socket.uncork();
   }
 
   #over(): Fault {

@@ -196,6 +196,7 @@ export async function heal(world: Fleet): Promise<void> {
       link.latencyMs = scenario.latencyMs;
       link.jitterMs = scenario.latencyMs;
       link.corruptChance = 0;
+      link.bytesPerSecond = Number.POSITIVE_INFINITY;
       network.setUp(from.name, to.name, true);
     }
   }

@@ -24,6 +24,8 @@ export type Link = {
   jitterMs: number;
   /** Chance that a frame arrives with a changed bit: a fault above TLS. */
   corruptChance: number;
+  /** Of each connection. Infinite unless a story limits it. */
+  bytesPerSecond: number;
 };
 
 /** One direction of the connection `id`. */
@@ -62,6 +64,8 @@ type Numbered = { readonly number: number; readonly frame: Frame };
 
 /** Frames under way or unread in one direction before `send` waits. */
 const WINDOW_FRAMES = 8;
+/** On a slow link both sides count a frame in parts of this size, as TLS records. */
+const RECORD_BYTES = 16 * 1024;
 
 /** One side of a connection. */
 class End implements Connection, Route {
@@ -75,8 +79,9 @@ class End implements Connection, Route {
   readonly network: SimNetwork;
   peer: End | undefined;
   open = true;
-  bytesSent = 0;
-  bytesReceived = 0;
+  /** Of the frames that have crossed the link, and of the one that is crossing it. */
+  wholeBytes = 0;
+  partBytes = 0;
   lastArrival = 0;
   /** Sent and not yet read by the other side. */
   underway = 0;
@@ -111,9 +116,16 @@ class End implements Connection, Route {
     this.peerCertificate = options.peerCertificate;
   }
 
+  get bytesSent(): number {
+    return this.wholeBytes + this.partBytes;
+  }
+
+  get bytesReceived(): number {
+    return this.peer?.bytesSent ?? 0;
+  }
+
   async send(frame: Uint8Array): Promise<void> {
     this.#mustBeOpen();
-    this.bytesSent += frame.length;
     this.underway += 1;
     this.network.carry(this, frame.slice());
     while (this.underway > WINDOW_FRAMES) {
@@ -153,10 +165,7 @@ class End implements Connection, Route {
     if (frame === 'end') {
       this.#peerEnded = true;
       this.network.forget(this);
-    } else {
-      this.bytesReceived += frame.length;
-      this.#inbox.push(frame);
-    }
+    } else this.#inbox.push(frame);
     this.#wake();
   }
 
@@ -213,7 +222,13 @@ export class SimNetwork {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);
     if (link === undefined) {
-      link = { up: true, latencyMs: 1, jitterMs: 1, corruptChance: 0 };
+      link = {
+        up: true,
+        latencyMs: 1,
+        jitterMs: 1,
+        corruptChance: 0,
+        bytesPerSecond: Number.POSITIVE_INFINITY,
+      };
       this.#links.set(key, link);
     }
     return link;
@@ -406,9 +421,17 @@ export class SimNetwork {
   }
 
   #send(end: End, frame: Numbered): void {
-    const arrival = Math.max(end.lastArrival + 0.001, this.#scheduler.now + this.#latency(end.from, end.to));
-    end.lastArrival = arrival;
-    this.#scheduler.after(arrival - this.#scheduler.now, () => this.#arrive(end, frame));
+    const { now } = this.#scheduler;
+    const link = this.link(end.from, end.to);
+    const begin = Math.max(end.lastArrival + 0.001, now + this.#latency(end.from, end.to));
+    const length = frame.frame !== 'end' && Number.isFinite(link.bytesPerSecond) ? frame.frame.length : 0;
+    const arrivalOf = (bytes: number) => begin + (1000 * bytes) / link.bytesPerSecond;
+    for (let bytes = RECORD_BYTES; bytes < length; bytes += RECORD_BYTES)
+      this.#scheduler.after(arrivalOf(bytes) - now, () => {
+        if (link.up && end.came === frame.number) end.partBytes = Math.max(end.partBytes, bytes);
+      });
+    end.lastArrival = arrivalOf(length);
+    this.#scheduler.after(end.lastArrival - now, () => this.#arrive(end, frame));
   }
 
   #arrive(end: End, next: Numbered): void {
@@ -434,6 +457,7 @@ export class SimNetwork {
       if (!this.dark.has(end.to) && end.open) this.#resetLater(end, peer);
       return;
     }
+    if (frame !== 'end') [end.wholeBytes, end.partBytes] = [end.wholeBytes + frame.length, 0];
     let arrived = frame === 'end' ? frame : (this.tamper?.(end.from, end.to, frame) ?? frame);
     if (arrived !== 'end' && this.#random.chance(link.corruptChance)) {
       arrived = arrived.slice();

@@ -52,7 +52,7 @@ export interface Connection {
   hasFrame(): boolean;
   /** Ends both directions. Idempotent. */
   close(): void;
-  /** Payload bytes of both directions so far, for the byte counters of a sync. */
+  /** Payload bytes that the network has taken and delivered so far. Both grow within a large frame, which tells a slow link from a dead one. */
   readonly bytesSent: number;
   readonly bytesReceived: number;
 }

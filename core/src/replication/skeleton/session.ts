@@ -4,7 +4,7 @@
  *
  * Invariants
  *   R20  One reader handles each frame before it reads the next, so TCP slows a faster peer down.
- *   -    A peer that sends nothing or reads nothing for `LINK_SILENCE_MS_MAX` is disconnected.
+ *   -    A peer that sends no byte or reads none for `LINK_SILENCE_MS_MAX` is disconnected. A frame may take any time.
  *   -    A task that fails ends the session. No task and no request outlives `run`.
  */
 import { AssertionError, assert } from '../../base/assert.ts';
@@ -98,7 +98,7 @@ export class Session<F extends AnyFrame> {
   }
 
   send(frame: F): Promise<void> {
-    return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX);
+    return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX, 'silence');
   }
 
   /** For a response without an ID, which `take` passes to `deliver`. Throws Fault when it does not arrive in time. */
@@ -148,7 +148,7 @@ export class Session<F extends AnyFrame> {
   async #receive(): Promise<F | undefined> {
     const { clock } = this.#env;
     this.#reader = { kind: 'waiting', since: clock.monotonic() };
-    const frame = await this.#channel.receiveWithin(this.silenceMsMax);
+    const frame = await this.#channel.receiveWithin(this.silenceMsMax, 'silence');
     this.#reader = { kind: 'busy' };
     if (frame !== undefined) this.#lastHeardMonotonic = clock.monotonic();
     return frame;

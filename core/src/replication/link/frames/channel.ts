@@ -1,5 +1,5 @@
 /** A connection that carries the frames of one protocol. */
-import type { Env, Timers } from '../../../base/env.ts';
+import type { Env, Signal, Timers } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, ScopeEnded } from '../../../base/scope.ts';
 import type { Connection } from '../network.ts';
@@ -10,6 +10,12 @@ import { MalformedFrame } from './wire.ts';
 export type ChannelEnv = Pick<Env, 'timers' | 'crypto'>;
 
 export class PeerSilent extends Fault {}
+
+/** What a deadline bounds: the whole frame, as in a handshake, or a time in which none of its bytes move. */
+export type Bound = 'frame' | 'silence';
+
+/** How often the bytes are counted within the deadline. */
+const LOOKS = 4;
 
 export class FrameChannel<F extends AnyFrame> {
   readonly connection: Connection;
@@ -30,8 +36,9 @@ export class FrameChannel<F extends AnyFrame> {
   }
 
   /** Like `send`, but closes the connection and throws Fault when the peer does not read for `ms`. */
-  async sendWithin(frame: F, ms: number): Promise<void> {
-    const { outcome, timedOut } = await this.#withDeadline(ms, () => this.send(frame));
+  async sendWithin(frame: F, ms: number, bound: Bound = 'frame'): Promise<void> {
+    const moved = () => (bound === 'silence' ? this.connection.bytesSent : 0);
+    const { outcome, timedOut } = await this.#withDeadline(ms, moved, () => this.send(frame));
     if (timedOut) throw new Fault(`the peer read nothing for ${ms} ms`);
     if (outcome.status === 'rejected') throw outcome.reason;
   }
@@ -40,8 +47,9 @@ export class FrameChannel<F extends AnyFrame> {
    * The next frame, or undefined when the connection has ended. Closes the connection and throws Fault when nothing
    * arrives within `ms`, or MalformedFrame when the bytes do not decode.
    */
-  async receiveWithin(ms: number): Promise<F | undefined> {
-    const { outcome, timedOut } = await this.#withDeadline(ms, () => this.#receive());
+  async receiveWithin(ms: number, bound: Bound = 'frame'): Promise<F | undefined> {
+    const moved = () => (bound === 'silence' ? this.connection.bytesReceived : 0);
+    const { outcome, timedOut } = await this.#withDeadline(ms, moved, () => this.#receive());
     if (outcome.status === 'rejected') throw outcome.reason;
     if (outcome.value === undefined && timedOut) throw new PeerSilent(`the peer sent nothing for ${ms} ms`);
     return outcome.value;
@@ -62,13 +70,14 @@ export class FrameChannel<F extends AnyFrame> {
     }
   }
 
-  /** Runs `work`, and ends it after `ms` by closing the connection. */
+  /** Runs `work`, and ends it by closing the connection when the count of `moved` has stood still for `ms`. */
   async #withDeadline<T>(
     ms: number,
+    moved: () => number,
     work: () => Promise<T>,
   ): Promise<{ readonly outcome: PromiseSettledResult<T>; readonly timedOut: boolean }> {
     const scope = createScope();
-    const deadline = this.#timers.sleep(ms, scope.signal).then(
+    const deadline = this.#standstill(ms, moved, scope.signal).then(
       () => {
         this.close();
         return true;
@@ -81,6 +90,14 @@ export class FrameChannel<F extends AnyFrame> {
     const [outcome] = await Promise.allSettled([work()]);
     await scope.end();
     return { outcome, timedOut: await deadline };
+  }
+
+  async #standstill(ms: number, moved: () => number, signal: Signal): Promise<void> {
+    for (let looks = 0; looks < LOOKS; ) {
+      const before = moved();
+      await this.#timers.sleep(ms / LOOKS, signal);
+      looks = moved() === before ? looks + 1 : 0;
+    }
   }
 }
 
