@@ -31,8 +31,8 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-suspension-says-remote',
     file: GUARD,
-    find: 'if (required === wanted) return this.#await(wanted);',
-    replace: 'return required < wanted ? durabilityText(wanted) : this.#await(wanted);',
+    find: 'return required === wanted ? durability :',
+    replace: 'return required <= wanted ? durabilityText(wanted) :',
     breaks: 'a promoted cluster without secondaries reports remote durability',
     profile: 'synchronous',
   },

@@ -141,10 +141,11 @@ export class KeyGuard {
     const { guard, env } = this.#deps;
     const entries = this.#among(written);
     if (entries.length === 0) return undefined;
-    if (!(await this.#surviveFailover(entries))) throw new Uncovered(504, SAFETY_TEXT.beyondLoss);
     const demands = await Promise.all(entries.map(({ note }) => this.#demandsOf(note)));
     const required = await guard.required(demands.flat());
-    const lacking = await this.#shownTo(written, await this.#await(entries, required, env.clock.monotonic()));
+    const unconfirmed = await this.#cover(entries, required, env.clock.monotonic());
+    if (unconfirmed === undefined) throw new Uncovered(504, SAFETY_TEXT.beyondLoss);
+    const lacking = await this.#shownTo(written, unconfirmed);
     if (lacking.length === 0) return undefined;
     if (required === 0) return KEY_TEXT.unprotected(namesOf(lacking));
     env.metrics.increment('vault.replication.dr.writes_unconfirmed');
@@ -155,9 +156,9 @@ export class KeyGuard {
   async beforeUse(read: readonly string[], demand: Demand): Promise<void> {
     const entries = this.#among(read);
     if (entries.length === 0) return;
-    if (!(await this.#surviveFailover(entries))) throw new Uncovered(503, SAFETY_TEXT.keyBeyondLoss);
     const required = await this.#deps.guard.required([demand]);
-    const lacking = await this.#await(entries, required, Math.max(...entries.map(({ since }) => since)));
+    const lacking = await this.#cover(entries, required, Math.max(...entries.map(({ since }) => since)));
+    if (lacking === undefined) throw new Uncovered(503, SAFETY_TEXT.keyBeyondLoss);
     if (required === 0 || lacking.length === 0) return;
     this.#deps.env.metrics.increment('vault.replication.dr.key_uses_refused');
     throw new Uncovered(503, KEY_TEXT.notForUse(namesOf(await this.#shownTo(read, lacking)), required));
@@ -166,10 +167,9 @@ export class KeyGuard {
   /** Waits as `beforeUse` does. Whether each mount's key material among `keys`, or all of it, may be used then. */
   async mayBeUsed(keys?: readonly string[]): Promise<boolean> {
     for (const entry of keys === undefined ? [...this.#open.values()] : this.#among(keys)) {
-      if (!(await this.#surviveFailover([entry]))) return false;
       const required = await this.#deps.guard.required(await this.#demandsOf(entry.note));
-      const lacking = await this.#await([entry], required, entry.since);
-      if (required > 0 && lacking.length > 0) return false;
+      const lacking = await this.#cover([entry], required, entry.since);
+      if (lacking === undefined || (required > 0 && lacking.length > 0)) return false;
     }
     return true;
   }
@@ -177,8 +177,7 @@ export class KeyGuard {
   /** Waits as asynchronous mode does. Whether a secondary has every key, or there is none that could be promoted. */
   async areReplicated(): Promise<boolean> {
     if (this.isIdle || !(await this.members()).some(({ isSecondary }) => isSecondary)) return true;
-    if (!(await this.#surviveFailover([...this.#open.values()]))) return false;
-    return (await this.#await([...this.#open.values()], 0, this.#deps.env.clock.monotonic())).length === 0;
+    return (await this.#cover([...this.#open.values()], 0, this.#deps.env.clock.monotonic()))?.length === 0;
   }
 
   /** API paths of the keys among `keys`, or among all, that no secondary has confirmed. The unseal key and the root key have `lackedBy`. */
@@ -226,7 +225,8 @@ export class KeyGuard {
         const touched: Touched = { read: [], written: [] };
         const result = await store.transact((tx) => work(new TrackedTx(tx, touched)), beforeEffect);
         if (!this.isIdle) await this.afterWrite(touched.written);
-        if (touched.written.length > 0) await this.#deps.guard.confirmWithinLoss();
+        if (touched.written.length > 0)
+          await this.#deps.guard.confirmWithinLoss(this.#deps.barrier.ledger.head().index);
         return result;
       },
     };
@@ -341,6 +341,17 @@ export class KeyGuard {
       if (entry.writers === 0 && entry.index === undefined) this.#open.delete(id);
       this.wake();
     };
+  }
+
+  /** As `#await`, and undefined if the loss gate stays closed. What synchronous mode refuses never waits there, so it does not disarm the pair. */
+  async #cover(
+    entries: readonly Unconfirmed[],
+    required: number,
+    from: number,
+  ): Promise<Unconfirmed[] | undefined> {
+    const refused = required > 0 ? await this.#await(entries, required, from) : [];
+    if (refused.length > 0) return refused;
+    return (await this.#surviveFailover(entries)) ? this.#await(entries, required, from) : undefined;
   }
 
   /** Key material passes the loss gate of automatic failover as if `max_loss` were 0. */

@@ -139,23 +139,24 @@ export class WriteGuard {
   /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
   async confirm(demands: readonly Demand[]): Promise<string | undefined> {
     if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
+    const { index } = this.#deps.barrier.ledger.head();
     const failover = this.#failover();
-    if (failover !== undefined) {
-      const isLossless = failover.losslessRenewals !== false && demands.some(({ isRenewal }) => isRenewal);
-      await this.confirmWithinLoss(isLossless);
-      if (!(await this.#untilWitnessed(() => this.mayWrite())))
-        throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
-    }
-    if (!this.mayWrite()) throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
+    if (failover === undefined && !this.mayWrite()) throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     const wanted = this.wanted(demands);
     const required = await this.required(demands);
-    if (required === wanted) return this.#await(wanted);
-    return `${await this.#await(required)}; wanted=${durabilityText(wanted)}`;
+    // Waiting at the loss gate disarms the pair, so a write gets there only if nothing else keeps it from being acknowledged.
+    const durability = await this.#await(required, index);
+    if (failover !== undefined) {
+      const isLossless = failover.losslessRenewals !== false && demands.some(({ isRenewal }) => isRenewal);
+      await this.confirmWithinLoss(index, isLossless);
+      if (!(await this.#untilWitnessed(() => this.mayWrite())) || !this.mayWrite())
+        throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
+    }
+    return required === wanted ? durability : `${durability}; wanted=${durabilityText(wanted)}`;
   }
 
-  /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss`. */
-  async confirmWithinLoss(isLossless = false): Promise<void> {
-    const { index } = this.#deps.barrier.ledger.head();
+  /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss` of the WAL up to `index`. */
+  async confirmWithinLoss(index: number, isLossless = false): Promise<void> {
     if (!(await this.awaitLossGate(index, isLossless ? 0 : this.#failover()?.maxLossMs)))
       throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
   }
@@ -223,10 +224,9 @@ export class WriteGuard {
     return this.#waiters.until(holds, ms);
   }
 
-  async #await(wanted: number): Promise<string> {
-    const { env, barrier, sessions, settings } = this.#deps;
+  async #await(wanted: number, index: number): Promise<string> {
+    const { env, sessions, settings } = this.#deps;
     if (wanted === 0) return durabilityText(0);
-    const { index } = barrier.ledger.head();
     const begun = env.clock.monotonic();
     const holders = () => holding(sessions(), index).length;
     await this.#waiters.until(() => holders() >= wanted, settings.durabilityTimeoutMs);
