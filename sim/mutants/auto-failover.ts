@@ -13,6 +13,38 @@ const SILENCE = 'replication/dr/witness/silence.ts';
 
 export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
+    name: 'a-slow-link-is-silent',
+    file: 'replication/link/frames/channel.ts',
+    find: 'moved() === before ? looks + 1 : 0',
+    replace: 'looks + 1',
+    breaks: 'a frame that takes longer than the timeout never arrives',
+    profile: 'witness-wan',
+  },
+  {
+    name: 'a-refused-write-disarms',
+    file: GUARD,
+    find: 'const durability = await this.#await(required, index);',
+    replace: 'await this.confirmWithinLoss(index); const durability = await this.#await(required, index);',
+    breaks: 'a synchronous write that is never acknowledged prevents the failover',
+    profile: 'witness-wan',
+  },
+  {
+    name: 'a-rolled-back-primary-renews',
+    file: RECORD,
+    find: "? 'rolledBack' :",
+    replace: "? 'renewable' :",
+    breaks: 'a primary serves from an old disk, although the witness requires a later position',
+    profile: 'witness-wan',
+  },
+  {
+    name: 'probation-restarts-the-delay',
+    file: SILENCE,
+    find: ' && !record.probation',
+    replace: '',
+    breaks: 'renewals that give the primary no lease keep the secondary from taking over',
+    profile: 'witness-wan',
+  },
+  {
     name: 'no-loss-gate',
     file: PRIMARY,
     find: 'backlog.oldestMs() < lossMsMax',

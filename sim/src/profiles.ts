@@ -13,6 +13,7 @@ import {
 import { compoundOutage } from './actors/auto-failover/outages.ts';
 import { RACES_OF_THREE, RACES_OF_TWO, race } from './actors/auto-failover/races.ts';
 import { storm, stormWithOldDisk } from './actors/auto-failover/storm.ts';
+import { WAN_RACES } from './actors/auto-failover/wan.ts';
 import { interruptedCatchUp } from './actors/backlog.ts';
 import { backUp, restoreElsewhere } from './actors/backup.ts';
 import { CANARY } from './actors/client.ts';
@@ -191,11 +192,11 @@ function crashedLedgers(kind: Crashed, what: string): Profile {
   };
 }
 
-function racesAtWitness(races: typeof RACES_OF_TWO, clusters: number): Profile {
+function racesAtWitness(races: typeof RACES_OF_TWO, clusters: number, more: Partial<Scenario> = {}): Profile {
   const worlds = Object.keys(races).length;
   return {
     about: `narrow races of automatic failover between ${clusters} clusters: ${worlds} seeds in a row try each`,
-    scenario: { ...WITNESSED, clusters, clients: 0 },
+    scenario: { ...WITNESSED, clusters, clients: 0, ...more },
     worlds,
     story: (world, random) => race(world, random, races),
   };
@@ -1326,6 +1327,8 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   'witness-races': racesAtWitness(RACES_OF_TWO, 2),
   'witness-races-three': racesAtWitness(RACES_OF_THREE, 3),
+  // The small WAL limits of other worlds are below the size of one large secret.
+  'witness-wan': racesAtWitness(WAN_RACES, 2, { logRetainedBytesMax: undefined }),
   performance: {
     about:
       'a performance primary and a filtered secondary, each with a DR secondary, under a random half of all faults',

@@ -1,5 +1,6 @@
 /** What every story of automatic failover does: configure the pair, take its primary away, and let it become whole again. */
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import { TAKEOVER_MS_MAX } from '../../checkers/r53-the-pair-recovers-by-itself.ts';
 import { dataOf, type Reply, shown, succeeded } from '../../world/api.ts';
 import type { Change, FailoverSettings } from '../../world/failover-book.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -11,6 +12,8 @@ import { inSync, modeOf, orderDr, until } from '../operator.ts';
 import { cut, readSecret, writeSecret } from '../story.ts';
 
 export type Story = (world: World, random: Random) => Promise<void>;
+/** By what happens in them. */
+export type Races = Readonly<Record<string, Story>>;
 
 const PATH = 'sys/replication/dr/auto-failover';
 /** The documented bound is 2%. */
@@ -127,6 +130,23 @@ export function recover(world: World): Promise<void> {
     else if (paused || reason?.includes('cooldown')) await configure(world, { paused: false });
     return armed === true && (await statusOf(world.failovers.secondary)).armed === true;
   });
+}
+
+export async function mustFailOver(world: World, why: string): Promise<void> {
+  if (!(await outlastDelay(world, TAKEOVER_MS_MAX)))
+    world.violate('R53', `the secondary does not take over, although ${why}`);
+  await world.scheduler.sleep(1000);
+  await recover(world);
+}
+
+/** Leaves `machine` down, with a disk that lacks an acknowledged write. */
+export async function setBack(world: World, machine: Machine, ageMs = 0): Promise<void> {
+  const image = machine.disk.snapshot();
+  await acknowledges(world, world.failovers.primary);
+  await world.scheduler.sleep(ageMs);
+  machine.crash(false);
+  machine.disk.restore(image);
+  world.rolledBack.add(machine.name);
 }
 
 /** A client calls the former primary at the moment of each promotion, when its lease has only just ended. */

@@ -3,7 +3,6 @@
 import type { Frame } from '@holdfast/core/replication/dr/protocol/frames';
 import { PERMITS } from '@holdfast/core/replication/dr/witness/messages';
 import { frameIn } from '../../checkers/frames.ts';
-import { TAKEOVER_MS_MAX } from '../../checkers/r53-the-pair-recovers-by-itself.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Random } from '../../world/random.ts';
 import { type Leg, REFUSED, RESTORE_MS } from '../../world/witness.ts';
@@ -17,12 +16,12 @@ import {
   driftApart,
   enable,
   isolate,
+  mustFailOver,
   outlastDelay,
+  type Races,
   recover,
-  type Story,
+  setBack,
 } from './pair.ts';
-
-type Races = Readonly<Record<string, Story>>;
 
 /** The default. It outlasts a call to the witness that times out. */
 const TTL_MS = 10_000;
@@ -318,23 +317,6 @@ async function promoteRevoked(world: World): Promise<void> {
 
 async function writeEverywhere(world: World): Promise<void> {
   for (const machine of [...world.machines, ...world.machines]) await acknowledges(world, machine);
-}
-
-async function mustFailOver(world: World, why: string): Promise<void> {
-  if (!(await outlastDelay(world, TAKEOVER_MS_MAX)))
-    world.violate('R53', `the secondary does not take over, although ${why}`);
-  await world.scheduler.sleep(1000);
-  await recover(world);
-}
-
-/** Leaves `machine` down, with a disk that lacks an acknowledged write. */
-async function setBack(world: World, machine: Machine, ageMs = 0): Promise<void> {
-  const image = machine.disk.snapshot();
-  await acknowledges(world, world.failovers.primary);
-  await world.scheduler.sleep(ageMs);
-  machine.crash(false);
-  machine.disk.restore(image);
-  world.rolledBack.add(machine.name);
 }
 
 /** Resolves when the next swap of `site` is on that way, with a function that lets it go on. */

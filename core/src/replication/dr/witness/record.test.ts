@@ -24,7 +24,7 @@ const RECORD: WitnessRecord = {
 };
 
 test('a primary renews over its own history and its own claim, and over nothing else', () => {
-  const primary = { clusterId: 'b', epochs: [epoch(1, 'a'), epoch(3, 'b')], term: 4 };
+  const primary = { clusterId: 'b', epochs: [epoch(1, 'a'), epoch(3, 'b')], term: 4, headIndex: 7 };
   const forked = { ...RECORD, epoch: epoch(2, 'c') };
   const contested = withClaim(withClaim(RECORD, 'c', '1'), 'b', '2');
   const cases: readonly (readonly [WitnessRecord, Standing])[] = [
@@ -33,6 +33,9 @@ test('a primary renews over its own history and its own claim, and over nothing 
     [{ ...RECORD, holder: 'b', epoch: epoch(3, 'b'), term: 5 }, 'deposed'],
     [{ ...RECORD, epoch: epoch(3, 'c') }, 'superseded'],
     [withClaim({ ...RECORD, epoch: epoch(4, 'c') }, 'b', '1'), 'superseded'],
+    [{ ...RECORD, required: 8 }, 'renewable'],
+    [{ ...RECORD, holder: 'b', epoch: epoch(3, 'b'), required: 7 }, 'renewable'],
+    [{ ...RECORD, holder: 'b', epoch: epoch(3, 'b'), required: 8 }, 'rolledBack'],
     [forked, 'forked'],
     [withClaim(forked, 'b', '1'), 'renewable'],
     [contested, 'renewable'],

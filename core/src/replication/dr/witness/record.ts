@@ -30,6 +30,8 @@ export type WitnessRecord = {
   readonly required?: Position;
   /** The holder renews only to serve what it still can, until the designated secondary claims. */
   readonly unfit?: true | undefined;
+  /** This renewal gave the holder no lease (rule 9), so it does not restart the delay of the designated secondary. */
+  readonly probation?: true | undefined;
   /** At most one for each cluster. The last one counts, and withdrawing it uncovers the one before. */
   readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
   /** A node of the holder wrote this just before its seal. The next renewal drops it. */
@@ -49,6 +51,8 @@ export type Primary = {
   readonly epochs: readonly Epoch[];
   /** Undefined until this node has renewed. */
   readonly term: number | undefined;
+  /** Of its WAL. Undefined while it may write anyway: its secondaries follow it, or an operator has decided. */
+  readonly headIndex: number | undefined;
 };
 
 /**
@@ -56,8 +60,9 @@ export type Primary = {
  *   claimed     another cluster may be about to serve
  *   forked      the holder has a lower epoch, but one that this cluster did not succeed
  *   deposed     a later active node, or a clone of this cluster, has renewed
+ *   rolledBack  this cluster lacks a WAL entry that it has required of its secondary
  */
-export type Standing = 'renewable' | 'superseded' | 'claimed' | 'forked' | 'deposed';
+export type Standing = 'renewable' | 'superseded' | 'claimed' | 'forked' | 'deposed' | 'rolledBack';
 
 export function encodeRecord(record: WitnessRecord, mac: Mac): string {
   return signed(JSON.stringify(record), mac);
@@ -71,8 +76,8 @@ export function decodeRecord(value: string, setId: string, mac: Mac): WitnessRec
   return record.setId === setId ? record : undefined;
 }
 
-/** Rule 1: a primary never renews over a claim, a higher epoch or a higher term. */
-export function standingOf(record: WitnessRecord, { clusterId, epochs, term }: Primary): Standing {
+/** Rule 1: a primary never renews over a claim, a higher epoch, a higher term or a position beyond its head. */
+export function standingOf(record: WitnessRecord, { clusterId, epochs, term, headIndex }: Primary): Standing {
   const isInHistory = epochs.some(({ id }) => id === record.epoch.id);
   if (!isInHistory && record.epoch.counter >= (epochs.at(-1)?.counter ?? 0)) return 'superseded';
   const claim = record.claims.at(-1);
@@ -80,7 +85,9 @@ export function standingOf(record: WitnessRecord, { clusterId, epochs, term }: P
   if (!isInHistory && claim === undefined) return 'forked';
   // A former primary counts its own terms, in a witness that was restored from a backup.
   if (record.holder !== clusterId) return 'renewable';
-  return term !== undefined && record.term > term ? 'deposed' : 'renewable';
+  if (term !== undefined && record.term > term) return 'deposed';
+  const { required } = record;
+  return typeof required === 'number' && required > (headIndex ?? required) ? 'rolledBack' : 'renewable';
 }
 
 export function positionOf({ required = 'open', sealing }: WitnessRecord): Position {

@@ -187,11 +187,12 @@ export class Renewer {
   }
 
   #standing({ record }: Found): Standing {
-    const { deps, clusterId } = this.#deps;
+    const { deps, guard, clusterId } = this.#deps;
     return standingOf(record, {
       clusterId: clusterId(),
       epochs: deps.barrier.ledger.epochs(),
       term: this.#term,
+      headIndex: guard.mayWrite() ? undefined : deps.barrier.ledger.head().index,
     });
   }
 
@@ -238,17 +239,18 @@ export class Renewer {
     if (position === 'open') this.#armedStamps = [];
     this.watchLease();
     const run = this.#continuity.begin(from.kind === 'ok' ? from.stamp : undefined, ttlMs);
+    const counts = isFirst || run.counts;
     const requested = momentOf(deps.env.clock);
     const record = { ...fields, epoch, holder: clusterId(), secondaries: guard.promotable(), claims: [] };
     const result = await client.swap(
       from,
-      { ...record, required: position, unfit: isUnfit() || undefined },
+      { ...record, required: position, unfit: isUnfit() || undefined, probation: !counts || undefined },
       signal,
     );
     if (result.kind !== 'ok') return result.error;
     landed();
     run.landed(result.stamp);
-    if (isFirst || run.counts) this.#renewal = { ...requested, ttlMs };
+    if (counts) this.#renewal = { ...requested, ttlMs };
     if (position !== 'open') this.#armedStamps = [result.stamp, ...this.#armedStamps].slice(0, STAMPS_MAX);
     this.#advanceAt = requested.monotonic + advanceMs(fields.settings);
     this.#term = fields.term;

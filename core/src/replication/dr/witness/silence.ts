@@ -10,7 +10,7 @@ import { leaseMsMax, objectionMs, REGAIN_MS_MAX, RESTORE_MS_MIN } from './timing
 export class Silence {
   readonly #clock: Clock;
   #grantedAt: number;
-  /** When a renewal was last seen, unless that asked for a takeover. */
+  /** When a renewal was last seen, unless that asked for a takeover or gave no lease. */
   #renewedAt = Number.NEGATIVE_INFINITY;
   #last: { readonly stamp: string; readonly isUnfit: boolean } | undefined;
   /** Since then the record has been read without a gap, and nobody else has written it. */
@@ -82,7 +82,7 @@ export class Silence {
     const { stamp, record } = reading;
     const isNew = stamp !== this.#last?.stamp;
     if (isNew || hasGap) this.#unchangedSince = now;
-    if (isNew && !record.unfit) this.#renewedAt = now;
+    if (isNew && !record.unfit && !record.probation) this.#renewedAt = now;
     if (isNew) this.#unfitAt = record.unfit ? now : Number.NEGATIVE_INFINITY;
     this.#last = { stamp, isUnfit: record.unfit === true };
   }

@@ -38,6 +38,7 @@ export const REASON = {
   claimed: 'a secondary has claimed the primary role at the witness',
   forked: `the witness names a primary whose epoch this cluster does not know: stop that cluster, then ${RECREATE}`,
   deposed: 'another node with the identity of this cluster renews the lease at the witness',
+  rolledBack: `this cluster lacks WAL entries that the witness requires: it may have started from an old disk. Let the secondary take over. ${SUSPEND}`,
 
   absent: 'the designated secondary is not connected',
   unenrolled:
