@@ -57,6 +57,7 @@ import { R53 } from './r53-the-pair-recovers-by-itself.ts';
 import { R54 } from './r54-hooks-follow-the-roles.ts';
 import { R55 } from './r55-old-keys-open-nothing-later.ts';
 import { R56 } from './r56-whoever-may-serve-does.ts';
+import { R57 } from './r57-the-last-whole-copy-stays.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -98,6 +99,7 @@ export const INVARIANTS: readonly Invariant[] = [
   R37,
   R38,
   R55,
+  R57,
 ];
 
 export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43, R44, R45];

@@ -351,14 +351,16 @@ export class World {
 
   /** Whether a machine stood at `hash` with a mixture that its operator declared to be the data, with force. */
   forcedAt(machine: string, hash: string): boolean {
+    if (this.damaged.size === 0) return false;
     return this.commands.some(
       ({ kind, body, machine: { name } }) =>
         kind === 'promote' && body['force'] === true && name === machine && this.history.records.has(hash),
     );
   }
 
-  /** Whether some operator has declared a mixture to be the data: then what the log says is not what is there. */
+  /** Whether some operator has declared a mixture to be the data, which only damage can cause (R57). The WAL then does not describe it. */
   mixed(): boolean {
+    if (this.damaged.size === 0) return false;
     return this.commands.some(
       ({ kind, body, before }) => kind === 'promote' && body['force'] === true && before?.repairing === true,
     );

@@ -32,7 +32,8 @@ export async function applyBatch(local: LocalStore, batch: readonly Commit[], pa
   const settled = command.kind === 'write' ? command.settled : undefined;
   if (settled !== undefined) draft.moveTo(settled);
   // This node may have lost old WAL entries that the writer has.
-  draft.set({ repairing, oldest: settled === undefined ? Math.max(oldest, machine.content.oldest) : oldest });
+  const keepsLog = settled === undefined || settled.hash === machine.content.head.hash;
+  draft.set({ repairing, oldest: keepsLog ? Math.max(oldest, machine.content.oldest) : oldest });
   const position = batch.reduce(positionAfter, local.position);
   await machine.write(draft, 'new', (writes, { features }) => {
     assertSupported(features);

@@ -5,7 +5,7 @@
  * The rows follow Vault's behaviour. Columns for states that Vault does not know:
  *   fenced   a primary that learned of a higher or forked epoch of its own set (R8): it can only be demoted or
  *            disabled, which prevents a split brain
- *   syncing  a secondary whose data is a partial sync until a running Merkle sync ends
+ *   syncing  a secondary during a Merkle sync, or with damaged or partially synced data until the next one ends
  *   idle     a secondary without a primary (demoted, or update-primary with an empty token)
  *   replaced an idle one that knows of the cluster that was promoted in its place
  *   warm-standby  a secondary that converts the snapshots of a Vault or OpenBao cluster; the API shows it as a secondary

@@ -9,17 +9,16 @@
  * What step 2 fetches may be newer than H0. The replay leaves every key that changed after H0 with its value at H1, and
  * every other key is as it was at H0. So step 4 holds however the sync and the writes interleave.
  *
- * An interrupted sync restarts at step 1, and what already matches is not sent again (R18). It never locks the primary,
- * and gives up after a bounded number of rounds (R16).
+ * Live data gets the result only after step 4 has held (R57). An interrupted sync restarts at step 1, and what it has fetched is
+ * not sent again (R18). It never locks the primary, and gives up after a bounded number of rounds (R16).
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
-import { Divergence, type Head, type Ledger } from '../../storage/ledger/ledger.ts';
+import { Divergence, type Head, type KeyEntries, type Ledger, type StagedRepair } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
 import { copyByRows } from './by-rows.ts';
 import type { SyncClass, SyncRequest } from './frames.ts';
-import { type KeyEntries, KeyEntriesApart } from './key-entries.ts';
 import type { CopySource } from './source.ts';
 
 type SyncOptions = CopySource<SyncRequest['kind']> &
@@ -27,11 +26,11 @@ type SyncOptions = CopySource<SyncRequest['kind']> &
     readonly ledger: Ledger;
     /** Whether the primary serves a scan-request. */
     readonly scans?: boolean;
-    /** Absent for staged data, which nobody unseals before it is complete. */
+    /** Of live data, whose differences are staged. Absent for the new generation of an initial sync, which is written in place. */
     readonly keyEntries?: KeyEntries;
   };
 
-type Patched = Pick<Ledger, 'patch' | 'patchFromWal'>;
+type Target = Omit<StagedRepair, 'commit'> & Pick<Ledger, 'settle'>;
 
 /** No round reached the primary's Merkle root. An operator must check both clusters before replication continues. */
 export class NotConverging extends Error {
@@ -42,42 +41,54 @@ export class NotConverging extends Error {
 
 const CLASSES: readonly SyncClass[] = ['shared', 'local'];
 
-/** Resolves with the primary's head at which the ledger now stands. */
+/** Resolves with the primary's head at which the ledger now stands. After a failure, call `endRepair` on live data. */
 export async function runSync(env: Env, options: SyncOptions, signal: Signal): Promise<Head> {
-  const { ledger, primary, progress } = options;
+  const { primary, progress } = options;
+  let target: Target | undefined;
   for (let round = 1; round <= SYNC_ROUNDS_MAX; round++) {
     progress.round = round;
     progress.phase = 'diff';
     const before = await primary.ask({ kind: 'head-request' });
-    const apart = options.keyEntries && new KeyEntriesApart(env, options, options.keyEntries);
-    await apart?.copyFirst();
-    // A primary that refuses the sync leaves this ledger whole, and able to take over.
-    await ledger.beginRepair();
+    // A primary that refuses the sync leaves this ledger as it is.
+    target ??= await begin(options);
     const compared = env.clock.monotonic();
-    await transferAll(env, options, apart ?? ledger, signal);
+    await transferAll(env, options, target, signal);
     env.metrics.sample('vault.replication.merkleDiff', env.clock.monotonic() - compared);
-    const head = await replay(options, apart ?? ledger, before.head.index);
+    const head = await replay(options, target, before.head.index);
     if (head === undefined) continue;
-    await apart?.writeHeld();
     try {
-      await ledger.settle(head);
-      env.metrics.sample('vault.replication.merkleSync', env.clock.monotonic() - progress.started);
-      return head;
+      await target.settle(head);
     } catch (error) {
-      if (!(error instanceof Divergence)) throw error;
+      if (error instanceof Divergence) continue;
+      throw error;
     }
+    await options.ledger.endRepair();
+    env.metrics.sample('vault.replication.merkleSync', env.clock.monotonic() - progress.started);
+    return head;
   }
   throw new NotConverging();
 }
 
-async function transferAll(env: Env, options: SyncOptions, to: Patched, signal: Signal): Promise<void> {
+async function begin({ ledger, keyEntries }: SyncOptions): Promise<Target> {
+  if (keyEntries === undefined) return ledger.beginRepair().then(() => ledger);
+  const staged = await ledger.stageRepair();
+  return {
+    node: (keyClass, path) => staged.node(keyClass, path),
+    fetch: (...query) => staged.fetch(...query),
+    patch: (writes) => staged.patch(writes),
+    patchFromWal: (records) => staged.patchFromWal(records),
+    settle: (head) => staged.commit(head, keyEntries),
+  };
+}
+
+async function transferAll(env: Env, options: SyncOptions, to: Target, signal: Signal): Promise<void> {
   const { ledger, replaced } = options;
   if (await copyByRows(env, options, ledger, CLASSES, signal)) return;
   for (const keyClass of CLASSES) {
     const target: DifferenceTarget = {
-      ledger,
+      ledger: to,
       keyClass,
-      node: (path) => ledger.node(keyClass, path),
+      node: (path) => to.node(keyClass, path),
       isOffered: () => true,
       write: (writes) => to.patch(writes),
       replaced,
@@ -88,7 +99,7 @@ async function transferAll(env: Env, options: SyncOptions, to: Patched, signal: 
 }
 
 /** Replays the records after `index`. Undefined when the primary no longer retains them. */
-async function replay({ primary }: SyncOptions, to: Patched, index: number): Promise<Head | undefined> {
+async function replay({ primary }: SyncOptions, to: Target, index: number): Promise<Head | undefined> {
   const { head } = await primary.ask({ kind: 'head-request' });
   for (let next = index + 1; next <= head.index; ) {
     const response = await primary.ask({ kind: 'log-request', index: next });

@@ -10,7 +10,7 @@ import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, fromHex } from '../../base/bytes.ts';
 import type { Steps } from '../../base/pace.ts';
 import { slabUtf8 } from '../../base/slab.ts';
-import type { Key, StorageEngine, Write } from '../engine/engine.ts';
+import type { Key, Need, StorageEngine, Write } from '../engine/engine.ts';
 import { type Content, headRow, rootsOf } from './content.ts';
 import { decodeEpochs, EPOCHS_KEY } from './epochs.ts';
 import { featuresAfter } from './features.ts';
@@ -131,8 +131,8 @@ export class Draft<B extends Backing = Backing> extends IndexDraft<B> {
   /** Those below `own/`, which are in no WAL entry. */
   readonly own: Map<Key, Bytes | undefined> = new Map<Key, Bytes | undefined>();
   readonly indexChanges: IndexChanges = new IndexChanges();
-  /** Its WAL entries were acknowledged, so it may take the reserve of a disk that is nearly full. */
-  isUrgent = false;
+  /** Set where its writes alone do not say which room it may take, as for WAL entries that were acknowledged. */
+  need: Need | undefined;
   /** Of the rows so far. */
   bytes = 0;
   readonly #index: IndexWriter;

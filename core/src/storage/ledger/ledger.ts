@@ -10,7 +10,7 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Clock, Signal } from '../../base/env.ts';
-import { DamagedData, type Entry, type Key, type Range } from '../engine/engine.ts';
+import { DamagedData, type Entry, type Key, type Range, type Write } from '../engine/engine.ts';
 import type { FileCopies } from './copy/by-files.ts';
 import type { Features } from './features.ts';
 import type { Integrity } from './integrity/integrity.ts';
@@ -189,7 +189,7 @@ export interface Reading {
   epochs(): readonly Epoch[];
   /** The features in use. */
   features(): Features;
-  /** Whether the data is a mixture that no index describes (crash during a repair included). */
+  /** Whether a repair has begun and not ended, so that the head may not describe the data. */
   repairing(): boolean;
   readonly integrity: Integrity;
 
@@ -282,11 +282,8 @@ export interface Following {
    * ledger says `repairing` in its persisted state until `settle`. Survives a crash.
    */
   beginRepair(): Promise<void>;
-  /** Writes fetched entries (value undefined deletes) without records. Only while repairing. `own` is as in `apply`. */
-  patch(
-    writes: readonly { readonly key: Key; readonly value: Bytes | undefined }[],
-    own?: readonly Entry[],
-  ): Promise<void>;
+  /** Writes fetched entries (value undefined deletes) without records. Only while repairing. */
+  patch(writes: readonly Write[]): Promise<void>;
   /** The filling of a staged ledger that is being repaired and holds nothing yet, the same until it is finished. */
   filling(): Filling | undefined;
   /** Applies records of the source without checking `was` or the chain to the local head. Only while repairing. */
@@ -296,6 +293,28 @@ export interface Following {
    * begins anew behind that head.
    */
   settle(head: Head): Promise<void>;
+
+  /** Begins a repair that leaves the data as it is until all differences are stored. It continues with those of earlier attempts. */
+  stageRepair(): Promise<StagedRepair>;
+  /**
+   * Ends a staged repair without its source, also after a crash: at the new head if it was committed, or else at the old one. The
+   * ledger stays `repairing` only if its data was at no position before. Throws Divergence if a stored difference is damaged.
+   */
+  endRepair(): Promise<void>;
+  /** Deletes the differences that no repair will continue with. */
+  dropDifferences(): Promise<void>;
+}
+
+/** Entries that must change in one commit, together with the own rows that `adopt` passes to `commit`. */
+export type KeyEntries = {
+  readonly keys: readonly Key[];
+  adopt(writes: readonly Write[], commit: (own: readonly Entry[]) => Promise<void>): Promise<void>;
+};
+
+/** Reads as the data with the differences so far. A patch throws Fault when the disk has no room to apply them all. */
+export interface StagedRepair extends Pick<Reading, 'node' | 'fetch'>, Pick<Following, 'patch' | 'patchFromWal'> {
+  /** Throws Divergence unless the differences lead to `head`. One commit then writes `first`, and `endRepair` writes the rest. */
+  commit(head: Head, first: KeyEntries): Promise<void>;
 }
 
 /** Finds and repairs damage. */

@@ -216,7 +216,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     if (draft.isLarge) await inTurns(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
-    await persist(writes, content, this.#needOf(draft));
+    await persist(writes, content, draft.need ?? this.#needOf(draft));
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
     this.#index.committed(draft.entries.size);
@@ -271,7 +271,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
       draft.records.length > 0 ||
       this.#content.repairing ||
       (draft.own.size === 1 && draft.own.has(WRITE_TEST_KEY));
-    if (!bulk || draft.isUrgent || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
+    if (!bulk || draft.epochs.length !== this.#content.epochs.length) return 'urgent';
     return draft.isDeletion ? 'deletion' : 'ordinary';
   }
 

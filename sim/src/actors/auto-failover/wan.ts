@@ -1,5 +1,5 @@
 /** Faults of a real link between distant sites. Each begins with an idle, armed pair that may lose nothing: `a` is its primary. */
-import type { Json } from '@holdfast/core/base/json';
+import type { Json } from '@holdfast/core/model/logical/request';
 import { succeeded } from '../../world/api.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

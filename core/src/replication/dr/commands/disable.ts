@@ -16,6 +16,7 @@ import { mustAllow } from '../role.ts';
 import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
 import { stepsAfterStandby } from '../source/texts.ts';
 import { TEXT } from '../texts.ts';
+import { endSync } from './end-sync.ts';
 import { mustEnforceRestrictions, mustHaveStoppedSource } from './source.ts';
 
 export function disable(dr: Dr, options: { readonly force: boolean } = { force: false }): Promise<Response> {
@@ -32,7 +33,10 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     const plan: Plan = {
       transition: command,
       reason: 'replication disabled',
-      ...(checksSource && { prepare: async () => mustEnforceRestrictions(dr) }),
+      async prepare() {
+        if (checksSource) mustEnforceRestrictions(dr);
+        if (mode === 'secondary') await endSync(barrier.ledger, dr.state.view().contact?.head);
+      },
       async commit(setRole) {
         // Stranded sets stay: they are the only copy of what they hold.
         const leave = async (tx: Tx) => {

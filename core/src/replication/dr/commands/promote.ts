@@ -6,7 +6,7 @@ import type { Response } from '../../../model/logical/request.ts';
 import { beginGrace } from '../../../model/tokens/grace.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import type { Epoch, Head, Ledger } from '../../../storage/ledger/ledger.ts';
+import type { Epoch, Head } from '../../../storage/ledger/ledger.ts';
 import { type Certificates, createCertificates } from '../../link/enroll/certificates.ts';
 import { versionOf } from '../../link/program.ts';
 import { accepted, checkClusterAddr } from '../../skeleton/commands.ts';
@@ -43,6 +43,7 @@ import { AGREEMENT_KEYS, agreementAtPromotion } from '../switchover-agreement.ts
 import { TEXT } from '../texts.ts';
 import type { PromotionRequest, WitnessedPromotion } from '../witness/promotion.ts';
 import { WITNESS_TEXT } from '../witness/texts.ts';
+import { endSync } from './end-sync.ts';
 import { primaryRow } from './enable-primary.ts';
 import { mustEnforceRestrictions, mustHaveStoppedSource } from './source.ts';
 
@@ -93,18 +94,17 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     assert(row.mode === 'secondary', 'only a secondary is promoted');
     const agreement = await agreementAtPromotion(dr, options.claim !== undefined);
     const certificates = agreement ?? row.formerPrimary ?? (await createCertificates(deps, row.setId));
-    const isPartialSync = ledger.repairing();
+    let isPartialSync = false;
     const prepared = {
       ...options,
       certificates,
       enrolled: agreement?.former,
-      isPartialSync,
       witnessed,
       record,
     };
     const replaces = replacedPrimaryWarning(dr);
     const isKeyRetired = await hasRetiredRootKey(deps.barrier);
-    const isDamaged = isPartialSync && (await deps.barrier.read(lastCheck))?.corrupted === true;
+    const wasCorrupted = (await deps.barrier.read(lastCheck))?.corrupted === true;
 
     const { promotion, isSuspended, inheritedIds } = await change({
       transition: 'promote',
@@ -115,10 +115,9 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
         // A primary that has stopped for good needs its write lease no more. Any other may be writing until it ends (R33).
         if (lastHead !== undefined) await grantor.release();
         await grantor.awaitExpiry(state.signal());
-        // The sync may have finished before the role stopped.
-        if (isPartialSync && ledger.repairing()) await acceptPartialSync(ledger, state.view().contact?.head);
+        isPartialSync = await endSync(ledger, state.view().contact?.head);
       },
-      commit: (setRole) => becomePrimary(dr, prepared, setRole),
+      commit: (setRole) => becomePrimary(dr, { ...prepared, isPartialSync }, setRole),
     });
 
     // If it was a primary before, its former secondaries may know of a newer epoch.
@@ -138,7 +137,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     return accepted(
       WARNING.promote,
       isPartialSync ? TEXT.promotedPartialSync : undefined,
-      isDamaged ? TEXT.promotedDamaged : undefined,
+      isPartialSync && wasCorrupted ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
       replaces,
       isKeyRetired ? LOST_ROTATION_WARNING : undefined,
@@ -181,6 +180,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     former?.successor?.counter ?? 0,
     was.succession?.epoch.counter ?? 0,
     witnessed.epochCounter,
+    contact?.head.epoch.counter ?? 0,
   );
 
   const write = async (tx: Tx, epoch: Epoch) => {
@@ -249,19 +249,6 @@ function describe(
     forced,
     ...(versionOf(contact?.software ?? '') === '0.1.0' && { formerIgnoresRekeys: true }),
   };
-}
-
-/** With `force` only: declares the data of an unfinished sync to be the state of this cluster. */
-async function acceptPartialSync(ledger: Ledger, announced: Head | undefined): Promise<void> {
-  const mine = ledger.head();
-  const epoch = ledger.epochs().at(-1);
-  const base = announced !== undefined && announced.index > mine.index ? announced : mine;
-  await ledger.settle({
-    ...mine,
-    index: base.index,
-    hash: base.hash,
-    epoch: epoch === undefined ? mine.epoch : { counter: epoch.counter, id: epoch.id },
-  });
 }
 
 /**

@@ -67,8 +67,13 @@ function possibilityOf(refused: Refused | undefined, blocked: string | undefined
 /** Undefined during a partial or initial sync, and on a replaced cluster: the WAL index then says nothing about what is missing. */
 export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role' | 'ledger' | 'view'>) {
   if (role === 'syncing' || role === 'bootstrapping' || role === 'replaced') return undefined;
-  const announced = announcedHead(view)?.index;
-  return announced === undefined ? undefined : Math.max(0, announced - durableIndex(ledger));
+  const announced = announcedHead(view);
+  if (announced === undefined) return undefined;
+  const missing = announced.index - durableIndex(ledger);
+  // This cluster lacks at least the WAL entry that opened a later epoch, so its index counts another branch.
+  if (missing <= 0 && announced.epoch.counter > ledger.head().epoch.counter && !unappliedRecords({ ledger }))
+    return undefined;
+  return Math.max(0, missing);
 }
 
 /** The source of a warm standby announces none. */

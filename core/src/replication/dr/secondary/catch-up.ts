@@ -14,7 +14,7 @@ import { keepReplaced, logStranded } from '../../skeleton/stranded/save.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
-import type { KeyEntries } from '../../sync/key-entries.ts';
+import type { KeyEntries } from '../../../storage/ledger/ledger.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
 import { keepStranded } from '../stranded/own-writes.ts';
@@ -105,12 +105,15 @@ async function strand(
 
 /** Every entry that the sync replaces goes to an incomplete stranded set, or else into quarantine. */
 async function sync(
-  { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine, adoptKeys }: CatchUpContext,
+  context: CatchUpContext,
   primary: SyncClient,
   stranded: StrandedSet | undefined,
   signal: Signal,
 ): Promise<void> {
+  const { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine, adoptKeys } = context;
   const { ledger } = barrier;
+  // A promotion after a crash must know how far this primary had come.
+  await context.saveContact();
   const index = stranded === undefined ? ledger.head().index : stranded.from - 1;
   const differed = divergences.needSync && !ledger.integrity.isDamaged && !ledger.repairing();
   await runSync(
@@ -127,7 +130,7 @@ async function sync(
           : quarantine.keep(entries, index, differed),
     },
     signal,
-  );
+  ).finally(() => ledger.endRepair());
   tracker.synced();
   divergences.repaired();
   keyring.markStale();

@@ -53,6 +53,7 @@ export class DrSecondaryRole {
     const { deps, keys } = this.#parts;
     const { timers } = deps.env;
     await deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
+    await deps.barrier.ledger.endRepair().catch(this.#logs('error', 'could not finish the interrupted sync'));
     // Monitors poll the status, which reads and decrypts some twenty entries each time.
     deps.barrier.setCaching(true);
     await keys.begin();

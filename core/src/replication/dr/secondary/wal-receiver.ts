@@ -5,7 +5,7 @@ import type { Signal } from '../../../base/env.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
-import { Divergence, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
+import { Divergence, type Head, type KeyEntries, type Ledger } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
 import { abilitiesOf, softwareOf } from '../../link/program.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
@@ -13,7 +13,6 @@ import type { Receiver } from '../../skeleton/follower.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { type StrandedRows, strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
 import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
-import type { KeyEntries } from '../../sync/key-entries.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
@@ -213,6 +212,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     log.write('info', 'streaming WAL from the primary', { primary: this.#dialled.address, index });
     await saveContact();
     await this.#quarantine.synced();
+    await this.#ledger.dropDifferences();
     await this.#connection.ended;
   }
 
@@ -249,10 +249,9 @@ export class WalReceiver implements Receiver, FrameHandler {
     const previous = tracker.snapshot().contact;
     const mine = this.#ledger.head();
     const matches = !this.#ledger.repairing() && mine.hash === head.hash && mine.root === head.root;
-    // During a sync the head's index does not describe the data.
-    const fresh = this.#ledger.repairing()
-      ? undefined
-      : this.#announced.takeReached(durableIndex(this.#ledger));
+    // Until the primary has accepted our position, the index may count the WAL entries of another branch.
+    const fresh =
+      this.#onSameLog || matches ? this.#announced.takeReached(durableIndex(this.#ledger)) : undefined;
     const contact = {
       time: now,
       head,

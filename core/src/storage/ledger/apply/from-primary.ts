@@ -49,14 +49,10 @@ export function applyAcknowledged(
   return store(machine, entries, { acknowledged: how });
 }
 
-export function patch(
-  machine: StateMachine,
-  writes: readonly Write[],
-  own?: readonly Write[],
-): Promise<void> {
+export function patch(machine: StateMachine, writes: readonly Write[]): Promise<void> {
   assert(machine.content.repairing, 'patch: no repair is under way');
   for (const { key } of writes) assertReplicated(key);
-  return store(machine, writes.values(), { own });
+  return store(machine, writes.values());
 }
 
 /** Partially synced data is at no position, so only the writes of these WAL entries count. */
@@ -112,7 +108,7 @@ async function store(
     const commit = { batches: [fitting(draft)], expected, foreign: { onMismatch } };
     if ((await applyCommit(draft, commit, pace)) === 'differs')
       onMismatch(new Divergence(`state at index ${draft.position.index} differs from the primary's`));
-    draft.isUrgent = acknowledged !== undefined;
+    if (acknowledged !== undefined) draft.need = 'urgent';
     drafts.push(draft);
     machine.env.budget?.noteRequests(machine.env.clock.monotonic(), draft.records.length);
   }

@@ -6,7 +6,8 @@
 import { assert } from '../../../base/assert.ts';
 import { equalConstantTime, fromHex } from '../../../base/bytes.ts';
 import { SWEEP_ROWS_MAX } from '../../../base/limits.ts';
-import type { Key } from '../../engine/engine.ts';
+import type { Key, Write } from '../../engine/engine.ts';
+import type { Content } from '../content.ts';
 import { Divergence, type Head } from '../ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 
@@ -18,9 +19,22 @@ export async function beginRepair(machine: StateMachine): Promise<void> {
 }
 
 /** Takes over `head` when our roots are its roots. Rows of the log before it are left to `sweepLog`. */
-export async function settle(machine: StateMachine, head: Head): Promise<void> {
+export async function settle(machine: StateMachine, head: Head, own: readonly Write[] = []): Promise<void> {
   const { content } = machine;
   assert(content.repairing, 'settle: no repair is under way');
+  mustBeAt(content, head);
+  const draft = machine.draft();
+  draft.need = 'urgent';
+  for (const { key, value } of own) draft.write(key, value);
+  draft.moveTo(head);
+  draft.set({ oldest: head.index + 1, repairing: false, damaged: false });
+  await machine.write(draft);
+  machine.tail.clear();
+  assert(machine.content.head.index === head.index, 'settle: the head is the one that was taken over');
+}
+
+/** Throws Divergence unless `content` has the Merkle roots and the epoch of `head`. */
+export function mustBeAt(content: Content, head: Head): void {
   if (
     !sameRoot(content.head.sharedRoot, head.sharedRoot) ||
     !sameRoot(content.head.localRoot, head.localRoot)
@@ -31,12 +45,6 @@ export async function settle(machine: StateMachine, head: Head): Promise<void> {
   if ((epoch?.counter ?? 0) !== head.epoch.counter || (epoch !== undefined && epoch.id !== head.epoch.id)) {
     throw new Divergence('the history of epochs does not end with the epoch of the head');
   }
-  const draft = machine.draft();
-  draft.moveTo(head);
-  draft.set({ oldest: head.index + 1, repairing: false, damaged: false });
-  await machine.write(draft);
-  machine.tail.clear();
-  assert(machine.content.head.index === head.index, 'settle: the head is the one that was taken over');
 }
 
 /** Deletes one batch of log rows that belong to no record of ours. Whether there may be more. */

@@ -1,8 +1,10 @@
 /** The `Following` part of a ledger. */
 
+import { Mutex } from '../../../base/mutex.ts';
 import { applyWalEntries, patch, patchFromWal } from '../apply/from-primary.ts';
 import { BulkFilling } from '../copy/filling.ts';
 import { beginRepair, settle } from '../copy/repair.ts';
+import { Differences, dropDifferences, endRepair } from '../copy/staged-repair.ts';
 import type { Following, Inbox } from '../ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 import type { StoredLog } from '../wal/stored-log.ts';
@@ -18,6 +20,14 @@ export type FollowingDeps = {
 
 export function following({ machine, log, inbox, isFillable, sweep }: FollowingDeps): Following {
   let filling = isFillable ? new BulkFilling(machine) : undefined;
+  const endings = new Mutex();
+  function beginLogAnew(): void {
+    log.beginAnew();
+    sweep();
+  }
+  async function end(): Promise<void> {
+    if (await endings.run(() => endRepair(machine))) beginLogAnew();
+  }
   return {
     inbox,
     async apply(records, own) {
@@ -29,7 +39,7 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
       await inbox?.drain();
       return machine.exclusive(() => beginRepair(machine));
     },
-    patch: (writes, own) => machine.exclusive(() => patch(machine, writes, own)),
+    patch: (writes) => machine.exclusive(() => patch(machine, writes)),
     filling() {
       const { shared, local } = machine.content;
       if (shared.count + local.count > 0 || filling?.isFinished) filling = undefined;
@@ -38,8 +48,15 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
     patchFromWal: (records) => machine.exclusive(() => patchFromWal(machine, records)),
     async settle(head) {
       await machine.exclusive(() => settle(machine, head));
-      log.beginAnew();
-      sweep();
+      beginLogAnew();
     },
+
+    async stageRepair() {
+      await inbox?.drain();
+      await end();
+      return Differences.open(machine);
+    },
+    endRepair: end,
+    dropDifferences: () => endings.run(() => dropDifferences(machine)),
   };
 }

@@ -1,0 +1,249 @@
+/**
+ * A repair of live data, which must stay promotable without its source. The differences are stored beside the data, below `own/`,
+ * and replace it only when they are complete. docs/formats/ledger-rows.md has the rows.
+ *
+ *   staging ── commit ──▶ applying ──▶ settled at the source's head
+ *      └────── endRepair ─────────────▶ at the old head; the differences stay for the next attempt
+ *
+ * Invariants
+ *   R57  The data changes only after the commit that names the new head, and from there `endRepair` needs nothing but this storage.
+ *   -    The plan is checked against the Merkle root of the data, so one that an earlier release has left behind does no harm.
+ */
+
+import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+import { FETCH_PARALLEL_MAX, SWEEP_ROWS_MAX } from '../../../base/limits.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
+import { DamagedData, type Entry, type Key, keyAfter, type Need, prefixEnd, type Write } from '../../engine/engine.ts';
+import { applyCommit } from '../apply/apply-commit.ts';
+import { assertReplicated, verified } from '../apply/from-primary.ts';
+import { START } from '../content.ts';
+import { IndexDraft } from '../draft.ts';
+import { decodeDocument, decodeLogRow, encodeDocument, encodeLogRow } from '../layout/rows.ts';
+import { Divergence, type EncodedRecord, type Head, type StagedRepair, type TrieNode } from '../ledger.ts';
+import type { ReplicatedClass } from '../merkle/classes.ts';
+import { viewAt } from '../merkle/trie.ts';
+import { trieNode } from '../merkle/trie-node.ts';
+import type { StateMachine } from '../state-machine.ts';
+import { decodeRecord, encodeRecord } from '../wal/record.ts';
+import { fetchEntries } from './fetch.ts';
+import { mustBeAt, settle } from './repair.ts';
+
+export const PLAN_KEY: Key = 'own/replication/sync/plan';
+export const DIFFERENCES_PREFIX: Key = 'own/replication/sync/differences/';
+
+/** `from` is absent if the data was at no position when the repair began. `to` is present once the differences are complete. */
+export type RepairPlan = { readonly from?: Head | undefined; readonly to?: Head };
+
+/** `write` is undefined for a damaged row. */
+type Difference = { readonly row: Key; readonly write: Write | undefined };
+
+const MIB = 1024 * 1024;
+/** Of the differences in one commit, unless a single one is larger. */
+const PAGE_BYTES = MIB;
+const NO_PLAN: Write = { key: PLAN_KEY, value: undefined };
+
+export class Differences implements StagedRepair {
+  readonly #machine: StateMachine;
+  /** The data with the differences so far. */
+  readonly #index: IndexDraft;
+  #bytes = 0;
+
+  private constructor(machine: StateMachine) {
+    this.#machine = machine;
+    this.#index = new IndexDraft(machine.content, machine.sha256);
+  }
+
+  /** As `Following.stageRepair`. */
+  static async open(machine: StateMachine): Promise<Differences> {
+    await machine.exclusive(async () => {
+      const { head, repairing } = machine.content;
+      if (!repairing) await write(machine, [planRow(machine, { from: head })], 'ordinary');
+    });
+    const differences = new Differences(machine);
+    for await (const page of pagesOf(machine)) {
+      await differences.#note(page.flatMap((difference) => difference.write ?? []));
+      const damaged = deletionsOf(page.filter((difference) => difference.write === undefined));
+      if (damaged.length > 0) await machine.exclusive(() => write(machine, damaged, 'urgent'));
+    }
+    return differences;
+  }
+
+  node(keyClass: ReplicatedClass, path: string): TrieNode | undefined {
+    const view = viewAt(this.#index.tries()[keyClass], path, this.#machine.sha256);
+    return view && trieNode(keyClass, path, view);
+  }
+
+  async fetch(
+    keyClass: ReplicatedClass,
+    keyHashes: readonly string[],
+    onDamaged?: (key: Key | undefined) => void,
+  ): Promise<readonly Entry[]> {
+    const entries: Entry[] = [];
+    for (let at = 0; at < keyHashes.length; at += FETCH_PARALLEL_MAX) {
+      const part = keyHashes.slice(at, at + FETCH_PARALLEL_MAX);
+      const staged = await Promise.all(part.map((keyHash) => this.#stagedAt(DIFFERENCES_PREFIX + keyHash)));
+      const unchanged = part.filter((_, n) => staged[n] === undefined);
+      entries.push(...(await fetchEntries(this.#machine, keyClass, unchanged, onDamaged)));
+      for (const each of staged) if (each?.value) entries.push({ key: each.key, value: each.value });
+    }
+    return entries;
+  }
+
+  async patch(writes: readonly Write[]): Promise<void> {
+    const machine = this.#machine;
+    for (const { key } of writes) assertReplicated(key);
+    for (const batch of batchesOf(writes)) {
+      await this.#note(batch);
+      const { folders } = machine.engine;
+      if (folders !== undefined && !(await folders.hasRoom(this.#bytes + bytesOf(batch))))
+        throw new Fault(
+          `the sync needs at least ${Math.ceil(this.#bytes / MIB)} MiB more, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
+        );
+      const rows = batch.map((each) => ({ key: rowOf(machine, each.key), value: encode(machine, each) }));
+      await machine.exclusive(() => write(machine, rows, 'ordinary'));
+    }
+  }
+
+  patchFromWal(records: readonly EncodedRecord[]): Promise<void> {
+    return this.patch(records.flatMap((encoded) => verified(this.#machine, encoded).record.ops));
+  }
+
+  async commit(head: Head, first: Parameters<StagedRepair['commit']>[1]): Promise<void> {
+    const machine = this.#machine;
+    mustBeAt(this.#index.content(), head);
+    const staged = await Promise.all(first.keys.map((key) => this.#stagedAt(rowOf(machine, key))));
+    const writes = staged.filter((each) => each !== undefined);
+    await first.adopt(writes, (own) =>
+      machine.exclusive(async () => {
+        const plan = planRow(machine, { ...(await planOf(machine)), to: head });
+        await write(machine, [...writes, ...own, plan], 'ordinary');
+      }),
+    );
+  }
+
+  async #note(writes: readonly Write[]): Promise<void> {
+    await applyCommit(this.#index, { batches: [writes] }, paceOf(this.#machine.env));
+    this.#bytes += bytesOf(writes);
+  }
+
+  async #stagedAt(row: Key): Promise<Write | undefined> {
+    const { engine, content } = this.#machine;
+    const stored = await engine.get(content.rows.dataRow(row));
+    const staged = stored && decode(this.#machine, stored);
+    if (stored && !staged) throw new Fault('a fetched entry is damaged on this disk; the sync fetches it again');
+    return staged;
+  }
+}
+
+/** As `Following.endRepair`. Returns whether the WAL begins anew. Other commits have their turns in between. */
+export async function endRepair(machine: StateMachine): Promise<boolean> {
+  if (!machine.content.repairing) return false;
+  const { from, to } = (await planOf(machine)) ?? {};
+  if (to === undefined) {
+    await machine.exclusive(async () => {
+      const { hash, root } = machine.content.head;
+      if (from?.hash === hash && from.root === root) await write(machine, [], 'urgent', false);
+    });
+    return false;
+  }
+  for await (const page of pagesOf(machine)) {
+    const writes = page.flatMap((difference) => difference.write ?? []);
+    await machine.exclusive(() => write(machine, [...writes, ...deletionsOf(page)], 'urgent'));
+  }
+  await machine.exclusive(() =>
+    settle(machine, to, [NO_PLAN]).catch(async (error: unknown) => {
+      // A difference was damaged on this disk. Only another sync can complete the data.
+      if (error instanceof Divergence) await write(machine, [NO_PLAN], 'urgent');
+      throw error;
+    }),
+  );
+  return true;
+}
+
+/** As `Following.dropDifferences`. */
+export async function dropDifferences(machine: StateMachine): Promise<void> {
+  const drop = (writes: readonly Write[]) =>
+    machine.exclusive(() => write(machine, writes, 'urgent', machine.content.repairing));
+  for await (const page of pagesOf(machine, { keysOnly: true })) await drop(deletionsOf(page));
+  if ((await planOf(machine)) !== undefined) await drop([NO_PLAN]);
+}
+
+async function write(
+  machine: StateMachine,
+  writes: readonly Write[],
+  need: Need,
+  repairing = true,
+): Promise<void> {
+  const draft = machine.draft();
+  await applyCommit(draft, { batches: [writes] }, paceOf(machine.env));
+  draft.set({ repairing });
+  draft.need = need;
+  await machine.write(draft);
+}
+
+/** A damaged plan names no head, so the data counts as partially synced. */
+async function planOf({ engine, content, sha256 }: StateMachine): Promise<RepairPlan | undefined> {
+  const stored = await engine.get(content.rows.dataRow(PLAN_KEY));
+  try {
+    // Only `planRow` writes it.
+    return stored && (decodeDocument(PLAN_KEY, stored, sha256) as RepairPlan);
+  } catch (error) {
+    if (error instanceof DamagedData) return {};
+    throw error;
+  }
+}
+
+function planRow({ sha256 }: StateMachine, plan: RepairPlan): Write {
+  return { key: PLAN_KEY, value: encodeDocument(plan, sha256) };
+}
+
+async function* pagesOf(machine: StateMachine, { keysOnly = false } = {}): AsyncGenerator<readonly Difference[]> {
+  const { engine, content } = machine;
+  const { rows } = content;
+  const to = rows.dataRow(prefixEnd(DIFFERENCES_PREFIX));
+  const limit = Math.min(SWEEP_ROWS_MAX, engine.limits.rangeEntriesMax);
+  for (let from = rows.dataRow(DIFFERENCES_PREFIX); ; ) {
+    const page = await engine.range({ from, to, limit, keysOnly, bytesMax: PAGE_BYTES });
+    const last = page.at(-1);
+    if (last === undefined) return;
+    yield page.map(({ key, value }) => ({ row: key.slice(rows.data.length), write: decode(machine, value) }));
+    from = keyAfter(last.key);
+  }
+}
+
+function* batchesOf(writes: readonly Write[]): Generator<readonly Write[]> {
+  let [batch, bytes]: [Write[], number] = [[], 0];
+  for (const each of writes) {
+    batch.push(each);
+    bytes += bytesOf([each]);
+    if (batch.length < SWEEP_ROWS_MAX && bytes < PAGE_BYTES) continue;
+    yield batch;
+    [batch, bytes] = [[], 0];
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function deletionsOf(page: readonly Difference[]): readonly Write[] {
+  return page.map(({ row }) => ({ key: row, value: undefined }));
+}
+
+function rowOf({ sha256 }: StateMachine, key: Key): Key {
+  return DIFFERENCES_PREFIX + toHex(sha256(utf8(key)));
+}
+
+/** As a log row with one op, so that it has a checksum. */
+function encode({ sha256 }: StateMachine, { key, value }: Write): Bytes {
+  const ops = [{ key, value, was: undefined }];
+  const bytes = encodeRecord({ ...START, time: 0, previousHash: START.hash, ops });
+  return encodeLogRow(bytes, sha256(bytes));
+}
+
+function decode({ sha256 }: StateMachine, row: Bytes): Write | undefined {
+  const intact = decodeLogRow(0, row, sha256);
+  return intact && decodeRecord(intact.bytes).ops[0];
+}
+
+function bytesOf(writes: readonly Write[]): number {
+  return writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+}
