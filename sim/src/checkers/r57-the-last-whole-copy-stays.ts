@@ -1,6 +1,10 @@
 import { type Bytes, EMPTY, fromHex, text, toHex, utf8 } from '@holdfast/core/base/bytes';
 import { rootsOf } from '@holdfast/core/storage/ledger/content';
-import { DIFFERENCES_PREFIX, PLAN_KEY, type RepairPlan } from '@holdfast/core/storage/ledger/copy/staged-repair';
+import {
+  DIFFERENCES_PREFIX,
+  PLAN_KEY,
+  type RepairPlan,
+} from '@holdfast/core/storage/ledger/copy/staged-repair';
 import { TrieBuilder } from '@holdfast/core/storage/ledger/merkle/trie';
 import { walEntryIn } from '@holdfast/core/storage/ledger/wal/record';
 import { hashOf } from '../world/crypto.ts';
@@ -33,7 +37,8 @@ function rootWithDifferences(world: World, { disk, generation }: Commit): string
   const data = `g/${generation}/data/`;
   const below = (prefix: string) => disk.rows.entries(data + prefix, `${data}${prefix.slice(0, -1)}0`);
   const entries = new Map<string, Bytes | undefined>();
-  for (const [row, value] of [...below('shared/'), ...below('local/')]) entries.set(row.slice(data.length), value);
+  for (const [row, value] of [...below('shared/'), ...below('local/')])
+    entries.set(row.slice(data.length), value);
   for (const [, row] of below(DIFFERENCES_PREFIX))
     for (const { key, value } of walEntryIn(row).record.ops) entries.set(key, value);
   const trieOf = (keyClass: string) => {

@@ -12,6 +12,7 @@ import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
 import { LEASE_EXPIRES_PREFIX, LEASE_TOKEN_PREFIX, leaseExpiryKey, OF_TOKEN } from '../tokens/keys.ts';
 import { revokedTokens } from '../tokens/revoke.ts';
+import { storeAssumed } from './assumed-renewal.ts';
 import { graceEndOf } from './grace.ts';
 import type { DueLease } from './lease.ts';
 import { coversEngines, prefixJobs, stepPrefixJob } from './revoke-prefix.ts';
@@ -130,7 +131,8 @@ export function createExpiry(
     const limit = batches * EXPIRED_PER_BATCH_MAX;
     const { leases, after } = await readUnvalidated(store, (tx) => look(tx, cursor, limit));
     cursor.after = after;
-    const found = await withGrace(leases);
+    const unextended = await storeAssumed(store, leases, clock.now());
+    const found = await withGrace(unextended);
     const tokens = found
       .filter(({ id, expireTime }) => expireTime <= clock.now() && OF_TOKEN.test(id))
       .slice(0, limit);
@@ -138,9 +140,10 @@ export function createExpiry(
     const secrets = found.filter(({ id }) => !OF_TOKEN.test(id));
     const now = clock.now();
     const begun = secrets.filter((lease) => lease.expireTime <= now && revoker.begin(lease)).length;
-    const done = tokens.length + begun;
+    const extended = leases.length - unextended.length;
+    const done = tokens.length + begun + extended;
     // Tokens in their grace must not make the job rest before it has seen what is due behind them.
-    const goesOn = cursor.after !== undefined && (begun > 0 || secrets.length < found.length);
+    const goesOn = cursor.after !== undefined && (begun + extended > 0 || secrets.length < found.length);
     const isThrottled = tokens.length > 0;
     if (goesOn || isThrottled) return { done, isThrottled, pauseMs: 0 };
     const waitsMs = secrets.map(({ expireTime }) => expireTime - now).filter((ms) => ms > 0);

@@ -8,6 +8,7 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import { endWithin, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
+import { leaseAsAssumed } from './assumed-renewal.ts';
 import { type Lease, type LeaseRow, mountOfLease } from './lease.ts';
 
 /** The window may begin a heartbeat before the crash. */
@@ -20,7 +21,7 @@ function reserveMs(leftMs: number): number {
   return Math.min(RESERVE_MS_MAX, RESERVE_MS_MIN + Math.floor(leftMs / 4));
 }
 
-/** When the grace of a lease ends; undefined when it has none, or none any more. */
+/** Until when a failover keeps a lease alive beyond its stored end: by an assumed renewal, and then by the grace. */
 export async function graceEnd(
   tx: ReadTx,
   lease: Lease | LeaseRow | undefined,
@@ -30,13 +31,20 @@ export async function graceEnd(
     return tokenGraceEnd(tx, await getFrozenJson<TokenEntry>(tx, tokenKey(lease.tokenId)), now);
   // A lease has attempts from the moment at which its revocation is ordered.
   if (lease?.kind !== 'secret' || !lease.renewable || lease.attempts !== undefined) return undefined;
+  const asAssumed = await leaseAsAssumed(tx, lease, now);
+  const assumed = asAssumed !== lease && asAssumed.expireTime > now ? asAssumed.expireTime : undefined;
   const grace = await graceAt(tx, now);
-  if (grace === undefined) return undefined;
+  if (grace === undefined) return assumed;
   const maxTtlMs = lease.maxTtlMs || (await mountOfLease(tx, lease))?.config.maxLeaseTtlMs;
-  const { issueTime, expireTime, lastRenewal: renewed = issueTime, tokenExpireTime = grace.until } = lease;
+  const {
+    issueTime,
+    expireTime,
+    lastRenewal: renewed = issueTime,
+    tokenExpireTime = grace.until,
+  } = asAssumed;
   const latest = expireTime + grace.outageMs - reserveMs(expireTime - grace.from);
   const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime, latest);
-  return endWithin(grace, { renewed, expireTime, limit }, now);
+  return endWithin(grace, { renewed, expireTime, limit }, now) ?? assumed;
 }
 
 export async function graceEndOf(tx: ReadTx, leaseId: string, now: number): Promise<number | undefined> {

@@ -1,17 +1,22 @@
 /** Renewing tokens and leases. Nothing here ever moves an end behind the start plus the maximum (R26). */
 
-import { EMPTY } from '../../base/bytes.ts';
+import { sameJson } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { nowFor } from '../../base/steady-clock.ts';
 import { stopwatch } from '../../base/stopwatch.ts';
-import { putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Json } from '../logical/request.ts';
+import {
+  lastDurationMs,
+  lifetimeOfToken,
+  markIfUnassumable,
+  putRenewedToken,
+} from '../tokens/assumed-renewal.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
-import { authLeaseId, leaseExpiryKey, tokenKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { calculateTtl, type TtlLimits } from '../tokens/ttl.ts';
+import { lifetimeOfLease } from './assumed-renewal.ts';
 import { graceEnd } from './grace.ts';
 import { getLease, putSecretLease, renewalRefusal, type SecretLease } from './lease.ts';
 
@@ -48,7 +53,8 @@ export async function renewToken(
     renewal.limits,
     {
       incrementMs: renewal.incrementMs,
-      backendTtlMs: renewal.ttlMs ?? lastTtl(stored.creationTtlMs, stored.lastRenewalTime, stored.expireTime),
+      backendTtlMs:
+        renewal.ttlMs ?? lastDurationMs(stored.creationTtlMs, stored.lastRenewalTime, stored.expireTime),
       backendMaxTtlMs: renewal.maxTtlMs ?? stored.maxTtlMs ?? 0,
       explicitMaxTtlMs: renewal.explicitMaxTtlMs ?? stored.explicitMaxTtlMs,
       periodMs: renewal.periodMs ?? stored.periodMs,
@@ -58,9 +64,10 @@ export async function renewToken(
   );
   const { internal } = renewal;
   const renewed: TokenEntry = { ...stored, expireTime, lastRenewalTime: now, ...(internal && { internal }) };
-  tx.delete(leaseExpiryKey(stored.expireTime, authLeaseId(stored)));
-  tx.put(leaseExpiryKey(expireTime, authLeaseId(stored)), EMPTY);
-  putJson(tx, tokenKey(stored.id), renewed);
+  putRenewedToken(tx, renewed, stored);
+  const changesMore = stored.numUses > 0 || !sameJson(renewed.internal, stored.internal);
+  const lifetime = changesMore ? undefined : await lifetimeOfToken(tx, stored);
+  markIfUnassumable(tx, lifetime, { time: now, expireTime }, renewal.limits.maxTtlMs);
   return { entry: renewed, ttlMs, warnings };
 }
 
@@ -97,7 +104,7 @@ export async function renewedLease(
     limits,
     {
       incrementMs,
-      backendTtlMs: ttlMs ?? lastTtl(lease.ttlMs, lease.lastRenewal, lease.expireTime),
+      backendTtlMs: ttlMs ?? lastDurationMs(lease.ttlMs, lease.lastRenewal, lease.expireTime),
       backendMaxTtlMs: maxTtlMs ?? lease.maxTtlMs,
       explicitMaxTtlMs: 0,
       periodMs: 0,
@@ -141,12 +148,9 @@ export async function renewLease(
   const { renewingUntil: _told, ...rest } = current.lease;
   const renewed: SecretLease = { ...rest, expireTime: lease.expireTime, lastRenewal: lease.lastRenewal };
   putSecretLease(tx, renewed, current.before);
+  const granted = { time: lease.lastRenewal ?? 0, expireTime: lease.expireTime };
+  markIfUnassumable(tx, await lifetimeOfLease(tx, current.before), granted, renewal.limits.maxTtlMs);
   return { lease: renewed, ttlMs, warnings };
-}
-
-/** How long the last renewal gave; `made`, the TTL of the making, before there was one. */
-function lastTtl(made: number, lastRenewal: number | undefined, expireTime: number): number {
-  return lastRenewal === undefined ? made : expireTime - lastRenewal;
 }
 
 /** A start that the clock has gone behind counts by its age, or the maximum TTL would grow by that step. */

@@ -6,7 +6,7 @@
 import { isAhead } from '../../base/steady-clock.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { findMountInCluster } from '../mounts/table.ts';
+import { lifetimeOfToken, tokenAsAssumed } from './assumed-renewal.ts';
 import type { TokenEntry } from './token.ts';
 
 /** Times are ms since 1970. */
@@ -65,21 +65,18 @@ export function endWithin(
   return end > Math.max(now, life.expireTime) ? end : undefined;
 }
 
+/** Until when a failover keeps a token alive beyond its stored end: by an assumed renewal, and then by the grace. */
 export async function tokenGraceEnd(
   tx: ReadTx,
-  token: TokenEntry | undefined,
+  stored: TokenEntry | undefined,
   now: number,
 ): Promise<number | undefined> {
-  if (token?.expireTime === undefined || !token.renewable) return undefined;
+  if (stored?.expireTime === undefined || !stored.renewable) return undefined;
+  const token = await tokenAsAssumed(tx, stored, now);
+  const { expireTime = stored.expireTime, lastRenewalTime: renewed = token.creationTime } = token;
+  const assumed = token !== stored && expireTime > now ? expireTime : undefined;
   const grace = await graceAt(tx, now);
-  if (grace?.tokenMaxTtlMs === undefined) return undefined;
-  const { creationTime, expireTime, lastRenewalTime: renewed = creationTime } = token;
-  const ofMount =
-    (await findMountInCluster(tx, token.path))?.mount.config.maxLeaseTtlMs || grace.tokenMaxTtlMs;
-  const limits = [token.explicitMaxTtlMs, ...(token.periodMs > 0 ? [] : [token.maxTtlMs ?? 0, ofMount])];
-  return endWithin(
-    grace,
-    { renewed, expireTime, limit: creationTime + Math.min(...limits.filter((ms) => ms > 0)) },
-    now,
-  );
+  if (grace?.tokenMaxTtlMs === undefined) return assumed;
+  const limit = (await lifetimeOfToken(tx, token))?.limit(grace.tokenMaxTtlMs) ?? expireTime;
+  return endWithin(grace, { renewed, expireTime, limit }, now) ?? assumed;
 }

@@ -14,7 +14,13 @@
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
-import { Divergence, type Head, type KeyEntries, type Ledger, type StagedRepair } from '../../storage/ledger/ledger.ts';
+import {
+  Divergence,
+  type Head,
+  type KeyEntries,
+  type Ledger,
+  type StagedRepair,
+} from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
 import { copyByRows } from './by-rows.ts';

@@ -14,6 +14,7 @@ export type Feature =
   | 'ip-bound-tokens'
   | 'large-groups'
   | 'lease-count-quotas'
+  | 'local-assumed-renewals'
   | 'local-auto-failover'
   | 'local-ended-items'
   | 'local-imported-tokens'
@@ -45,6 +46,7 @@ export const FEATURES: readonly Feature[] = [
   'ip-bound-tokens',
   'large-groups',
   'lease-count-quotas',
+  'local-assumed-renewals',
   'local-auto-failover',
   'local-ended-items',
   'local-imported-tokens',

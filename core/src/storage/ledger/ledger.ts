@@ -312,7 +312,9 @@ export type KeyEntries = {
 };
 
 /** Reads as the data with the differences so far. A patch throws Fault when the disk has no room to apply them all. */
-export interface StagedRepair extends Pick<Reading, 'node' | 'fetch'>, Pick<Following, 'patch' | 'patchFromWal'> {
+export interface StagedRepair
+  extends Pick<Reading, 'node' | 'fetch'>,
+    Pick<Following, 'patch' | 'patchFromWal'> {
   /** Throws Divergence unless the differences lead to `head`. One commit then writes `first`, and `endRepair` writes the rest. */
   commit(head: Head, first: KeyEntries): Promise<void>;
 }

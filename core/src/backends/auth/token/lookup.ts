@@ -10,6 +10,7 @@ import { surveyMemberships } from '../../../model/identity/group-survey.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { chrootField, type Json, type Response } from '../../../model/logical/request.ts';
 import { policyNames } from '../../../model/policy/names.ts';
+import { tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
 import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
 import { lookupByAccessor, lookupToken, lookupTokenById, tokenNow } from '../../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
@@ -45,8 +46,9 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
 }
 
 /** The parent is left out: who knew it could climb. */
-async function tokenJson(call: Context, entry: TokenEntry, text: string): Promise<Json> {
-  const now = tokenNow(call, entry);
+async function tokenJson(call: Context, stored: TokenEntry, text: string): Promise<Json> {
+  const now = tokenNow(call, stored);
+  const entry = await tokenAsAssumed(call.tx, stored, now);
   // Clients take a ttl of 0 for a token that never ends.
   const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
   const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;

@@ -3,6 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { assumeRenewals } from '../../../model/tokens/assumed-renewal.ts';
 import { beginGrace } from '../../../model/tokens/grace.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
@@ -43,8 +44,8 @@ import { AGREEMENT_KEYS, agreementAtPromotion } from '../switchover-agreement.ts
 import { TEXT } from '../texts.ts';
 import type { PromotionRequest, WitnessedPromotion } from '../witness/promotion.ts';
 import { WITNESS_TEXT } from '../witness/texts.ts';
-import { endSync } from './end-sync.ts';
 import { primaryRow } from './enable-primary.ts';
+import { endSync } from './end-sync.ts';
 import { mustEnforceRestrictions, mustHaveStoppedSource } from './source.ts';
 
 export type Preflight = {
@@ -198,6 +199,13 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     putJson(tx, PROMOTION_KEY, promotion);
     for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, ...Object.values(AGREEMENT_KEYS)]) tx.delete(key);
     notePlanned(tx, promotion, source?.cutOver?.snapshots);
+    const servedUntil = planned ? undefined : witnessed.renewalsServedUntil();
+    if (servedUntil !== undefined)
+      await assumeRenewals(
+        tx,
+        { from: head.time, servedUntil, maxTtlMs: config.maxLeaseTtlMs },
+        promotion.time,
+      );
     if (!planned && contact !== undefined) {
       // After a restart the stored contact may be older than the last WAL entry. A snapshot is older than its entry.
       const since = promotion.source?.requested ?? Math.max(contact.complete ?? 0, head.time);

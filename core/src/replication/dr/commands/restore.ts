@@ -16,6 +16,7 @@
 import { type Bytes, toHex, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal, sealedRefusal } from '../../../base/refusal.ts';
+import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
 import { deleteBatchKeys } from '../../../model/tokens/imported/batch-keys.ts';
 import { ON_CALL_EXPIRY_KEY } from '../../../model/tokens/keys.ts';
 import type { ArchiveFile, ArchiveRead } from '../../../storage/archive/archive.ts';
@@ -294,8 +295,9 @@ async function restoreInPlace(
       if (expiry !== undefined) await beside.transact(async (tx) => tx.put(ON_CALL_EXPIRY_KEY, expiry));
       // Native batch tokens stay revoked through the root key. Imported ones are older than any rotation, and have keys in the data.
       if (barrier.cipherTermMin() > 0) await beside.transact((tx) => deleteBatchKeys(tx, env));
-      if (ledger.features().includes(FAILOVER_FEATURE))
-        await beside.transact((tx) => storeFirstUse(deps, tx, FAILOVER_FEATURE));
+      for (const feature of [FAILOVER_FEATURE, ASSUMED_RENEWALS_FEATURE])
+        if (ledger.features().includes(feature))
+          await beside.transact((tx) => storeFirstUse(deps, tx, feature));
       if (shares === 'restored') await noteRestoredShares(env, ledger, beside);
       else if (isRekeyed && !(await beside.read(isSetReadOnly))) await keepRekeyBackup(barrier, beside);
       const link = { ended: ledger.head(), restored: head, resumed: staged.ledger.head() };

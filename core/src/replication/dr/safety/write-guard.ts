@@ -19,7 +19,7 @@ import type { SessionView } from '../primary/session-view.ts';
 import type { RoleStore } from '../role-store.ts';
 import { fenceIn, type Suspension } from '../rows.ts';
 import { TEXT } from '../texts.ts';
-import type { FailoverSettings } from '../witness/settings.ts';
+import { type FailoverSettings, promisesRenewals } from '../witness/settings.ts';
 import type { LeaseWitness } from './lease-witness.ts';
 import { following, grants, holding, type LeaseGrant } from './quorum.ts';
 import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
@@ -35,8 +35,8 @@ export class Uncovered extends Refusal {}
 export type Demand = {
   readonly path: string;
   readonly secondaries: number | undefined;
-  /** Of a token or lease. With `lossless_renewals`, automatic failover treats it as with `max_loss` 0. */
-  readonly isRenewal?: true;
+  /** Of a token or lease. With `lossless_renewals`, only the request's other writes count against `max_loss`. */
+  readonly renewal?: 'alone' | 'among-writes';
 };
 
 export type WriteLease = WriteLeaseSettings & {
@@ -147,8 +147,10 @@ export class WriteGuard {
     // Waiting at the loss gate disarms the pair, so a write gets there only if nothing else keeps it from being acknowledged.
     const durability = await this.#await(required, index);
     if (failover !== undefined) {
-      const isLossless = failover.losslessRenewals !== false && demands.some(({ isRenewal }) => isRenewal);
-      await this.confirmWithinLoss(index, isLossless);
+      const renewal = promisesRenewals(failover) ? demands[0]?.renewal : undefined;
+      if (renewal !== 'alone') await this.confirmWithinLoss(index);
+      if (renewal && !(await this.awaitLossGate(this.#deps.witness?.()?.requiredForRenewal(index) ?? index)))
+        throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
       if (!(await this.#untilWitnessed(() => this.mayWrite())) || !this.mayWrite())
         throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     }
@@ -156,8 +158,9 @@ export class WriteGuard {
   }
 
   /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss` of the WAL up to `index`. */
-  async confirmWithinLoss(index: number, isLossless = false): Promise<void> {
-    if (!(await this.awaitLossGate(index, isLossless ? 0 : this.#failover()?.maxLossMs)))
+  async confirmWithinLoss(index: number): Promise<void> {
+    this.#deps.witness?.()?.noteAcknowledging(index);
+    if (!(await this.awaitLossGate(index, this.#failover()?.maxLossMs)))
       throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
   }
 

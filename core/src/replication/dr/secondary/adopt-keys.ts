@@ -1,6 +1,7 @@
 /** How a DR secondary stores its primary's key entries, from the stream or from a Merkle sync. */
-import { withRootKeyOf } from '../../skeleton/root-key/follower.ts';
+
 import type { KeyEntries } from '../../../storage/ledger/ledger.ts';
+import { withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
 

@@ -12,15 +12,20 @@ const MARGIN_MS = 5000;
 /** What the next active node inherits. `time` is Unix time in ms. */
 export type BacklogSummary = { readonly confirmed: number; readonly oldestMs: number; readonly time: number };
 
+/** `since` is unknown for what was written before this role started, unless it is inherited. */
+type Span = { lastIndex: number; since: Moment | undefined };
+
 export class Backlog {
   readonly #clock: Clock;
-  /** Oldest first. `since` is unknown for what was written before this role started, unless it is inherited. */
-  readonly #spans: { lastIndex: number; since: Moment | undefined }[];
+  /** Both are oldest first. All entries make the lag, and only the acknowledged ones count against `max_loss`. */
+  readonly #written: Span[];
+  readonly #acknowledged: Span[];
   #confirmed = -1;
 
   constructor(clock: Clock, headIndex: number) {
     this.#clock = clock;
-    this.#spans = [{ lastIndex: headIndex, since: undefined }];
+    this.#written = [{ lastIndex: headIndex, since: undefined }];
+    this.#acknowledged = [{ lastIndex: headIndex, since: undefined }];
   }
 
   /** The highest index that the secondary has ever confirmed. */
@@ -29,21 +34,22 @@ export class Backlog {
   }
 
   written(index: number): void {
-    const last = this.#spans.at(-1);
-    if (index <= (last?.lastIndex ?? this.#confirmed)) return;
-    if (last?.since && (this.#spans.length >= SPANS_MAX || ageMs(this.#clock, last.since) < SPAN_MS))
-      last.lastIndex = index;
-    else this.#spans.push({ lastIndex: index, since: momentOf(this.#clock) });
+    this.#add(this.#written, index);
+  }
+
+  acknowledged(index: number): void {
+    this.#add(this.#acknowledged, index);
   }
 
   confirm(index: number): void {
     this.#confirmed = Math.max(this.#confirmed, index);
-    while (this.#spans[0] !== undefined && this.#spans[0].lastIndex <= index) this.#spans.shift();
+    for (const spans of [this.#written, this.#acknowledged])
+      while (spans[0] !== undefined && spans[0].lastIndex <= index) spans.shift();
   }
 
   /** Undefined while the age is unknown. */
   summary(): BacklogSummary | undefined {
-    const oldestMs = Math.ceil(this.oldestMs());
+    const oldestMs = Math.ceil(this.acknowledgedMs());
     return Number.isFinite(oldestMs)
       ? { confirmed: this.#confirmed, oldestMs, time: this.#clock.now() }
       : undefined;
@@ -52,15 +58,31 @@ export class Backlog {
   /** A clock that is behind can hide only the time between two active nodes, in which no write was acknowledged. */
   inherit({ confirmed, oldestMs, time }: BacklogSummary): void {
     this.confirm(confirmed);
-    const [oldest, now] = [this.#spans[0], momentOf(this.#clock)];
-    if (oldest === undefined || now.time < time - MARGIN_MS) return;
+    const now = momentOf(this.#clock);
+    if (now.time < time - MARGIN_MS) return;
     const ms = oldestMs + Math.max(0, now.time - time) + MARGIN_MS;
-    oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
+    for (const [oldest] of [this.#written, this.#acknowledged])
+      if (oldest !== undefined) oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
+  }
+
+  oldestMs(): number {
+    return this.#ageOf(this.#written);
+  }
+
+  acknowledgedMs(): number {
+    return this.#ageOf(this.#acknowledged);
+  }
+
+  #add(spans: Span[], index: number): void {
+    const last = spans.at(-1);
+    if (index <= (last?.lastIndex ?? this.#confirmed)) return;
+    if (last?.since && (spans.length >= SPANS_MAX || ageMs(this.#clock, last.since) < SPAN_MS))
+      last.lastIndex = index;
+    else spans.push({ lastIndex: index, since: momentOf(this.#clock) });
   }
 
   /** An unknown age is too old. */
-  oldestMs(): number {
-    const [oldest] = this.#spans;
+  #ageOf([oldest]: readonly Span[]): number {
     return oldest === undefined ? 0 : ageMs(this.#clock, oldest.since);
   }
 }

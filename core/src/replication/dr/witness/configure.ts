@@ -8,11 +8,19 @@
  */
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
+import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
+import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Feature } from '../../../storage/ledger/features.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
 import type { PrimarySide } from './primary-side.ts';
-import { changed, type FailoverSettings, type SettingsChange, whyUnsafe } from './settings.ts';
+import {
+  changed,
+  type FailoverSettings,
+  promisesRenewals,
+  type SettingsChange,
+  whyUnsafe,
+} from './settings.ts';
 import { WITNESS_TEXT } from './texts.ts';
 import { ANSWER_MS_MAX } from './timing.ts';
 
@@ -35,7 +43,9 @@ export async function configure(
   if (unsafe !== undefined) throw badRequest(unsafe);
   const repairs = change.mode === before.mode && side.renewer.needsOperator;
   const setsUp = next.mode !== 'off' && (repairs || needsSetup(before, next));
-  if (!setsUp && isSame(before, next)) return;
+  // A pair that was set up under an earlier release starts the feature only on such a command, because it rules out a downgrade.
+  if (!setsUp && isSame(before, next))
+    return deps.barrier.transact((tx) => useAssumedRenewals(parts, tx, next));
   if (setsUp) await checkWitness(parts, side);
   side.run();
   await side.whileDisarmed('its settings are being changed', async (isFree) => {
@@ -153,8 +163,14 @@ function store(parts: WitnessParts, autoFailover: FailoverSettings): Promise<voi
   const { barrier, versionGate } = parts.deps;
   return barrier.transact(async (tx) => {
     if (autoFailover.mode !== 'off') await versionGate?.().use(tx, FAILOVER_FEATURE);
+    await useAssumedRenewals(parts, tx, autoFailover);
     await parts.store.amendIn(tx, 'primary', (row) => ({ ...row, autoFailover }));
   });
+}
+
+async function useAssumedRenewals({ deps }: WitnessParts, tx: Tx, settings: FailoverSettings): Promise<void> {
+  if (promisesRenewals(settings) && !settings.paused)
+    await deps.versionGate?.().useIfSupported(tx, ASSUMED_RENEWALS_FEATURE);
 }
 
 function describe({ mode, paused, delayMs, maxLossMs, losslessRenewals }: FailoverSettings): string {

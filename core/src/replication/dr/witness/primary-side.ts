@@ -6,6 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { Jobs } from '../../../base/jobs.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
 import { LOCAL_CAUSES } from '../../../model/ha/fitness.ts';
 import { versionOf } from '../../link/program.ts';
@@ -20,6 +21,7 @@ import { CommitCheck } from './commit-check.ts';
 import { type FailoverTerms, PERMITS } from './messages.ts';
 import { type ArmingFacts, whyForbidden, whyLeftBehind, whyNotArm } from './obstacle.ts';
 import type { WitnessParts } from './parts.ts';
+import { RenewalGate } from './renewal-gate.ts';
 import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
@@ -48,6 +50,7 @@ export class PrimarySide implements LeaseWitness {
   /** The commands that keep the pair disarmed. */
   readonly #holds = new Set<{ readonly reason: string }>();
   #backlog: { readonly of: string; readonly entries: Backlog } | undefined;
+  #renewals: RenewalGate | undefined;
   #proposed: FailoverSettings | undefined;
   #isRunning = false;
   #isPolling = false;
@@ -103,7 +106,10 @@ export class PrimarySide implements LeaseWitness {
     if (this.#isRunning || this.signal.aborted) return;
     this.#isRunning = true;
     const { deps } = this.#parts;
-    const unwatch = deps.barrier.ledger.onChange((_, { index }) => {
+    const renewals = new RenewalGate(deps.barrier.ledger);
+    this.#renewals = renewals;
+    const unwatch = deps.barrier.ledger.onChange((keys, { index }) => {
+      renewals.written(keys, index);
       this.#commits.committed();
       this.#backlog?.entries.written(index);
     });
@@ -111,7 +117,9 @@ export class PrimarySide implements LeaseWitness {
     this.signal.addEventListener('abort', () => deps.commitChecked?.(false), { once: true });
     this.#scope.run(async (signal) => {
       const stored = await orAborted(this.#commits.storedBacklog(), signal);
-      if (stored !== undefined) this.#currentBacklog().inherit(stored);
+      if (stored === undefined) return;
+      this.#currentBacklog().inherit(stored);
+      await orAborted(renewals.inherit(stored.confirmed, paceOf(deps.env)), signal);
     }, this.#failed);
     const jobs = new Jobs(deps.env, 'replication', this.#scope);
     const everyTick = (name: string, run: (signal: Signal) => Promise<void>) =>
@@ -169,7 +177,15 @@ export class PrimarySide implements LeaseWitness {
   isWithinLoss(index: number, lossMsMax: number): boolean {
     if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
-    return backlog.confirmed >= index || backlog.oldestMs() < lossMsMax;
+    return backlog.confirmed >= index || backlog.acknowledgedMs() < lossMsMax;
+  }
+
+  noteAcknowledging(index: number): void {
+    if (this.#isRunning) this.#currentBacklog().acknowledged(index);
+  }
+
+  requiredForRenewal(index: number): number {
+    return this.#renewals?.required(index) ?? index;
   }
 
   noteAwaited(index: number): void {

@@ -7,13 +7,14 @@
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { failoverIn } from '../rows.ts';
 import type { WitnessClient } from './client.ts';
 import type { WitnessParts } from './parts.ts';
 import { type WitnessRecord, withClaim } from './record.ts';
 import type { SecondarySide } from './secondary-side.ts';
-import { afterPromotion, type FailoverSettings, withRivals } from './settings.ts';
+import { afterPromotion, type FailoverSettings, promisesRenewals, withRivals } from './settings.ts';
 import { REASON, WITNESS_TEXT } from './texts.ts';
 import { BRIEF_MS_MAX, leaseMsMax, SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { Claim } from './view.ts';
@@ -36,6 +37,8 @@ export class WitnessedPromotion {
   #record: WitnessRecord | undefined;
   #mustClaim = false;
   #isOverridden = false;
+  /** Monotonic. Undefined if the primary may have served until the promotion. */
+  #servedUntil: number | undefined;
 
   constructor(
     parts: WitnessParts,
@@ -98,7 +101,10 @@ export class WitnessedPromotion {
         withClaim(from.record, clusterId(), uuid(deps.env.entropy)),
         signal,
       );
-      if (result.kind === 'ok') return this.#awaitRenewal(result.record);
+      if (result.kind === 'ok') {
+        this.#servedUntil = this.#side?.servedUntil(from.record.settings, from.stamp);
+        return this.#awaitRenewal(result.record);
+      }
       if (result.kind !== 'conflict') return this.#doWithout(result.error);
     }
     this.#doWithout(REASON.conflict);
@@ -115,9 +121,20 @@ export class WitnessedPromotion {
     return enrolled?.usedBy === after.secondaryClusterId ? { ...after, secondary: enrolled.id } : after;
   }
 
+  /** Unix time in ms. Undefined unless the former primary may have acknowledged renewals that this cluster must assume. */
+  renewalsServedUntil(): number | undefined {
+    const { env, barrier } = this.#parts.deps;
+    const settings = this.#latestSettings();
+    const isAssumed = barrier.ledger.features().includes(ASSUMED_RENEWALS_FEATURE);
+    if (!isAssumed || settings === undefined || !promisesRenewals(settings)) return undefined;
+    const agoMs = env.clock.monotonic() - (this.#servedUntil ?? Number.POSITIVE_INFINITY);
+    return env.clock.now() - Math.floor(Math.max(0, agoMs));
+  }
+
   #mustHold(claim: Claim): void {
     this.#record = this.#side?.recordOf(claim);
     if (this.#record === undefined) throw badRequest(WITNESS_TEXT.claimEnded);
+    this.#servedUntil = this.#side?.servedUntil(this.#record.settings);
   }
 
   /** A primary that this cluster never followed does not depend on its grants, and would lose all its writes. */

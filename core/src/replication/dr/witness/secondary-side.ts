@@ -171,6 +171,11 @@ export class SecondarySide {
     return this.#state.kind === 'promoting' && this.#state.claim === claim ? this.#state.record : undefined;
   }
 
+  /** Monotonic: when the primary's lease had ended, if the record is still that of `stamp`. This cluster's own claim may follow that. */
+  servedUntil(settings: FailoverSettings, stamp = this.#silence.stamp): number | undefined {
+    return stamp === this.#silence.stamp ? this.#silence.servedUntil(settings) : undefined;
+  }
+
   #isClaiming(): boolean {
     return this.#state.kind === 'claiming' || this.#state.kind === 'promoting';
   }

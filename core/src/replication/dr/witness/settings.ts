@@ -106,6 +106,10 @@ export function afterPromotion(before: FailoverSettings, clusterId: string): Fai
   };
 }
 
+export function promisesRenewals({ mode, losslessRenewals }: FailoverSettings): boolean {
+  return mode === 'on' && losslessRenewals !== false;
+}
+
 export function withRivals(settings: FailoverSettings, clusterIds: readonly string[]): FailoverSettings {
   return { ...settings, rivals: [...new Set([...settings.rivals, ...clusterIds])] };
 }

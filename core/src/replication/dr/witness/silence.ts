@@ -102,6 +102,11 @@ export class Silence {
     return Math.max(since + settings.delayMs, silentSince + leaseMsMax(settings));
   }
 
+  /** By then the primary's lease had ended, unless it has written the record since `stamp`. */
+  servedUntil(settings: FailoverSettings): number {
+    return Math.max(this.#grantedAt, this.#unchangedSince) + leaseMsMax(settings);
+  }
+
   /** By then every grant and every renewal has ended. */
   promoteAt(settings: FailoverSettings): number {
     return Math.max(

@@ -14,6 +14,7 @@ import type { Pass } from '../matrix/pass.ts';
 
 /** Behind so many synchronous mounts without a lease, the next one counts as if it had some. */
 const ISSUERS_MAX = 32;
+const LEASES_FOLDER = 'local/lease/';
 
 export function demandOfMount({ replication }: Core, mount: MountEntry): Demand {
   const secondaries = mount.config.durability;
@@ -33,9 +34,16 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
 
 export async function demandsOf(pass: Pass): Promise<readonly Demand[]> {
   const demands = await demandsOfMounts(pass);
-  return pass.target.route.endpoint.renews
-    ? demands.map((demand) => ({ ...demand, isRenewal: true }))
-    : demands;
+  if (!pass.target.route.endpoint.renews) return demands;
+  const renewal = writesOnlyRenewal(pass) ? 'alone' : 'among-writes';
+  return demands.map((demand) => ({ ...demand, renewal }));
+}
+
+/** A renewal may also spend a use of its caller's token, or change the groups of an entity. */
+function writesOnlyRenewal({ touched, target }: Pass): boolean {
+  const others = new Set(touched?.written.filter((key) => !key.startsWith(LEASES_FOLDER)));
+  const renewedTokens = target.route.endpoint.backend === 'sys' ? 0 : 1;
+  return touched !== undefined && others.size <= renewedTokens;
 }
 
 async function demandsOfMounts({

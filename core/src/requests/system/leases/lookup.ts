@@ -6,22 +6,27 @@ import { relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
+import { leaseAsAssumed } from '../../../model/leases/assumed-renewal.ts';
 import { storedLeaseId } from '../../../model/leases/given.ts';
 import { graceEnd } from '../../../model/leases/grace.ts';
 import { getLease, isRetained, type Lease, renewalRefusal } from '../../../model/leases/lease.ts';
 import { listLeases } from '../../../model/leases/list.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tokenDeps } from '../../kernel/matrix/steps.ts';
 
 async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
   const id = context.fields.lease_id ?? '';
   if (id === '') throw badRequest('lease_id must be specified');
-  const lease = await getLease(context.tx, tokenDeps(context.core), await storedLeaseId(context.tx, id));
-  if (lease === undefined) throw badRequest('invalid lease');
+  const stored = await getLease(context.tx, tokenDeps(context.core), await storedLeaseId(context.tx, id));
+  if (stored === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
-  const grace = await graceEnd(context.tx, lease, now);
+  const lease = await asAssumed(context.tx, stored, now);
+  const end = await graceEnd(context.tx, stored, now);
+  const grace = end === lease.expireTime ? undefined : end;
   const error = lease.kind === 'secret' ? lease.revokeError : undefined;
   return {
     data: {
@@ -34,6 +39,12 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
       ...(error !== undefined && { revoke_error: error }),
     },
   };
+}
+
+async function asAssumed(tx: ReadTx, lease: Lease, now: number): Promise<Lease> {
+  if (lease.kind === 'secret') return leaseAsAssumed(tx, lease, now);
+  const token = await tokenAsAssumed(tx, lease.token, now);
+  return { ...lease, token, expireTime: token.expireTime ?? lease.expireTime };
 }
 
 function shownTimes(lease: Lease) {

@@ -1,6 +1,7 @@
 /** sys/leases/renew, and its old path sys/renew. */
 
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
+import { sameJson } from '../../../base/json.ts';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -19,6 +20,7 @@ import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_LEASE, UNCONVERTED } from '../../../model/mounts/closed.ts';
+import { markUnassumable } from '../../../model/tokens/assumed-renewal.ts';
 import { reachOfLease } from '../../kernel/bulkheads/secret-reach.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/matrix/pass.ts';
@@ -87,7 +89,11 @@ async function handle(call: Call, { told, extension }: Outcome): Promise<Respons
   const renewal = { ...(await renewalOf(call)), ...extension };
   const { lease, ttlMs, warnings } = await renewLease(tx, tokenDeps(core), id, renewal, told);
   const { maxTtlMs, renewable, internal } = extension ?? lease;
-  if (extension !== undefined) putSecretLease(tx, { ...lease, maxTtlMs, renewable, internal }, lease);
+  const extended = { ...lease, maxTtlMs, renewable, internal };
+  if (extension !== undefined && !sameJson(extended, lease)) {
+    putSecretLease(tx, extended, lease);
+    markUnassumable(tx);
+  }
   return {
     data: extension?.data ?? null,
     leaseId: relativeTo(tx.namespace, id),

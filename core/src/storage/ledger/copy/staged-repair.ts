@@ -14,7 +14,15 @@ import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
 import { FETCH_PARALLEL_MAX, SWEEP_ROWS_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { DamagedData, type Entry, type Key, keyAfter, type Need, prefixEnd, type Write } from '../../engine/engine.ts';
+import {
+  DamagedData,
+  type Entry,
+  type Key,
+  keyAfter,
+  type Need,
+  prefixEnd,
+  type Write,
+} from '../../engine/engine.ts';
 import { applyCommit } from '../apply/apply-commit.ts';
 import { assertReplicated, verified } from '../apply/from-primary.ts';
 import { START } from '../content.ts';
@@ -131,7 +139,8 @@ export class Differences implements StagedRepair {
     const { engine, content } = this.#machine;
     const stored = await engine.get(content.rows.dataRow(row));
     const staged = stored && decode(this.#machine, stored);
-    if (stored && !staged) throw new Fault('a fetched entry is damaged on this disk; the sync fetches it again');
+    if (stored && !staged)
+      throw new Fault('a fetched entry is damaged on this disk; the sync fetches it again');
     return staged;
   }
 }
@@ -198,7 +207,10 @@ function planRow({ sha256 }: StateMachine, plan: RepairPlan): Write {
   return { key: PLAN_KEY, value: encodeDocument(plan, sha256) };
 }
 
-async function* pagesOf(machine: StateMachine, { keysOnly = false } = {}): AsyncGenerator<readonly Difference[]> {
+async function* pagesOf(
+  machine: StateMachine,
+  { keysOnly = false } = {},
+): AsyncGenerator<readonly Difference[]> {
   const { engine, content } = machine;
   const { rows } = content;
   const to = rows.dataRow(prefixEnd(DIFFERENCES_PREFIX));

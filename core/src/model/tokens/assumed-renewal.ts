@@ -1,0 +1,135 @@
+/**
+ * With automatic failover, a primary acknowledges a renewal that its DR secondary may lack. The promoted cluster makes up for that:
+ * it assumes that each renewable token and lease was renewed once more, for its last duration, at the last moment at which the
+ * former primary can have served. That is one row, whatever the number of tokens (docs/decisions/0154-assumed-renewals.md).
+ *
+ * Invariant
+ *   R58  A renewal ends no later than the one that would be assumed in its place, or else it writes `UNASSUMABLE_KEY`, and waits
+ *        for the secondary.
+ */
+import { EMPTY } from '../../base/bytes.ts';
+import { namespacePath } from '../../base/namespace.ts';
+import { isAhead } from '../../base/steady-clock.ts';
+import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import type { Feature } from '../../storage/ledger/features.ts';
+import { findMountInCluster } from '../mounts/table.ts';
+import { authLeaseId, leaseExpiryKey, tokenKey } from './keys.ts';
+import type { TokenEntry } from './token.ts';
+
+/** While it is in use, every node that could be promoted assumes renewals. */
+export const ASSUMED_RENEWALS_FEATURE: Feature = 'local-assumed-renewals';
+/** Empty. It marks the WAL entry of a renewal that no promotion would make up for. */
+export const UNASSUMABLE_KEY = 'local/lease/unassumable-renewal';
+const FAILOVERS_KEY = 'local/lease/assumed-renewals';
+
+/** Vault's default maximum TTL. It bounds how long a failover is remembered. */
+const DURATION_MS_MAX = 768 * 3_600_000;
+/** A TTL is capped in whole seconds, so near its maximum a renewal may end this much earlier than the one before. */
+const ROUNDING_MS = 1000;
+
+/** Times are ms since 1970. */
+export type Failover = {
+  /** Of the last WAL entry that arrived. What had expired by then was not renewed afterwards. */
+  readonly from: number;
+  readonly servedUntil: number;
+  /** The system's longest TTL. */
+  readonly maxTtlMs: number;
+};
+
+/** Of a token or lease. `durationMs` is what it was granted last, and no renewal goes beyond `limit`. */
+export type Lifetime = {
+  readonly expireTime: number;
+  readonly durationMs: number;
+  limit(systemMaxTtlMs: number): number;
+};
+
+export type Assumed = { readonly time: number; readonly expireTime: number };
+
+/** In the commit of a promotion. */
+export async function assumeRenewals(tx: Tx, failover: Failover, now: number): Promise<void> {
+  putJson(tx, FAILOVERS_KEY, [...(await failoversAt(tx, now)), failover]);
+}
+
+/** Oldest first. One that was stored under a clock which was ahead would extend everything by that much. */
+export async function failoversAt(tx: ReadTx, now: number): Promise<readonly Failover[]> {
+  const all = (await getFrozenJson<readonly Failover[]>(tx, FAILOVERS_KEY)) ?? [];
+  return all.filter(({ servedUntil }) => now < servedUntil + DURATION_MS_MAX && !isAhead(servedUntil, now));
+}
+
+/** Undefined unless a failover extends the lifetime. */
+export function assumedRenewal(failovers: readonly Failover[], lifetime: Lifetime): Assumed | undefined {
+  let assumed: Assumed | undefined;
+  for (const { from, servedUntil: time, maxTtlMs } of failovers) {
+    const before = assumed?.expireTime ?? lifetime.expireTime;
+    const expireTime = renewedEnd(lifetime, time, maxTtlMs);
+    if (before > from && expireTime > before) assumed = { time, expireTime };
+  }
+  return assumed;
+}
+
+/** Call it in the transaction of a renewal. `lifetime` is undefined if that changes more than the end. `maxTtlMs` is the mount's. */
+export function markIfUnassumable(
+  tx: Tx,
+  lifetime: Lifetime | undefined,
+  { time, expireTime }: Assumed,
+  maxTtlMs: number,
+): void {
+  const isAssumable =
+    lifetime !== undefined &&
+    // Nothing is assumed for what has expired by the time of a WAL entry, such as one in the same commit.
+    lifetime.expireTime > time + ROUNDING_MS &&
+    expireTime > lifetime.expireTime - ROUNDING_MS &&
+    expireTime <= renewedEnd(lifetime, time, maxTtlMs);
+  if (!isAssumable) markUnassumable(tx);
+}
+
+export function markUnassumable(tx: Tx): void {
+  tx.put(UNASSUMABLE_KEY, EMPTY);
+}
+
+/** How long the last renewal gave; `createdMs` before there was one. */
+export function lastDurationMs(
+  createdMs: number,
+  lastRenewal: number | undefined,
+  expireTime: number,
+): number {
+  return lastRenewal === undefined ? createdMs : expireTime - lastRenewal;
+}
+
+/** Undefined for a token that cannot be renewed. */
+export async function lifetimeOfToken(tx: ReadTx, token: TokenEntry): Promise<Lifetime | undefined> {
+  const { creationTime, expireTime } = token;
+  if (expireTime === undefined || !token.renewable) return undefined;
+  const maxTtlAt = async (path: string) => (await findMountInCluster(tx, path))?.mount.config.maxLeaseTtlMs;
+  const ofMount =
+    (await maxTtlAt(token.path)) || (await maxTtlAt(`${namespacePath(token.namespace)}auth/token/`));
+  return {
+    expireTime,
+    durationMs: lastDurationMs(token.creationTtlMs, token.lastRenewalTime, expireTime),
+    limit(ofSystem) {
+      const unlessPeriodic = token.periodMs > 0 ? [] : [token.maxTtlMs ?? 0, ofMount || ofSystem];
+      return creationTime + Math.min(...[token.explicitMaxTtlMs, ...unlessPeriodic].filter((ms) => ms > 0));
+    },
+  };
+}
+
+/** The token with the renewal that is assumed for it, or else `token` itself. */
+export async function tokenAsAssumed(tx: ReadTx, token: TokenEntry, now: number): Promise<TokenEntry> {
+  const failovers = token.renewable ? await failoversAt(tx, now) : [];
+  const lifetime = failovers.length === 0 ? undefined : await lifetimeOfToken(tx, token);
+  const assumed = lifetime && assumedRenewal(failovers, lifetime);
+  return assumed ? { ...token, expireTime: assumed.expireTime, lastRenewalTime: assumed.time } : token;
+}
+
+/** Stores a token with another end, and moves its row of the expiry index. */
+export function putRenewedToken(tx: Tx, renewed: TokenEntry, before: TokenEntry): void {
+  const id = authLeaseId(before);
+  if (before.expireTime !== undefined) tx.delete(leaseExpiryKey(before.expireTime, id));
+  if (renewed.expireTime !== undefined) tx.put(leaseExpiryKey(renewed.expireTime, id), EMPTY);
+  putJson(tx, tokenKey(before.id), renewed);
+}
+
+function renewedEnd({ durationMs, limit }: Lifetime, time: number, maxTtlMs: number): number {
+  return Math.min(time + Math.min(durationMs, DURATION_MS_MAX), limit(maxTtlMs));
+}
