@@ -10,7 +10,7 @@ import {
   SITE_LOSSES,
   UNARMED_LOSSES,
 } from './actors/auto-failover/episodes.ts';
-import { compoundOutage } from './actors/auto-failover/outages.ts';
+import { compoundOutage, distantOutage } from './actors/auto-failover/outages.ts';
 import { RACES_OF_THREE, RACES_OF_TWO, race } from './actors/auto-failover/races.ts';
 import { storm, stormWithOldDisk } from './actors/auto-failover/storm.ts';
 import { WAN_RACES } from './actors/auto-failover/wan.ts';
@@ -1324,6 +1324,11 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     about: 'two to four lasting faults strike two Raft sites, seconds apart, and whoever may serve must',
     scenario: { ...WITNESSED_NODES, store: 'raft', audit: true, clients: 0 },
     story: compoundOutage,
+  },
+  'witness-fleet': {
+    about: 'the same between distant sites, with flapping routes, a renewing fleet and synchronous writes',
+    scenario: { ...WITNESSED_NODES, store: 'raft', audit: true, clients: 0 },
+    story: distantOutage,
   },
   'witness-races': racesAtWitness(RACES_OF_TWO, 2),
   'witness-races-three': racesAtWitness(RACES_OF_THREE, 3),

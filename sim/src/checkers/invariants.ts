@@ -58,6 +58,7 @@ import { R54 } from './r54-hooks-follow-the-roles.ts';
 import { R55 } from './r55-old-keys-open-nothing-later.ts';
 import { R56 } from './r56-whoever-may-serve-does.ts';
 import { R57 } from './r57-the-last-whole-copy-stays.ts';
+import { R58 } from './r58-no-renewal-is-lost.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -107,4 +108,4 @@ export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43,
 export const RAFT_INVARIANTS: readonly Invariant[] = [R46, R47, R48];
 
 /** Of worlds with a witness. */
-export const FAILOVER_INVARIANTS: readonly Invariant[] = [R49, R50, R51, R52, R53, R54, R56];
+export const FAILOVER_INVARIANTS: readonly Invariant[] = [R49, R50, R51, R52, R53, R54, R56, R58];

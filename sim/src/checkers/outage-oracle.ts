@@ -13,6 +13,9 @@ const INHERITED_MS = 8000;
 /** From the secondary's catching up until both it and the witness have stored the arming. */
 const ARMING_MS = 4000;
 
+/** The one secret that a story writes to a synchronous mount. */
+export const SYNCHRONOUS_SECRET = 'synchronous';
+
 /** The nodes that could answer a client, if their site were allowed to. */
 export function fitNodes(site: SeveralNodes): readonly Node[] {
   return storingNodes(site).filter(({ name }) => !site.auditFailsOn.has(name));
@@ -26,6 +29,8 @@ export class OutageOracle {
   #active: Node | undefined;
   /** Until the secondary has confirmed a write of the new active node, that node only estimates the age of the backlog. */
   #electedAt: number | undefined;
+  /** When the active node before that one was last seen. */
+  #activeUntil = Number.POSITIVE_INFINITY;
   /** The wait for the secondary begins with the leader lease. A roll call can delay the node's activation by 2 s more. */
   #leader: { readonly id: string | undefined; readonly since: number } | undefined;
   /** Defined while the primary may have disarmed for a write: since when the pair has been able to arm again. */
@@ -47,6 +52,7 @@ export class OutageOracle {
   look(): void {
     const { now, witness } = this.#world;
     const { active, name } = this.#primary;
+    if (active !== this.#active && this.#electedAt === undefined) this.#activeUntil = now;
     if (active !== this.#active) [this.#active, this.#electedAt] = [active, now];
     const id = this.#primary.database.holder()?.id;
     if (id !== this.#leader?.id) this.#leader = { id, since: now };
@@ -84,14 +90,19 @@ export class OutageOracle {
 
   #exceedsLoss(): boolean {
     const { now, failovers } = this.#world;
-    const [first, last] = [this.#unconfirmed[0], this.#unconfirmed.at(-1)];
+    const counted = this.#unconfirmed.filter(countsAgainstLoss);
+    const [first, last] = [counted[0], counted.at(-1)];
     if (first === undefined || last === undefined) return false;
     const maxLossMs = Math.min(...failovers.possible('maxLossMs'));
     if (this.#electedAt !== undefined)
       return (
-        now - (this.#leader?.since ?? 0) >= REGAIN_MS && last.time - first.time + INHERITED_MS >= maxLossMs
+        now - (this.#leader?.since ?? 0) >= REGAIN_MS &&
+        last.time - Math.min(first.time, this.#activeUntil) + INHERITED_MS >= maxLossMs
       );
-    return now - first.time >= LAG_MS && last.time - first.time + IN_FLIGHT_MS >= maxLossMs;
+    return (
+      now - (this.#unconfirmed[0]?.time ?? now) >= LAG_MS &&
+      last.time - first.time + IN_FLIGHT_MS >= maxLossMs
+    );
   }
 
   #isLinked(): boolean {
@@ -153,6 +164,11 @@ export class StepDownOracle {
       !isLinked(world, primary, secondary) ||
       !fitNodes(secondary).some((node) => node === this.#grantor && node.isActive);
   }
+}
+
+/** Only a write that is acknowledged without the secondary does: no renewal, no expiry, and no write of a synchronous mount. */
+function countsAgainstLoss({ record }: Fact): boolean {
+  return record.ops.some(({ key }) => key.includes('/logical/') && !key.endsWith(`/${SYNCHRONOUS_SECRET}`));
 }
 
 function isLinked({ network }: World, { name }: SeveralNodes, secondary: SeveralNodes): boolean {

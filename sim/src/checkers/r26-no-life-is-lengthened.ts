@@ -1,4 +1,6 @@
 import { succeeded } from '../world/api.ts';
+import type { Fact } from '../world/history.ts';
+import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /** Whole seconds, and the way there and back, ms. */
@@ -8,7 +10,7 @@ const FREEZE_MS_MAX = 12_000;
 export const R26: Invariant = {
   id: 'R26',
   sentence:
-    'No restart, failover or clock jump extends a token by more than the clock skew, unless `token_grace` is on.',
+    'No restart, failover or clock jump extends a token by more than the clock skew, unless `token_grace` is on or a renewal is assumed (R58).',
   watch: (world) => {
     let lowest = Number.POSITIVE_INFINITY;
     let highest = Number.NEGATIVE_INFINITY;
@@ -43,8 +45,16 @@ export const R26: Invariant = {
           made.start === machine.starts &&
           operation.start === made.start;
         const skew = same ? 0 : highest - lowest + FREEZE_MS_MAX * freezes;
-        const age = operation.invoked - (made.answered ?? made.invoked);
         const life = Number(made.value) * 1000;
+        const promotions = world.scenario.witness ? world.failovers.promotions : [];
+        const renewed = promotions.reduce(
+          (since, { fact }) =>
+            lastEntryBefore(world, fact) < since + life + skew + SLACK_MS
+              ? Math.max(since, fact.time)
+              : since,
+          made.answered ?? made.invoked,
+        );
+        const age = operation.invoked - renewed;
         if (age > life + skew + (same ? 0 : SLACK_MS)) {
           world.violate('R26', `#${operation.number} used a token of ${life} ms after ${age.toFixed(0)} ms`);
         }
@@ -52,3 +62,8 @@ export const R26: Invariant = {
     };
   },
 };
+
+/** When the last WAL entry was written that a promoted cluster had. */
+function lastEntryBefore({ history }: World, opening: Fact): number {
+  return history.records.get(opening.record.previousHash)?.time ?? 0;
+}

@@ -1,62 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REVOCATION_ROWS_MAX } from '../../base/limits.ts';
-import { badRequest } from '../../base/refusal.ts';
-import type { TokenDeps } from '../tokens/deps.ts';
 import { authLeaseId } from '../tokens/keys.ts';
 import { revokeTree } from '../tokens/revoke.ts';
-import { HOUR_MS, tokenWorld } from '../tokens/testing/world.ts';
+import { HOUR_MS } from '../tokens/testing/world.ts';
 import { dueLeases } from './expiry.ts';
-import { getLease, putSecretLease, type SecretLease } from './lease.ts';
+import { putSecretLease } from './lease.ts';
 import { irrevocableLeases, listLeases } from './list.ts';
-import { type LeaseSpec, registerLease } from './register.ts';
 import { renewLease, renewToken } from './renew.ts';
 import { revokeLease } from './revoke.ts';
 import { revokePrefix } from './revoke-prefix.ts';
-import type { RevokeSecret } from './secret-revoker.ts';
 import { expireDue } from './testing/expire.ts';
+import { leaseWorld } from './testing/world.ts';
 
 const LIMITS = { defaultTtlMs: HOUR_MS, maxTtlMs: 10 * HOUR_MS };
-
-/** A world with an engine whose revocations are recorded, and fail while `broken`. */
-function leaseWorld() {
-  const world = tokenWorld();
-  const revoked: string[] = [];
-  const state = { broken: false };
-  const deps: TokenDeps & { revokeSecret: RevokeSecret } = {
-    ...world.deps,
-    revokeSecret: async (lease: SecretLease) => {
-      if (state.broken) throw badRequest('the database is away');
-      revoked.push(lease.id);
-    },
-  };
-  return {
-    ...world,
-    deps,
-    revoked,
-    state,
-    register: async (spec: Partial<LeaseSpec> & Pick<LeaseSpec, 'token'>) =>
-      world.store.transact((tx) =>
-        registerLease(tx, deps, {
-          path: 'database/creds/app',
-          mountPath: 'database/',
-          mountType: 'database',
-          storage: 'shared/logical/database/',
-          ttlMs: HOUR_MS,
-          maxTtlMs: 0,
-          renewable: true,
-          internal: { user: 'v-1' },
-          ...spec,
-        }),
-      ),
-    lease: (id: string) => world.store.read((tx) => getLease(tx, deps, id)),
-    expireAll: async () => {
-      for (let steps = 0; (await expireDue(world.store, deps)) > 0; steps++) {
-        assert.ok(steps < 10_000, 'the expiry job does not end');
-      }
-    },
-  };
-}
 
 test('a token has a lease below its creation path, which ends with it and it with the lease', async () => {
   const world = leaseWorld();
@@ -378,12 +335,12 @@ test('a secret that got another end since the job looked is not revoked', async 
     read: async (work) => {
       looks += 1;
       // The first looks find it due; the last is that of its revocation.
-      if (looks === 4) await world.store.transact(async (tx) => putSecretLease(tx, renewed, lease));
+      if (looks === 5) await world.store.transact(async (tx) => putSecretLease(tx, renewed, lease));
       return world.store.read(work);
     },
   };
   await expireDue(overtaken, world.deps);
-  assert.equal(looks, 4);
+  assert.equal(looks, 5);
   assert.deepEqual(world.revoked, []);
   assert.equal((await world.lease(lease.id))?.expireTime, renewed.expireTime);
 });

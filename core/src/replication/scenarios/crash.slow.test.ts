@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import { CONTACT_KEY, type Contact } from '../dr/rows.ts';
 import { Fuse } from '../testing/faulty-engine.ts';
-import { enable, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import { type Cluster, CONNECT, World } from '../testing/world.ts';
 
 /** Runs `story` with the power cut at commit 1, 2, 3 … until it gets through without one. */
@@ -29,6 +29,13 @@ async function powerCycle(cluster: Cluster, fuse: Fuse, keys: readonly Uint8Arra
     return;
   }
   assert.fail('no root key opens the data');
+}
+
+/** The plan and the staged differences. */
+function leftOfSync({ ledger }: Cluster) {
+  return ledger
+    .begin()
+    .range({ from: 'own/replication/sync/', to: 'own/replication/sync0', limit: 100, keysOnly: true });
 }
 
 test('enable as a secondary, cut at every commit: the old data is whole or the new data is', async () => {
@@ -153,49 +160,78 @@ test('a rejoin with a stranded set, cut at every commit: nothing of the set is e
   assert.ok(cuts >= 5, `${cuts} commits were cut`);
 });
 
-test('a sync that is cut again and again goes on where it was and cannot be promoted without force', async () => {
-  const { world, a, b } = await pairInSync({ keys: 100 });
-  const fuse = new Fuse();
-  const c = await world.cluster('c', { engine: (disk) => fuse.engine(disk) });
-  await enable(a, c);
-  world.network.cut(a.address, c.address);
-  for (let i = 0; i < 100; i++) await a.write(`seed/${i}`, 'changed');
+test('a rejoin, cut at every commit and without its primary: the old state is promoted, or the new one (R57)', async () => {
+  const served = new Set<string | undefined>();
+  await atEveryCommit(async (fuse, at, durable) => {
+    const { world, a, b } = await pairInSync({ a: { engine: (disk) => fuse.engine(disk) }, keys: 4 });
+    world.network.cut(a.address, b.address);
+    await a.write('stranded', 'x');
+    await promote(b);
+    // Applying them takes several commits.
+    for (let i = 0; i < 4; i++) await b.write(`seed/${i}`, 'new'.padEnd(600_000));
+    world.network.heal(a.address, b.address);
+    await world.until('a left its active role', () => a.changes.includes('fenced'));
+    await a.command((replication) => replication.demote());
+    const roots = [a, b].map(({ ledger }) => ledger.head().root);
+    fuse.arm(at, durable);
+    await updatePrimary(b, a, 'a').catch(() => undefined);
+    roots.push(b.ledger.head().root);
+    await world.until('it is over', async () => fuse.blown || (await a.inSync(b).catch(() => false)));
+    await b.halt();
+    await powerCycle(a, fuse, [a.rootKey]);
+    assert.ok(roots.includes(a.ledger.head().root) && !a.ledger.repairing(), `after commit ${at}`);
+    await promote(a, (await a.status())['role'] === 'replaced');
+    assert.ok(a.ledger.head().epoch.counter > b.ledger.head().epoch.counter);
+    const values = await Promise.all([0, 1, 2, 3].map((i) => a.read(`seed/${i}`)));
+    const stranded = await a.read('stranded');
+    assert.deepEqual(
+      values.map((value) => value?.trim()),
+      values.map((_, i) => (stranded ? `value ${i}` : 'new')),
+    );
+    served.add(stranded);
+    assert.deepEqual(await leftOfSync(a), []);
+    await world.close();
+  });
+  assert.deepEqual(served, new Set(['x', undefined]));
+});
+
+test('a Merkle sync leaves the data promotable between its connections, and fetches nothing twice', async () => {
+  const { world, a, b } = await pairInSync({ keys: 1, b: { syncBytesPerSecond: 300_000 } });
+  world.network.cut(a.address, b.address);
+  for (let i = 0; i < 20; i++) await a.write(`large/${i}`, ''.padEnd(100_000));
   await a.ledger.truncateBefore(a.ledger.head().index);
-  await world.until('c noticed', async () => (await c.status())['connection_state'] !== 'ready');
-  fuse.arm(2, true);
-  world.network.heal(a.address, c.address);
-  await world.until('the power went off', () => fuse.blown);
-  await c.crash();
-  world.network.cut(a.address, c.address);
-  fuse.disarm();
-  await c.restart(a.rootKey);
-  assert.equal((await c.status())['role'], 'syncing');
-  await assert.rejects(promote(c), /still catching up/);
-  world.network.heal(a.address, c.address);
-  await world.until('c is in sync', () => c.inSync(a));
-  await world.until('b too', () => b.inSync(a));
+  const [before, sent] = [b.ledger.head(), world.network.bytesBetween(a.address, b.address)];
+  world.network.heal(a.address, b.address);
+  await world.until('some have arrived', async () => (await leftOfSync(b)).length > 10);
+  assert.equal((await b.status())['role'], 'syncing');
+  await assert.rejects(promote(b), /still catching up/);
+  world.network.cut(a.address, b.address);
+  await world.until('b gives the sync up', async () => (await b.status())['role'] === 'secondary');
+  assert.deepEqual([b.ledger.head(), await b.read('large/0')], [before, undefined]);
+  await b.crash();
+  await b.restart(a.rootKey);
+  const kept = (await leftOfSync(b)).length - 1;
+  const resumed = world.network.bytesBetween(a.address, b.address);
+  world.network.heal(a.address, b.address);
+  await world.until('b is in sync', async () => (await b.inSync(a)) && (await leftOfSync(b)).length === 0);
+  assert.ok(resumed - sent > 100_000 * kept);
+  assert.ok(world.network.bytesBetween(a.address, b.address) - resumed < 100_000 * (21 - kept));
   await world.close();
 });
 
-test('with force an unfinished repair is promoted, and the answer says so', async () => {
-  const { world, a, b } = await pairInSync({ keys: 50 });
-  await b.halt();
-  const fuse = new Fuse();
-  const c = await world.cluster('c', { engine: (disk) => fuse.engine(disk) });
-  await enable(a, c);
-  world.network.cut(a.address, c.address);
+test('with force the partial sync of an earlier release is promoted, and the answer says so', async () => {
+  const { world, a, b: c } = await pairInSync({ keys: 50 });
+  await c.halt();
   for (let i = 0; i < 50; i++) await a.write(`seed/${i}`, 'changed');
-  await a.ledger.truncateBefore(a.ledger.head().index);
-  await world.until('c noticed', async () => (await c.status())['connection_state'] !== 'ready');
-  fuse.arm(2, true);
-  world.network.heal(a.address, c.address);
-  await world.until('the power went off', () => fuse.blown);
-  await c.crash();
   const announced = a.ledger.head();
   const contact: Contact = { time: world.env.clock.now(), head: announced, sealed: false };
+  const [changed] = await a.ledger.read(announced.index, 1);
   await a.halt();
-  fuse.disarm();
-  await c.restart(a.rootKey);
+  await c.boot();
+  await c.ledger.beginRepair();
+  await c.ledger.patchFromWal(changed ? [changed] : []);
+  await c.unseal(a.rootKey);
+  await assert.rejects(promote(c), /still catching up/);
   await c.barrier.transact(async (tx) => putJson(tx, CONTACT_KEY, contact));
   await c.crash();
   await c.restart(a.rootKey);

@@ -195,20 +195,54 @@ for (const side of ['a', 'b'] as const) {
   });
 }
 
-test('a broken connection leaves no files on either side, and the logical copy takes over after the third', async () => {
-  const { world, a, b, atA, atB, count, begin, verified } = await setUp({ b: SLOW });
+test('a copy resumes where its connection broke, however often that happens', async () => {
+  const { world, a, b, atA, count, begin, verified } = await setUp({ b: SLOW });
+  await begin();
+  let bytes = 0;
+  for (let broken = 1; broken <= 5; broken++) {
+    await world.until('more has arrived', async () => Number((await b.status())['sync_bytes']) > bytes);
+    bytes = Number((await b.status())['sync_bytes']);
+    world.network.reset(a.address, b.address);
+    await world.until('b asks again', () => count('checkpoint-request') > broken);
+  }
+  await verified();
+  assert.equal(a.log.lines.filter((line) => /sending a checkpoint/.test(JSON.stringify(line))).length, 1);
+  assert.deepEqual([count('scan-request'), atA.paths('generations/exports/')], [0, []]);
+  await world.close();
+});
+
+test('a lost checkpoint leaves no files on either side, and the logical copy takes over after the third', async () => {
+  const { world, a, atA, atB, count, begin, verified } = await setUp({ b: SLOW });
   await begin();
   assert.notDeepEqual(atA.paths('generations/exports/'), []);
   for (const attempt of [1, 2, 3]) {
     await world.until('files arrive', () => atB.paths(`generations/${attempt + 1}/`).length > 0);
     assert.deepEqual(['checkpoint-request', 'scan-request'].map(count), [attempt, 0]);
-    world.network.reset(a.address, b.address);
+    await a.command((replication) => replication.recover());
   }
   await world.until('the logical copy runs', () => count('scan-request') > 0);
-  assert.match(String((await b.status())['last_error']), /the file copy was interrupted/);
-  assert.deepEqual([atA.paths('generations/exports/'), atB.paths('generations/2')], [[], []]);
+  assert.deepEqual(atB.paths('generations/2'), []);
   await verified();
-  assert.equal(count('checkpoint-request'), 3);
+  assert.deepEqual(atA.paths('generations/exports/'), []);
+  await world.close();
+});
+
+test('a Merkle sync that does not fit the disk is refused, and leaves the data as it is', async () => {
+  const { world, a, b, atB, verified } = await setUp();
+  await enable(a, b);
+  await verified();
+  world.network.cut(a.address, b.address);
+  for (let i = 0; i < 30; i++) await a.write(`large/${i}`, ''.padEnd(100_000));
+  await a.ledger.truncateBefore(a.ledger.head().index);
+  const before = b.ledger.head();
+  atB.freeBytes = 2_900_000;
+  world.network.heal(a.address, b.address);
+  await world.until('b says why', () =>
+    logged(b, /the sync needs at least \d MiB more, and the disk of memory/),
+  );
+  assert.deepEqual([b.ledger.head(), await b.read('seed/1')], [before, 'value 1']);
+  atB.freeBytes = Number.POSITIVE_INFINITY;
+  await verified();
   await world.close();
 });
 

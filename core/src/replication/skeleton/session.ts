@@ -5,29 +5,44 @@
  * Invariants
  *   R20  One reader handles each frame before it reads the next, so TCP slows a faster peer down.
  *   -    A peer that sends no byte or reads none for `LINK_SILENCE_MS_MAX` is disconnected. A frame may take any time.
+ *   -    No heartbeat waits for a response that `respond` runs, nor, after `interleave`, behind a bulk frame.
  *   -    A task that fails ends the session. No task and no request outlives `run`.
  */
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { Env, Signal } from '../../base/env.ts';
-import { CONNECT_MS_MAX, HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../base/limits.ts';
+import {
+  CONNECT_MS_MAX,
+  FRAME_BYTES_MAX,
+  HEARTBEAT_MS,
+  LINK_SILENCE_MS_MAX,
+  REQUEST_FRAME_BYTES_MAX,
+} from '../../base/limits.ts';
+import { Mutex } from '../../base/mutex.ts';
 import { Fault } from '../../base/refusal.ts';
-import { createScope, type Scope, withDeadline } from '../../base/scope.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
 import { RefusedByPrimary } from '../link/dial.ts';
-import type { FrameChannel } from '../link/frames/channel.ts';
+import { BulkLane, type LaneFrame, type Throughput } from '../link/frames/bulk-lane.ts';
+import { type FrameChannel, standstill } from '../link/frames/channel.ts';
 import type { AnyFrame } from '../link/frames/codec.ts';
+import { MalformedFrame } from '../link/frames/wire.ts';
 import type { Connection } from '../link/network.ts';
 import { Requests } from '../link/requests.ts';
 
 /** A peer that has missed this much of its heartbeats is probably gone, ms. */
 export const SILENT_MS: number = 3 * HEARTBEAT_MS;
 
+/** Requests that wait for their turn. A file copy has the most in flight. */
+const RESPONSES_MAX = 32;
+
 const PEERS = {
   primary: {
+    frameBytesMax: FRAME_BYTES_MAX,
     responseMs: CONNECT_MS_MAX,
     late: 'the primary did not respond',
     gone: 'the connection to the primary ended',
   },
   secondary: {
+    frameBytesMax: REQUEST_FRAME_BYTES_MAX,
     responseMs: LINK_SILENCE_MS_MAX,
     late: 'the secondary did not answer',
     gone: 'the secondary has disconnected',
@@ -51,6 +66,9 @@ export class Session<F extends AnyFrame> {
   readonly #scope: Scope;
   readonly #requests = new Requests<F>();
   readonly #owned: Closable[] = [this.#requests];
+  readonly #responses = new Mutex();
+  #responding = 0;
+  #bulk: { readonly lane: BulkLane<F>; readonly kinds: ReadonlySet<F['kind']> } | undefined;
   #reader: Reader = { kind: 'new' };
   #lastHeardMonotonic: number;
   #failure: unknown;
@@ -97,16 +115,50 @@ export class Session<F extends AnyFrame> {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
+  /** Before `run`, if the peer does the same. Frames of these kinds then let the others pass, and `take` also gets the `LANE_FRAMES`. */
+  interleave(kinds: ReadonlySet<F['kind']>): void {
+    // Only a protocol that has the lane's frames interleaves.
+    const channel = this.#channel as FrameChannel<F | LaneFrame>;
+    this.#bulk = { lane: new BulkLane<F>(this.#env, channel, this.#peer.frameBytesMax, this.signal), kinds };
+  }
+
+  /** Towards the peer. Undefined without `interleave`. */
+  throughput(): Throughput | undefined {
+    return this.#bulk?.lane.throughput();
+  }
+
+  /** The reader must not wait for a bulk frame to be sent: it uses `respond`. */
   send(frame: F): Promise<void> {
+    if (this.#bulk?.kinds.has(frame.kind)) return this.#bulk.lane.send(frame);
     return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX, 'silence');
   }
 
-  /** For a response without an ID, which `take` passes to `deliver`. Throws Fault when it does not arrive in time. */
+  /** For a response without an ID, which `take` passes to `deliver`. Throws Fault when no part of it arrives in time. */
   request<K extends F['kind']>(frame: F, kind: K): Promise<Extract<F, { readonly kind: K }>> {
     const { responseMs, late } = this.#peer;
-    return withDeadline(this.#env.timers, responseMs, late, () =>
-      this.#requests.ask({ kind }, () => this.send(frame)),
+    const wait = createScope();
+    const silence = standstill(
+      this.#env.timers,
+      responseMs,
+      () => this.#bulk?.lane.partBytesRead ?? 0,
+      wait.signal,
     );
+    return Promise.race([
+      this.#requests.ask({ kind }, () => this.send(frame)),
+      silence.then(() => Promise.reject(new Fault(late))),
+    ]).finally(() => void wait.end());
+  }
+
+  /** For the reader: runs `work` beside it, in the order of the requests. Only a peer that floods it makes the reader wait. */
+  async respond(work: () => Promise<void>): Promise<void> {
+    const isFull = this.#responding >= RESPONSES_MAX;
+    if (isFull && this.#bulk !== undefined) throw new MalformedFrame('too many requests at once');
+    this.#responding += 1;
+    const done = this.#responses
+      .run(async () => (this.signal.aborted ? undefined : work()))
+      .finally(() => this.#responding--);
+    this.spawn(() => done);
+    if (isFull) await done;
   }
 
   deliver(response: F): Promise<void> {
@@ -150,7 +202,9 @@ export class Session<F extends AnyFrame> {
     this.#reader = { kind: 'waiting', since: clock.monotonic() };
     const frame = await this.#channel.receiveWithin(this.silenceMsMax, 'silence');
     this.#reader = { kind: 'busy' };
-    if (frame !== undefined) this.#lastHeardMonotonic = clock.monotonic();
-    return frame;
+    if (frame === undefined) return undefined;
+    this.#lastHeardMonotonic = clock.monotonic();
+    // As in `interleave`.
+    return this.#bulk === undefined ? frame : (this.#bulk.lane.take(frame) as Promise<F>);
   }
 }

@@ -6,6 +6,8 @@ import { messageOf } from '@holdfast/api/values';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+import { FOREVER, Wakeup } from '../../base/wakeup.ts';
 import { type Checkpoint, type FileCopies, PIECE_BYTES_MAX } from '../../storage/ledger/copy/by-files.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
@@ -16,6 +18,9 @@ import type { SyncProgress } from './progress.ts';
 
 /** 16 MiB in flight fill 1 Gbit/s at a round trip of 130 ms. */
 const PIECES_IN_FLIGHT_MAX = 16;
+const PIECE_BYTES_MIN = 64 * 1024;
+/** A copy starts again when the primary no longer has its checkpoint. Three are still faster than one copy by rows. */
+const STARTS_MAX = 3;
 
 export type FileCopyOptions = {
   readonly copies: FileCopies;
@@ -27,33 +32,110 @@ export type FileCopyOptions = {
   readonly bytesPerSecond: number;
 };
 
-/** The connection ended, as it does when the primary's active node changes. Another file copy may succeed. */
-export class FileCopyInterrupted extends Fault {}
+/** The connection ended, as it does when the primary's active node changes. The next one may continue the copy. */
+class FileCopyInterrupted extends Fault {}
 
-/** The staged ledger, at the head of the primary's checkpoint. Undefined when the primary offers none. A failure leaves no files. */
-export async function fetchCheckpoint(
-  env: Env,
-  options: FileCopyOptions,
-  signal: Signal,
-): Promise<Ledger | undefined> {
-  const { copies, primary } = options;
-  try {
-    const { checkpoint } = await primary
-      .ask({ kind: 'checkpoint-request', format: copies.format })
+/** What one connection supplies, and how it ends the wait of its attempt. */
+type Supply = {
+  readonly pieces: AsyncGenerator<Bytes, undefined>;
+  readonly progress: SyncProgress;
+  interrupted(error: FileCopyInterrupted): void;
+};
+
+/** One initial sync's copy by files. Between two connections the import waits for its next piece. */
+export class FileCopy {
+  readonly #env: Env;
+  readonly #supplied: Wakeup;
+  #startsLeft = STARTS_MAX;
+  #supply: Supply | undefined;
+  #running:
+    | { readonly name: string | undefined; readonly scope: Scope; readonly imported: Promise<Ledger> }
+    | undefined;
+  /** Bytes that the running import has taken. */
+  #offset = 0;
+
+  constructor(env: Env) {
+    this.#env = env;
+    this.#supplied = new Wakeup(env.timers);
+  }
+
+  /** The staged ledger, at the head of the primary's checkpoint. Undefined when the logical copy has to be used. */
+  async fetch(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
+    try {
+      return await this.#fetch(options, signal);
+    } catch (error) {
+      if (error instanceof FileCopyInterrupted && !signal.aborted) throw error;
+      this.#startsLeft = 0;
+      await this.abandon();
+      if (signal.aborted) throw signal.reason;
+      throw new Fault(`the file copy failed, so the logical copy is used: ${messageOf(error)}`, error);
+    }
+  }
+
+  /** Deletes the files of an interrupted copy. */
+  async abandon(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    await running?.scope.end();
+    await running?.imported.catch(() => undefined);
+  }
+
+  async #fetch(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
+    const { copies, primary, progress } = options;
+    const resume = this.#running?.name ? { name: this.#running.name, offset: this.#offset } : undefined;
+    if (resume === undefined && !(await this.#mayStart())) return undefined;
+    const { checkpoint, name } = await primary
+      .ask({ kind: 'checkpoint-request', format: copies.format, resume })
       .catch(interrupted);
-    if (checkpoint === undefined) return undefined;
+    const isLost = resume !== undefined && name !== resume.name;
+    if ((isLost && !(await this.#mayStart())) || checkpoint === undefined) {
+      this.#startsLeft = 0;
+      return undefined;
+    }
+    const pieces = piecesOf(this.#env, options, checkpoint, this.#offset, signal);
+    const interruption = new Promise<never>((_, reject) => {
+      this.#supply = { pieces, progress, interrupted: reject };
+    });
+    this.#running ??= this.#start(copies, checkpoint, name, signal);
+    this.#supplied.wake();
+    const staged = await Promise.race([this.#running.imported, interruption]);
+    this.#startsLeft = 0;
+    await this.abandon();
+    return staged;
+  }
+
+  async #mayStart(): Promise<boolean> {
+    await this.abandon();
+    this.#offset = 0;
+    return this.#startsLeft-- > 0;
+  }
+
+  #start(copies: FileCopies, checkpoint: Checkpoint, name: string | undefined, parent: Signal) {
+    const scope = createScope(parent);
+    const { signal } = scope;
     const progress = (bytes: number, totalBytes: number) => {
       const total = checkpoint.entries;
       const done = Math.floor(total * (bytes / totalBytes));
-      Object.assign(options.progress, { phase: 'sync', total, done, bytes, totalBytes });
+      Object.assign(this.#supply?.progress ?? {}, { phase: 'sync', total, done, bytes, totalBytes });
     };
-    const pieces = piecesOf(env, options, checkpoint, signal);
-    const next = async () => (await pieces.next()).value ?? EMPTY;
-    return await copies.import({ ...checkpoint, next }, { progress, signal });
-  } catch (error) {
-    if (signal.aborted) throw signal.reason;
-    if (error instanceof FileCopyInterrupted) throw error;
-    throw new Fault(`the file copy failed, so the logical copy is used: ${messageOf(error)}`, error);
+    const imported = copies.import({ ...checkpoint, next: () => this.#next(signal) }, { progress, signal });
+    return { name, scope, imported };
+  }
+
+  async #next(signal: Signal): Promise<Bytes> {
+    for (;;) {
+      await this.#supplied.until(() => this.#supply !== undefined, FOREVER, signal);
+      const supply = this.#supply;
+      try {
+        const piece = (await supply?.pieces.next())?.value ?? EMPTY;
+        this.#offset += piece.length;
+        return piece;
+      } catch (error) {
+        if (!(error instanceof FileCopyInterrupted)) throw error;
+        this.#supply = undefined;
+        supply?.interrupted(error);
+      }
+    }
   }
 }
 
@@ -61,6 +143,7 @@ async function* piecesOf(
   { timers }: Env,
   { primary, buffers, bytesPerSecond }: FileCopyOptions,
   { files }: Checkpoint,
+  offset: number,
   signal: Signal,
 ): AsyncGenerator<Bytes, undefined> {
   const inFlight: Promise<Bytes>[] = [];
@@ -75,9 +158,13 @@ async function* piecesOf(
     Math.ceil(bytesPerSecond / PIECES_IN_FLIGHT_MAX) || PIECE_BYTES_MAX,
     PIECE_BYTES_MAX,
   );
+  let [position, end] = [offset, 0];
   for (const file of files) {
-    for (let left = file.bytes; left > 0; left -= bytesMax) {
-      const bytes = Math.min(left, bytesMax);
+    for (end += file.bytes; position < end; ) {
+      // An interruption loses the piece in transit, so pieces are large only on a connection that has carried much.
+      const earned = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / PIECES_IN_FLIGHT_MAX));
+      const bytes = Math.min(end - position, bytesMax, earned);
+      position += bytes;
       inFlight.push(request(primary, bytes));
       if (bytesPerSecond > 0) await timers.sleep((bytes * 1000) / bytesPerSecond, signal);
       if (inFlight.length === PIECES_IN_FLIGHT_MAX) yield* oldest(1);

@@ -1,9 +1,10 @@
 /**
- * The requests and responses of a file copy. The secondary names no file and no offset: it can only ask for the next bytes of
- * the checkpoint that the primary has taken for it.
+ * The requests and responses of a file copy. The secondary names no file: it can only ask for the next bytes of the
+ * checkpoint that the primary has taken for it, and resume that on a new connection.
  */
 import { type Checkpoint, PIECE_BYTES_MAX } from '../../storage/ledger/copy/by-files.ts';
 import {
+  appended,
   bytes,
   checked,
   type Field,
@@ -13,6 +14,7 @@ import {
   type Of,
   optional,
   struct,
+  text,
   textUpTo,
 } from '../link/frames/fields.ts';
 import { HEAD } from '../link/frames/ledger-fields.ts';
@@ -26,10 +28,20 @@ const CHECKPOINT: Field<Checkpoint> = struct({ head: HEAD, entries: number, file
 const PIECE_BYTES = checked(number, (size) => size > 0 && size <= PIECE_BYTES_MAX, 'invalid size of a piece');
 
 /** `format` is that of the secondary's store. */
-const CHECKPOINT_REQUEST = frame(28, 'checkpoint-request', { id: number, format: number });
+const CHECKPOINT_REQUEST = frame(28, 'checkpoint-request', {
+  id: number,
+  format: number,
+  /** The checkpoint of an earlier connection, and how many of its bytes have arrived. */
+  resume: appended(optional(struct({ name: text, offset: number })), undefined),
+});
 export type CheckpointRequest = Of<typeof CHECKPOINT_REQUEST>;
 /** No checkpoint: the primary has another storage engine or format, or could not take one. */
-const CHECKPOINT_ANSWER = frame(29, 'checkpoint-answer', { id: number, checkpoint: optional(CHECKPOINT) });
+const CHECKPOINT_ANSWER = frame(29, 'checkpoint-answer', {
+  id: number,
+  checkpoint: optional(CHECKPOINT),
+  /** That of `resume` if the pieces continue from its offset. Releases up to 0.4.0 send none. */
+  name: appended(text, ''),
+});
 
 const PIECE_REQUEST = frame(30, 'piece-request', { id: number, bytes: PIECE_BYTES });
 export type PieceRequest = Of<typeof PIECE_REQUEST>;

@@ -1,103 +1,161 @@
 /**
- * The primary's end of the transport of a copy by files. A connection gets one checkpoint and each of its bytes once, and one
- * piece is in memory at a time (R20). A checkpoint keeps replaced files on the disk, so one that nobody reads is released.
+ * The primary's end of the transport of a copy by files. A connection gets one checkpoint, and one piece is in memory at a time (R20).
+ * A checkpoint outlives its connection, so that the secondary can resume. It keeps replaced files on the disk, so a secondary has at
+ * most one, and one that nobody reads is released.
  */
 import { messageOf } from '@holdfast/api/values';
-import type { Clock, Log } from '../../base/env.ts';
-import {
-  bytesOf,
-  type Checkpoint,
-  type FileCopies,
-  type FileExport,
-} from '../../storage/ledger/copy/by-files.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { Env, Log, Signal } from '../../base/env.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { Fault } from '../../base/refusal.ts';
+import type { Scope } from '../../base/scope.ts';
+import { bytesOf, type Checkpoint, type ResumableExport } from '../../storage/ledger/copy/by-files.ts';
+import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { CheckpointRequest, FileResponse, PieceRequest } from './file-frames.ts';
 
-/** A secondary asks for a piece at least once a second, unless its disk stalls. */
-const IDLE_MS_MAX = 60_000;
+/** A copy survives an outage of the link for this long. */
+const IDLE_MS_MAX = 300_000;
+const POLL_MS = 1000;
 
-type State =
-  | { readonly kind: 'unused' }
-  | { readonly kind: 'preparing' }
-  | { readonly kind: 'exporting'; readonly files: FileExport; readonly lastRequest: number }
-  | { readonly kind: 'released' };
+/** `reader` is the connection that may read it, and `lastRequest` is monotonic. */
+type Held = {
+  readonly name: string;
+  readonly files: Checkpoint & ResumableExport;
+  /** A piece of the former connection may still be being read. */
+  readonly turn: Mutex;
+  reader: object;
+  lastRequest: number;
+};
 
-export type FileServerDeps = {
-  readonly clock: Clock;
-  readonly log: Log;
-  /** Undefined for a storage engine without files. */
-  readonly copies: FileCopies | undefined;
-  /** ID of the secondary, for the log. */
-  readonly secondary: string;
+export type FileConnection = {
+  /** The WAL index of the checkpoint that `request` resumes, if that is still held. */
+  heldAt(request: CheckpointRequest): number | undefined;
+  /** It may wait for a rewrite of the index pages, and so take longer than a connection may be silent. */
+  checkpoint(request: CheckpointRequest): Promise<FileResponse>;
+  /** Throws Fault when a file cannot be read. */
+  piece(request: PieceRequest): Promise<FileResponse>;
+  /** The secondary needs no checkpoint any more. Never rejects. */
+  release(): Promise<void>;
 };
 
 export class FileServer {
-  readonly #deps: FileServerDeps;
-  #state: State = { kind: 'unused' };
+  readonly #env: Env;
+  readonly #log: Log;
+  readonly #ledger: Pick<Ledger, 'fileCopies' | 'hasRoom'>;
+  readonly #scope: Scope;
+  /** By the ID of the secondary. */
+  readonly #held = new Map<string, Held>();
 
-  constructor(deps: FileServerDeps) {
-    this.#deps = deps;
+  /** The end of `scope` releases every checkpoint. */
+  constructor(env: Env, ledger: Pick<Ledger, 'fileCopies' | 'hasRoom'>, scope: Scope) {
+    this.#env = env;
+    this.#log = env.log.named('replication');
+    this.#ledger = ledger;
+    this.#scope = scope;
   }
 
-  /** It may wait for a rewrite of the index pages, and so take longer than a connection may be silent. */
-  async checkpoint({ id, format }: CheckpointRequest): Promise<FileResponse> {
-    if (this.#state.kind !== 'unused') throw new MalformedFrame('requested a second checkpoint');
-    const preparing: State = { kind: 'preparing' };
-    this.#state = preparing;
-    const files = await this.#export(format);
-    const isWanted = this.#state === preparing;
-    this.#state = files === undefined ? { kind: 'released' } : this.#exporting(files);
-    if (!isWanted) await this.release();
-    return { kind: 'checkpoint-answer', id, checkpoint: files };
+  connect(secondary: string): FileConnection {
+    const reader = { hasAsked: false, isReleased: false };
+    const resumedBy = ({ resume }: CheckpointRequest) => {
+      const held = this.#held.get(secondary);
+      return held?.name === resume?.name ? held : undefined;
+    };
+    return {
+      heldAt: (request) => resumedBy(request)?.files.head.index,
+      checkpoint: async (request) => {
+        if (reader.hasAsked) throw new MalformedFrame('requested a second checkpoint');
+        reader.hasAsked = true;
+        const held =
+          (await this.#resume(resumedBy(request), reader, request.resume?.offset ?? 0)) ??
+          (await this.#export(secondary, reader, request.format));
+        if (reader.isReleased) await this.#release(secondary, held);
+        return { kind: 'checkpoint-answer', id: request.id, checkpoint: held?.files, name: held?.name };
+      },
+      piece: async ({ id, bytes }) => {
+        if (!reader.hasAsked) throw new MalformedFrame('requested a piece without a checkpoint');
+        return { kind: 'piece-answer', id, piece: await this.#read(secondary, reader, bytes) };
+      },
+      release: () => {
+        reader.isReleased = true;
+        return this.#release(secondary, this.#held.get(secondary));
+      },
+    };
   }
 
-  /** Calls do not overlap. Throws Fault when a file cannot be read. */
-  async piece({ id, bytes }: PieceRequest): Promise<FileResponse> {
-    const state = this.#state;
-    if (state.kind !== 'exporting') throw new MalformedFrame('requested a piece without a checkpoint');
-    this.#state = this.#exporting(state.files);
-    return { kind: 'piece-answer', id, piece: await state.files.next(bytes) };
+  async #resume(held: Held | undefined, reader: object, offset: number): Promise<Held | undefined> {
+    if (held === undefined) return undefined;
+    Object.assign(held, { reader, lastRequest: this.#env.clock.monotonic() });
+    return (await held.turn.run(() => held.files.rewind(offset))) ? held : undefined;
   }
 
-  async releaseIfIdle(): Promise<void> {
-    const state = this.#state;
-    if (state.kind === 'exporting' && this.#deps.clock.monotonic() - state.lastRequest > IDLE_MS_MAX)
-      await this.release();
+  async #read(secondary: string, reader: object, bytes: number): Promise<Uint8Array> {
+    const held = this.#held.get(secondary);
+    if (held?.reader !== reader) throw new Fault('the checkpoint has been released');
+    held.lastRequest = this.#env.clock.monotonic();
+    try {
+      return await held.turn.run(() => held.files.next(bytes));
+    } catch (error) {
+      await this.#release(secondary, held);
+      throw error;
+    }
   }
 
-  /** Never rejects. */
-  async release(): Promise<void> {
-    const state = this.#state;
-    this.#state = { kind: 'released' };
-    if (state.kind !== 'exporting') return;
-    await state.files.release().catch((error: unknown) => {
-      this.#deps.log.write('warn', 'could not delete a checkpoint; the next start retries', {
+  async #export(secondary: string, reader: object, format: number): Promise<Held | undefined> {
+    await this.#release(secondary, this.#held.get(secondary));
+    const copies = this.#ledger.fileCopies();
+    if (copies?.format !== format) return undefined;
+    const files = await copies.export().catch((error: unknown) => {
+      this.#log.write('warn', 'could not take a checkpoint; the secondary uses the logical copy', {
+        secondary,
         error: messageOf(error),
       });
     });
+    if (files === undefined) return undefined;
+    this.#log.write('info', 'sending a checkpoint to a secondary', {
+      secondary,
+      index: files.head.index,
+      bytes: bytesOf(files),
+    });
+    const { clock, entropy } = this.#env;
+    const held = {
+      name: toHex(entropy.bytes(8)),
+      files,
+      turn: new Mutex(),
+      reader,
+      lastRequest: clock.monotonic(),
+    };
+    const overtaken = this.#held.get(secondary);
+    this.#held.set(secondary, held);
+    await this.#release(secondary, overtaken);
+    if (this.#scope.signal.aborted) await this.#release(secondary, held);
+    else
+      this.#scope.run(
+        (signal) => this.#whileWanted(secondary, held, signal).finally(() => this.#release(secondary, held)),
+        (error) => this.#log.write('warn', 'could not keep a checkpoint', { error: messageOf(error) }),
+      );
+    return held;
   }
 
-  #exporting(files: FileExport): State {
-    return { kind: 'exporting', files, lastRequest: this.#deps.clock.monotonic() };
+  async #whileWanted(secondary: string, held: Held, signal: Signal): Promise<void> {
+    const { clock, timers } = this.#env;
+    do await timers.sleep(POLL_MS, signal);
+    while (
+      this.#held.get(secondary) === held &&
+      clock.monotonic() - held.lastRequest < IDLE_MS_MAX &&
+      (await this.#ledger.hasRoom())
+    );
   }
 
-  async #export(format: number): Promise<(Checkpoint & FileExport) | undefined> {
-    const { log, copies, secondary } = this.#deps;
-    if (copies?.format !== format) return undefined;
-    try {
-      const checkpoint = await copies.export();
-      log.write('info', 'sending a checkpoint to a secondary', {
-        secondary,
-        index: checkpoint.head.index,
-        bytes: bytesOf(checkpoint),
+  /** It may be called again. */
+  async #release(secondary: string, held: Held | undefined): Promise<void> {
+    if (this.#held.get(secondary) === held) this.#held.delete(secondary);
+    await held?.turn
+      .run(() => held.files.release())
+      .catch((error: unknown) => {
+        this.#log.write('warn', 'could not delete a checkpoint; the next start retries', {
+          error: messageOf(error),
+        });
       });
-      return checkpoint;
-    } catch (error) {
-      log.write('warn', 'could not take a checkpoint; the secondary uses the logical copy', {
-        secondary,
-        error: messageOf(error),
-      });
-      return undefined;
-    }
   }
 }

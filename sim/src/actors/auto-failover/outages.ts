@@ -1,10 +1,12 @@
 /** A compound outage of two Raft sites: two to four lasting faults, seconds apart. R56 judges what follows. */
-import { fitNodes } from '../../checkers/outage-oracle.ts';
+import { fitNodes, SYNCHRONOUS_SECRET } from '../../checkers/outage-oracle.ts';
 import { OUTAGES } from '../../checkers/r56-whoever-may-serve-does.ts';
 import type { Random } from '../../world/random.ts';
 import type { SeveralNodes } from '../../world/several-nodes.ts';
 import { LOST, REFUSED, RESTORE_MS } from '../../world/witness.ts';
 import type { World } from '../../world/world.ts';
+import { cut, two } from '../story.ts';
+import { startFleet } from './fleet.ts';
 import { acknowledges, cutLinks, enable, recover } from './pair.ts';
 
 type Target = {
@@ -23,6 +25,8 @@ const WRITE_MS = 600;
 const HEALTH_CHECK_MS = 20_000;
 /** In one of so many worlds, a failed audit device hangs. */
 const HANG_EVERY = 3;
+/** A round trip of 100 ms. A lost packet delays its frame and all behind it, and TCP then carries about this much. */
+const DISTANT_LINK = { latencyMs: 50, jitterMs: 150, bytesPerSecond: 170_000 };
 
 /** A fault has stopped changing when its result resolves. */
 const FAULTS: Readonly<Record<string, (target: Target) => unknown>> = {
@@ -68,16 +72,69 @@ const FAULTS: Readonly<Record<string, (target: Target) => unknown>> = {
   },
 };
 
+/** Faults of a route between distant sites, beside the others. A route that flaps ends up or down. */
+const DISTANT_FAULTS: typeof FAULTS = {
+  ...FAULTS,
+  'the link flaps': ({ world, random }) => flap(world, random, (isUp) => cut(world, ...two(world), isUp)),
+  'the route to the witness flaps'({ world, random, site }) {
+    let reconnect = () => {};
+    return flap(world, random, (isUp) => {
+      if (isUp) reconnect();
+      else reconnect = world.witness.obstruct({ site: site.name });
+    });
+  },
+};
+
+/** The same between distant sites, with a renewing fleet, synchronous writes, and mostly the default `max_loss`. */
+export async function distantOutage(world: World, random: Random): Promise<void> {
+  const [a, b] = two(world);
+  const maxLossMs = random.pick([0, 10_000, 10_000]);
+  await enable(world, random, { ttlMs: TTL_MS, delayMs: DELAY_MS, maxLossMs });
+  const token = a.rootTokens[0];
+  await a.call('update', 'sys/mounts/strict', {
+    token,
+    body: { type: 'kv', config: { durability: 'remote:1' } },
+  });
+  const lookUpFleet = await startFleet(world);
+  for (const link of [world.network.link(a.name, b.name), world.network.link(b.name, a.name)])
+    Object.assign(link, DISTANT_LINK);
+  const writeSynchronously = async () => {
+    for (
+      ;
+      ['maintenance', 'outage', 'aftermath'].includes(world.failovers.episode?.kind ?? '');
+      await world.scheduler.sleep(3 * WRITE_MS)
+    )
+      void world.failovers.primary.call('update', `strict/${SYNCHRONOUS_SECRET}`, {
+        token,
+        body: { at: world.now },
+      });
+  };
+  if (random.chance(0.5)) void writeSynchronously();
+  await outage(world, random, maxLossMs, DISTANT_FAULTS);
+  await lookUpFleet();
+}
+
 export async function compoundOutage(world: World, random: Random): Promise<void> {
-  const { failovers, scheduler } = world;
   const maxLossMs = random.pick([0, 3000, 300_000]);
   await enable(world, random, { ttlMs: TTL_MS, delayMs: DELAY_MS, maxLossMs });
+  await outage(world, random, maxLossMs, FAULTS);
+}
+
+async function flap(world: World, random: Random, set: (isUp: boolean) => void): Promise<void> {
+  for (let changes = 3 + random.below(4), isUp = false; changes > 0; changes--, isUp = !isUp) {
+    set(isUp);
+    if (changes > 1) await world.scheduler.sleep(random.between(500, 6000));
+  }
+}
+
+async function outage(world: World, random: Random, maxLossMs: number, among: typeof FAULTS): Promise<void> {
+  const { failovers, scheduler } = world;
   failovers.begin('outage', OUTAGES.all);
   const hangs = world.scenario.seed % HANG_EVERY === 1;
   if (hangs) for (const site of world.several) site.auditHang = Promise.withResolvers();
   const isBusy = random.chance(0.5);
   const writing = isBusy && writeUntilServed(world);
-  const faults = await strike(world, random);
+  const faults = await strike(world, random, among);
   failovers.begin(
     'aftermath',
     `${faults.join('; ')} (${isBusy ? 'busy' : 'idle'}, max_loss ${maxLossMs} ms${hangs ? ', failed audit devices hang' : ''})`,
@@ -90,7 +147,7 @@ export async function compoundOutage(world: World, random: Random): Promise<void
   await recover(world);
 }
 
-async function strike(world: World, random: Random): Promise<readonly string[]> {
+async function strike(world: World, random: Random, among: typeof FAULTS): Promise<readonly string[]> {
   const restoreWitness = world.witness.backUp();
   const struck: Promise<string>[] = [];
   for (let left = 2 + random.below(3); left > 0; left--) {
@@ -98,7 +155,7 @@ async function strike(world: World, random: Random): Promise<readonly string[]> 
     const site = random.pick([...world.several, ...world.several.slice(0, 1)]);
     const anyNode = random.pick(site.names);
     const node = (random.chance(0.8) && site.active?.name) || anyNode;
-    const [name, fault] = random.pick(Object.entries(FAULTS));
+    const [name, fault] = random.pick(Object.entries(among));
     const what = `${name} at ${node}`;
     world.note('fault', what);
     struck.push(Promise.resolve(fault({ world, random, site, node, restoreWitness })).then(() => what));

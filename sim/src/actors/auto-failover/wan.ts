@@ -1,18 +1,30 @@
 /** Faults of a real link between distant sites. Each begins with an idle, armed pair that may lose nothing: `a` is its primary. */
 import type { Json } from '@holdfast/core/model/logical/request';
+import { TAKEOVER_MS_MAX } from '../../checkers/r53-the-pair-recovers-by-itself.ts';
 import { succeeded } from '../../world/api.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { CANARY } from '../client.ts';
-import { inSync, until } from '../operator.ts';
-import { two, writeSecret } from '../story.ts';
-import { acknowledges, configure, cutLinks, mustFailOver, type Races, recover, setBack } from './pair.ts';
+import { inSync, promote, until } from '../operator.ts';
+import { cut, readSecret, two, writeSecret } from '../story.ts';
+import { startFleet } from './fleet.ts';
+import {
+  acknowledges,
+  configure,
+  cutLinks,
+  mustFailOver,
+  outlastDelay,
+  type Races,
+  recover,
+  setBack,
+} from './pair.ts';
 
 /** The default. */
 const DELAY_MS = 30_000;
 /** What TCP carries with a round trip of 150 ms and 2% loss. */
 const SLOW_BYTES_PER_SECOND = 75_000;
 const LARGE_SECRET_BYTES = 900_000;
+const SECRETS = 30;
 
 export const WAN_RACES: Races = {
   async 'one large secret crosses a slow link'(world) {
@@ -57,7 +69,60 @@ export const WAN_RACES: Races = {
     if (failovers.primary === a) world.violate('R53', 'nobody serves while the route to the witness flaps');
     await recover(world);
   },
+  async 'a fleet renews for a minute after the link is cut, and the primary dies'(world) {
+    const [a] = two(world);
+    const lookUpFleet = await startFleet(world);
+    cutLinks(world, a);
+    await world.scheduler.sleep(60_000);
+    a.crash(true);
+    await mustFailOver(world, 'only renewals are missing');
+    await lookUpFleet();
+  },
+  async 'the new primary is lost while the former one rejoins over a slow link'(world, random) {
+    const [a, b] = two(world);
+    await configure(world, { maxLossMs: DELAY_MS });
+    await recover(world);
+    world.failovers.begin('faults', 'writes may be lost');
+    await writeAll(world, a, 'old');
+    await until(world, 10_000, () => inSync(world, a, b));
+    cutLinks(world, a);
+    await acknowledges(world, a);
+    a.crash(true);
+    await outlastDelay(world, TAKEOVER_MS_MAX);
+    await world.scheduler.sleep(1000);
+    await writeAll(world, b, 'new');
+    cut(world, a, b, true);
+    world.network.link(b.name, a.name).bytesPerSecond = SLOW_BYTES_PER_SECOND;
+    await a.boot();
+    if (!(await until(world, 60_000, () => world.history.standing(a.name)?.repairing === true)))
+      world.violate('R53', 'the former primary does not rejoin');
+    await world.scheduler.sleep(random.between(2000, 9000));
+    b.crash(true);
+    await promote(world, a, true);
+    await until(world, 60_000, () => world.failovers.primary === a);
+    if (world.failovers.primary !== a) world.violate('R57', 'the former primary cannot be promoted');
+    for (let n = 0; n < SECRETS; n++) await readSecret(world, a, `app/${n}`);
+    await recover(world);
+  },
+  async 'the witness is down while large secrets queue on a slow link'(world) {
+    const [a, b] = two(world);
+    await configure(world, { maxLossMs: 300_000 });
+    await recover(world);
+    world.failovers.begin('one-loss', 'the witness, beside a backlog');
+    world.witness.obstruct({});
+    world.network.link(a.name, b.name).bytesPerSecond = SLOW_BYTES_PER_SECOND;
+    for (let n = 0; n < 3; n++)
+      await writeSecret(world, a, `bundle/${n}`, CANARY.padEnd(LARGE_SECRET_BYTES, 'x'));
+    for (let seconds = 0; seconds < 40; seconds++, await world.scheduler.sleep(1000))
+      await acknowledges(world, a);
+    await recover(world);
+  },
 };
+
+async function writeAll(world: World, machine: Machine, version: string): Promise<void> {
+  for (let n = 0; n < SECRETS; n++)
+    await writeSecret(world, machine, `app/${n}`, `${CANARY}${version}${n}`.padEnd(30_000, 'x'));
+}
 
 async function useDefaultDelay(world: World): Promise<void> {
   await configure(world, { delayMs: DELAY_MS });

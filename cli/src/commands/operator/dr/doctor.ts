@@ -202,9 +202,10 @@ function reportText(report: TreeMap): readonly string[] {
     return `${heading}\n${rowsTable(own, { hop: 'Hop', state: 'State', reason: 'Finding' })}`;
   };
   const seals = rowsOf(report.get('seals'));
-  const sealRemedies = seals
-    .filter((seal) => seal.get('state') !== 'go')
-    .map((seal) => `  seal: ${textOf(seal.get('remedy'))}`);
+  const links = rowsOf(report.get('links'));
+  const otherRemedies = Object.entries({ seal: seals, link: links }).flatMap(([name, rows]) =>
+    rows.filter((row) => row.get('state') !== 'go').map((row) => `  ${name}: ${textOf(row.get('remedy'))}`),
+  );
   const remedies = ['stop', 'warn']
     .flatMap((state) => hops.filter((hop) => hop.get('state') === state))
     .map((hop) => `  ${textOf(hop.get('port'))} ${textOf(hop.get('hop'))}: ${textOf(hop.get('remedy'))}`);
@@ -213,6 +214,9 @@ function reportText(report: TreeMap): readonly string[] {
     port('cluster', 'Cluster port'),
     port('witness', 'Witness'),
     ...(seals.length === 0 ? [] : [`Seals\n${rowsTable(seals, { state: 'State', reason: 'Finding' })}`]),
-    [textOf(report.get('summary')), ...remedies, ...sealRemedies].join('\n'),
+    ...(links.length === 0
+      ? []
+      : [`Links\n${rowsTable(links, { peer: 'Peer', state: 'State', reason: 'Finding' })}`]),
+    [textOf(report.get('summary')), ...remedies, ...otherRemedies].join('\n'),
   ];
 }

@@ -203,7 +203,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     if (servedUntil !== undefined)
       await assumeRenewals(
         tx,
-        { from: head.time, servedUntil, maxTtlMs: config.maxLeaseTtlMs },
+        { from: head.time, servedUntil, maxTtlMs: config.maxLeaseTtlMs ?? 0 },
         promotion.time,
       );
     if (!planned && contact !== undefined) {

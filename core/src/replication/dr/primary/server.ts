@@ -9,6 +9,7 @@ import { CredentialIssuer } from '../../skeleton/renewal/issuer.ts';
 import { answerRootKey } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
 import { SessionTable } from '../../skeleton/session-table.ts';
+import { FileServer } from '../../sync/file-server.ts';
 import { seekSuccessor } from '../fencing/seek-successor.ts';
 import { type KnownSecondary, listSecondaries, REGISTRY } from '../known-secondaries.ts';
 import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
@@ -30,10 +31,12 @@ export class DrServer {
   readonly #deps: PrimaryDeps;
   readonly #issuer: CredentialIssuer<KnownSecondary>;
   readonly #scope: Scope = createScope();
+  readonly #files: FileServer;
 
   constructor(deps: PrimaryDeps) {
     this.#deps = deps;
     this.sessions = new SessionTable(deps.env, 'a secondary');
+    this.#files = new FileServer(deps.env, deps.barrier.ledger, this.#scope);
     this.#issuer = new CredentialIssuer(deps, deps.row(), {
       registry: REGISTRY,
       async stored(tx) {
@@ -129,6 +132,7 @@ export class DrServer {
       ledger: barrier.ledger,
       session,
       hello: admitted.hello,
+      files: this.#files.connect(id),
       ask: this.#deps.ask,
       // A grant of the write lease outlives its connection.
       leaseAsked: this.sessions.view(id)?.leaseAsked,

@@ -1,7 +1,7 @@
 /** A snapshot of one secondary's session, for status and for the primary's quorums. */
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { Abilities } from '../../link/program.ts';
-import type { SiteBinaries } from '../protocol/heartbeat.ts';
+import type { LinkLoad, SiteBinaries } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { FailoverReport } from '../witness/messages.ts';
 
@@ -57,6 +57,8 @@ export type SessionView = Heartbeat & {
   /** In the phase `compare`, the log is retained for it from this index on. */
   readonly pinned: number | undefined;
   readonly bytesSent: number;
+  /** As of the last ping. Undefined for a secondary of 0.4.0 or earlier. */
+  readonly load?: LinkLoad | undefined;
   /** When the primary requested the write lease that this secondary granted last. */
   readonly leaseAsked?: LeaseAsked | undefined;
 };

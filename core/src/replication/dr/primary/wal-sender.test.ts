@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
 import { Session } from '../../skeleton/session.ts';
+import { FileServer } from '../../sync/file-server.ts';
 import { World } from '../../testing/world.ts';
 import { channelOver, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
@@ -47,6 +48,7 @@ async function keepsLog(first: Frame): Promise<void> {
   const sender = new WalSender({
     env: a.env,
     ledger: a.ledger,
+    files: new FileServer(a.env, a.ledger, createScope()).connect('m'),
     ask: () => ({ leaseMs: undefined }),
     leaseAsked: undefined,
     isStrict: () => false,

@@ -15,7 +15,9 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import { unsupported } from '../../../storage/ledger/features.ts';
 import { DamagedEntry, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
 import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
+import { METER_MS } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { Meter } from '../../link/meter.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import type { RootKeyAnswer, RootKeyRequest } from '../../skeleton/root-key/frames.ts';
@@ -25,14 +27,20 @@ import { type Feed, locate, Shipper } from '../../skeleton/shipper.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import { SyncRequests } from '../../sync/client.ts';
 import type { CheckpointRequest } from '../../sync/file-frames.ts';
-import { FileServer } from '../../sync/file-server.ts';
+import type { FileConnection } from '../../sync/file-server.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
 import { healFrom, intactEntriesOf, reportHealed } from '../../sync/intact-copies.ts';
 import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
-import { type Frame, type FrameKind, HEAL_VERSION, STRANDED_VERSION } from '../protocol/frames.ts';
+import {
+  BULK_KINDS,
+  type Frame,
+  type FrameKind,
+  HEAL_VERSION,
+  STRANDED_VERSION,
+} from '../protocol/frames.ts';
 import type { Hello, SaidSuccessor } from '../protocol/handshake.ts';
-import type { Ping } from '../protocol/heartbeat.ts';
+import type { LinkLoad, Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records, Rotation } from '../protocol/stream.ts';
 import { TEXT } from '../texts.ts';
@@ -59,6 +67,7 @@ export type WalSenderDeps = {
   readonly ledger: Ledger;
   readonly session: Session<Frame>;
   readonly hello: Hello;
+  readonly files: FileConnection;
   /** What the next pong to this secondary requests. */
   readonly ask: (to: SessionView) => Asked;
   /** The last grant of this secondary's previous session. */
@@ -95,7 +104,10 @@ export class WalSender implements Sender<SessionView> {
     'id' | 'clusterId' | 'clusterName' | 'instanceId' | 'software' | 'apiLevel' | 'abilities'
   >;
   readonly #lease: LeaseRequests;
-  readonly #files: FileServer;
+  readonly #files: FileConnection;
+  /** Of the WAL. */
+  readonly #written: Meter;
+  #load: LinkLoad | undefined;
   readonly #entries = new SyncRequests((request) => this.#send(request));
   readonly #verification: VerificationRequests;
   /** Counts the acknowledgements. */
@@ -115,12 +127,9 @@ export class WalSender implements Sender<SessionView> {
     this.#peer = { id, clusterId, clusterName, instanceId, ...build };
     this.#lease = new LeaseRequests(env.clock, deps.leaseAsked);
     session.own(this.#entries);
-    this.#files = new FileServer({
-      clock: env.clock,
-      log: env.log.named('replication'),
-      copies: ledger.fileCopies(),
-      secondary: id,
-    });
+    if (hello.interleaves) session.interleave(BULK_KINDS);
+    this.#files = deps.files;
+    this.#written = new Meter(env.clock, METER_MS);
     this.#verification = new VerificationRequests(ledger.integrity);
     const unmeasured = { clockSkewMs: 0, roundTripMs: 0, canaryAgeMs: 0, strandedRecords: 0 };
     this.#heartbeat = {
@@ -145,14 +154,21 @@ export class WalSender implements Sender<SessionView> {
       connected: !this.session.signal.aborted,
       lastHeardMonotonic: this.session.lastHeardMonotonic,
       bytesSent: this.session.connection.bytesSent,
+      load: this.#load,
       leaseAsked: this.#lease.lastGranted,
     };
   }
 
   run(): Promise<void> {
+    const unwatch = this.#deps.ledger.onChange((_keys, _head, records) => {
+      for (const { bytes } of records) this.#written.add(bytes.length);
+    });
     return this.session
       .run((frame) => this.#take(frame), this.#deps.connected)
-      .finally(() => this.#files.release());
+      .finally(() => {
+        unwatch();
+        return this.hello.interleaves ? undefined : this.#files.release();
+      });
   }
 
   readonly strandedRows: StrandedRows = async (prefix, after) => {
@@ -230,12 +246,14 @@ export class WalSender implements Sender<SessionView> {
     return this.session.send(frame);
   }
 
-  async #take(frame: Frame): Promise<void> {
+  #take(frame: Frame): Promise<void> {
     const { metrics, clock } = this.#deps.env;
-    await this.#dispatch(frame);
-    if (frame.kind === 'ping') await this.#files.releaseIfIdle();
-    const metric = METRIC_OF[frame.kind];
-    if (metric !== undefined) metrics.sample(metric, clock.monotonic() - this.session.lastHeardMonotonic);
+    const [metric, heard] = [METRIC_OF[frame.kind], this.session.lastHeardMonotonic];
+    const handle = async () => {
+      await this.#dispatch(frame);
+      if (metric !== undefined) metrics.sample(metric, clock.monotonic() - heard);
+    };
+    return 'id' in frame && frame.kind.endsWith('-request') ? this.session.respond(handle) : handle();
   }
 
   #dispatch(frame: Frame): Promise<void> | void {
@@ -272,6 +290,9 @@ export class WalSender implements Sender<SessionView> {
         return this.#onCheckpointRequest(frame);
       case 'piece-request':
         return this.#files.piece(frame).then((response) => this.#send(response));
+      case 'part':
+      case 'credit':
+        return;
       default:
         throw new MalformedFrame(`a secondary does not send ${frame.kind}`);
     }
@@ -299,6 +320,8 @@ export class WalSender implements Sender<SessionView> {
       provedEqual,
     };
     env.metrics.gauge('vault.replication.rpc.server.last_heartbeat', Math.floor(now / 1000));
+    const throughput = this.session.throughput();
+    this.#load = throughput && { ...throughput, writeRate: this.#written.perSecond() };
     const asked = ask(this.view());
     this.#lease.requested(sequence, asked);
     const successor = this.#deps.successor();
@@ -312,6 +335,7 @@ export class WalSender implements Sender<SessionView> {
       ...(successor !== undefined && { successor }),
       leaseMs: asked.leaseMs,
       failover: asked.failover,
+      load: this.#load,
       keyProof: keyProofs?.latest(),
       seal: sealReport(),
       verified: this.#verification.answer(ping.verifyRequest),
@@ -334,6 +358,7 @@ export class WalSender implements Sender<SessionView> {
   async #onFollow(request: Follow): Promise<void> {
     if (this.#stage.kind !== 'comparing') throw new MalformedFrame('requested the stream twice');
     const { env, ledger } = this.#deps;
+    this.session.spawn(() => this.#files.release());
     const head = ledger.head();
     const result = await locate(ledger, request);
     const { isDamaged, isIndexLost } = ledger.integrity;
@@ -380,18 +405,15 @@ export class WalSender implements Sender<SessionView> {
     });
   }
 
-  /** Beside the reader, which goes on responding to pings. */
-  #onCheckpointRequest(request: CheckpointRequest): void {
-    this.#pinLog();
-    this.session.spawn(async (signal) =>
-      this.#send(await orAborted(this.#files.checkpoint(request), signal)),
-    );
+  async #onCheckpointRequest(request: CheckpointRequest): Promise<void> {
+    this.#pinLog(this.#files.heldAt(request));
+    await this.#send(await orAborted(this.#files.checkpoint(request), this.session.signal));
   }
 
-  /** A sync or a file copy starts now, and is followed by everything that is written from now on. */
-  #pinLog(): void {
+  /** A sync or a file copy starts at `index`, and is followed by everything that is written after that. */
+  #pinLog(index = this.#deps.ledger.head().index): void {
     if (this.#stage.kind !== 'comparing') return;
-    this.#stage = { kind: 'comparing', pinned: this.#stage.pinned ?? this.#deps.ledger.head().index + 1 };
+    this.#stage = { kind: 'comparing', pinned: this.#stage.pinned ?? index + 1 };
   }
 
   async #onRootKeyRequest(publicKey: Bytes): Promise<void> {

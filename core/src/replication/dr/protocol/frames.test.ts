@@ -29,6 +29,8 @@ const RECORD = { index: 7, hash: hash('5'), bytes: Uint8Array.of(1, 2, 3) };
 const WHO = { apiAddress: 'https://a:8200', clusterAddresses: ['a:8201', 'b:8201'] };
 
 const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[] } = {
+  part: [{ kind: 'part', bytes: new Uint8Array(3), isLast: true }],
+  credit: [{ kind: 'credit', total: 70_000 }],
   renewal: [{ kind: 'renewal', body: Uint8Array.of(1), mac: Uint8Array.of(2) }],
   'root-key-request': [
     {
@@ -208,6 +210,8 @@ test('the numbers of the kinds are those that other releases use', () => {
   const numbers: Record<Frame['kind'], number> = {
     hello: 1,
     rpc: 32,
+    part: 33,
+    credit: 34,
     renewal: 90,
     'root-key-request': 80,
     'root-key-answer': 81,

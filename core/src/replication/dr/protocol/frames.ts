@@ -1,4 +1,5 @@
 /** The DR protocol: its ALPN name, its versions and its frames (docs/formats/frames.md). */
+import { LANE_FRAMES } from '../../link/frames/bulk-lane.ts';
 import { type ChannelEnv, FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import type { Of } from '../../link/frames/fields.ts';
@@ -38,12 +39,26 @@ const FRAMES = [
   ...strandedFrames(26, 27),
   ...FILE_FRAMES,
   ...ROOT_KEY_FRAMES,
+  ...LANE_FRAMES,
 ] as const;
 
 export type Frame = Of<(typeof FRAMES)[number]>;
 export type FrameKind = Frame['kind'];
 export type FrameOf<K extends FrameKind> = Extract<Frame, { readonly kind: K }>;
 export type Channel = FrameChannel<Frame>;
+
+/** Those that can be large. Responses are matched by their IDs, so a small one may pass them. */
+export const BULK_KINDS: ReadonlySet<FrameKind> = new Set<FrameKind>([
+  'records',
+  'rotation',
+  'fetch-request',
+  'nodes-answer',
+  'entries-answer',
+  'log-answer',
+  'stranded-answer',
+  'checkpoint-answer',
+  'piece-answer',
+]);
 
 export const DR_CODEC = new FrameCodec<Frame>(FRAMES);
 

@@ -32,6 +32,8 @@ export const EPOCHS = list(EPOCHS_MAX, EPOCH);
 const CLUSTER_NAME = appended(shown(NAME_LENGTH_MAX), '');
 /** The Vault version that the sender's clients see. */
 const API_LEVEL = appended(shown(NAME_LENGTH_MAX), '');
+/** A hello offers the bulk lane and the resumption of a file copy, and a welcome accepts both. */
+const INTERLEAVES = appended(flag, false);
 const ABILITIES: Field<Abilities> = struct({ format: number, types: NAMES, features: defaulted(NAMES, []) });
 
 /** The end of a hello and of a welcome: the sender's data, and where it is reached. */
@@ -79,6 +81,7 @@ const HELLO = frame(1, 'hello', {
   /** Its X25519 public key in base64, for a primary that has not bound one yet. */
   packageKey: appended(text, ''),
   apiLevel: API_LEVEL,
+  interleaves: INTERLEAVES,
 });
 export type Hello = Of<typeof HELLO>;
 export type Purpose = Hello['purpose'];
@@ -90,6 +93,7 @@ const WELCOME = frame(2, 'welcome', {
   clusterId: text,
   ...STANDING,
   apiLevel: API_LEVEL,
+  interleaves: INTERLEAVES,
 });
 export type Welcome = Of<typeof WELCOME>;
 

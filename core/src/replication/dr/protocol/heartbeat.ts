@@ -40,12 +40,16 @@ const SITE_BINARIES = struct({
 });
 export type SiteBinaries = Of<typeof SITE_BINARIES>;
 
+/** Towards the secondary, in bytes per second. `capacity` and `isSaturated` are those of `Throughput`. */
+const LINK_LOAD = struct({ writeRate: number, capacity: optional(number), isSaturated: flag });
+export type LinkLoad = Of<typeof LINK_LOAD>;
+
 const PING = frame(11, 'ping', {
   sequence: number,
   time: number,
   /** What the secondary has applied, and its Merkle root. */
   head: HEAD,
-  /** Whether its data is partially synced. */
+  /** Whether a sync is under way, so that `head` says nothing. */
   syncing: flag,
   clockSkewMs: signed,
   roundTripMs: whole,
@@ -80,6 +84,7 @@ const PONG = frame(12, 'pong', {
   seal: appended(SEAL_REPORT, undefined),
   verified: appended(VERIFIED, undefined),
   failover: appended(optional(FAILOVER_TERMS), undefined),
+  load: appended(optional(LINK_LOAD), undefined),
 });
 export type Pong = Of<typeof PONG>;
 

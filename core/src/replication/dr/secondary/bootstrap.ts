@@ -1,5 +1,5 @@
 /**
- * The initial sync of a DR secondary. It copies files where both sides can. If that fails, or is interrupted too often, later
+ * The initial sync of a DR secondary. It copies files where both sides can. If that fails, or has to start again too often, later
  * attempts copy by rows.
  *
  * Invariant: this cluster's writes that the primary lacks are saved as a stranded set before the swap (R14).
@@ -14,7 +14,7 @@ import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Identity } from '../../link/identity.ts';
 import { Bootstrap, type Swap } from '../../skeleton/bootstrap.ts';
 import { logStranded } from '../../skeleton/stranded/save.ts';
-import { FileCopyInterrupted, type FileCopyOptions, fetchCheckpoint } from '../../sync/by-files.ts';
+import { FileCopy, type FileCopyOptions } from '../../sync/by-files.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import type { DrParts } from '../parts.ts';
 import { dialPrimary } from '../protocol/dial.ts';
@@ -29,16 +29,13 @@ import { type FrameHandler, PrimaryConnection } from './primary-connection.ts';
 import { SecondaryTracker } from './tracker.ts';
 import type { SecondaryView } from './view.ts';
 
-/** A file copy cannot resume, but three are still faster than one copy by rows. */
-const FILE_COPIES_MAX = 3;
-
 export class DrBootstrap extends Bootstrap {
   readonly #parts: DrParts;
   readonly #identity: Identity;
   readonly #link: Link;
   readonly #command: RunCommand;
   readonly #tracker: SecondaryTracker;
-  #fileCopiesLeft = FILE_COPIES_MAX;
+  readonly #fileCopy: FileCopy;
   /** Only the Merkle index of a file copy has been checked. A later Merkle sync trusts that index, and so verifies nothing. */
   #isUnverified = false;
 
@@ -49,12 +46,18 @@ export class DrBootstrap extends Bootstrap {
     this.#link = row.link;
     this.#command = command;
     this.#tracker = new SecondaryTracker(parts.deps.env.clock);
+    this.#fileCopy = new FileCopy(parts.deps.env);
   }
 
   override async start(): Promise<void> {
     await this.#parts.deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
     await this.#parts.keys.begin();
     await super.start();
+  }
+
+  override async stop(): Promise<void> {
+    await super.stop();
+    await this.#fileCopy.abandon();
   }
 
   view(): Readonly<SecondaryView> {
@@ -71,8 +74,14 @@ export class DrBootstrap extends Bootstrap {
     const [identity, tracker] = [this.#identity, this.#tracker];
     tracker.connecting();
     const hello = helloOf(env, identity, this.#link.secondaryId, 'follow', undefined);
-    const { channel, welcome } = await dialPrimary(env, network, this.#link, hello, signal);
-    const connection = new PrimaryConnection(env, channel, handlerOf(identity, tracker), signal);
+    const { channel, welcome } = await dialPrimary(
+      env,
+      network,
+      this.#link,
+      { ...hello, interleaves: true },
+      signal,
+    );
+    const connection = new PrimaryConnection(env, { channel, welcome }, handlerOf(identity, tracker), signal);
     try {
       tracker.connected({ primaryClusterId: welcome.clusterId });
       tracker.heardWhileBootstrapping(welcome.head);
@@ -86,6 +95,7 @@ export class DrBootstrap extends Bootstrap {
       };
       let staged = version >= FILE_COPY_VERSION ? await this.#copyFiles(source, signal) : undefined;
       if (staged === undefined) {
+        await this.#fileCopy.abandon();
         staged = this.staged.ledger ?? this.staged.hold(await barrier.ledger.stage());
         await runSync(env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal);
       }
@@ -114,14 +124,10 @@ export class DrBootstrap extends Bootstrap {
 
   /** Undefined when this attempt copies no files. */
   async #copyFiles(source: Omit<FileCopyOptions, 'copies'>, signal: Signal): Promise<Ledger | undefined> {
-    const { env, barrier } = this.#parts.deps;
-    const [copies, left] = [barrier.ledger.fileCopies(), this.#fileCopiesLeft];
-    if (copies === undefined || left === 0 || this.staged.ledger !== undefined) return undefined;
-    this.#fileCopiesLeft = 0;
-    const staged = await fetchCheckpoint(env, { ...source, copies }, signal).catch((error: unknown) => {
-      if (error instanceof FileCopyInterrupted) this.#fileCopiesLeft = left - 1;
-      throw error;
-    });
+    const { barrier } = this.#parts.deps;
+    const copies = barrier.ledger.fileCopies();
+    if (copies === undefined || this.staged.ledger !== undefined) return undefined;
+    const staged = await this.#fileCopy.fetch({ ...source, copies }, signal);
     if (staged === undefined) return undefined;
     this.staged.hold(staged);
     if (barrier.ledger.epochs()[0]?.id === staged.epochs()[0]?.id) await this.#verify(staged, signal);
@@ -155,7 +161,7 @@ function handlerOf(identity: Identity, tracker: SecondaryTracker): FrameHandler 
     },
     onBytes: (bytesReceived) => tracker.received(bytesReceived),
     async onPong(pong, roundTripMs) {
-      tracker.measured(roundTripMs, pong.time);
+      tracker.measured(roundTripMs, pong);
       tracker.heardWhileBootstrapping(pong.head);
       return false;
     },

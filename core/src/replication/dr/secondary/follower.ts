@@ -83,7 +83,7 @@ export class DrFollower extends Follower<WalReceiver> {
     const helloMonotonic = env.clock.monotonic();
     const { current } = link;
     const dialled = await redial
-      .dial(current, { ...hello, packageKey: current.packageKey.publicKey }, signal)
+      .dial(current, { ...hello, packageKey: current.packageKey.publicKey, interleaves: true }, signal)
       .catch(async (error: unknown) => {
         if (isUnknownLink(error) && current === link.current) await this.#greetOlderPrimary(hello, signal);
         const isRevoked = error instanceof DrRefusal && error.code === 'revoked';

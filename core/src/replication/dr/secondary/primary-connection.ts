@@ -7,6 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
+import { isOfLane } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { AskPrimary } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
@@ -15,8 +16,8 @@ import { SyncRequests } from '../../sync/client.ts';
 import type { FileRequest } from '../../sync/file-frames.ts';
 import type { SyncRequest } from '../../sync/frames.ts';
 import { serveTrieRequest } from '../../sync/server.ts';
-import { DrRefusal } from '../protocol/dial.ts';
-import type { Channel, Frame, FrameKind, FrameOf } from '../protocol/frames.ts';
+import { type Dialled, DrRefusal } from '../protocol/dial.ts';
+import { BULK_KINDS, type Frame, type FrameKind, type FrameOf } from '../protocol/frames.ts';
 import type { Granted, Ping, Pong } from '../protocol/heartbeat.ts';
 import type { FollowAnswer, Records, Rotation } from '../protocol/stream.ts';
 import { RecordBatch } from './record-batch.ts';
@@ -50,7 +51,7 @@ export class PrimaryConnection {
   readonly #session: Session<Frame>;
   readonly #handler: FrameHandler;
   readonly #batch = new RecordBatch();
-  /** When each unanswered ping was sent. A pong that is queued behind WAL entries may arrive after the next ping. */
+  /** When each unanswered ping was sent. A pong may arrive after the next ping. */
   readonly #pings = new Map<number, number>();
   /** With automatic failover a slow disk must not hold up the grants. The reader then goes on until the next batch is full. */
   #readsAhead = false;
@@ -59,9 +60,15 @@ export class PrimaryConnection {
   #isRotating = false;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(env: Env, channel: Channel, handler: FrameHandler, parent: Signal) {
+  constructor(
+    env: Env,
+    { channel, welcome }: Pick<Dialled, 'channel' | 'welcome'>,
+    handler: FrameHandler,
+    parent: Signal,
+  ) {
     this.#env = env;
     this.#session = new Session(env, channel, 'primary', parent);
+    if (welcome.interleaves) this.#session.interleave(BULK_KINDS);
     this.#handler = handler;
     this.sync = this.#session.own(
       new SyncRequests<SyncRequest | FileRequest>((request) => this.#session.send(request)),
@@ -125,12 +132,11 @@ export class PrimaryConnection {
     if (this.#isRotating && (frame.kind === 'records' || frame.kind === 'rotation'))
       throw new MalformedFrame('WAL entries came during a rotation');
     if (frame.kind === 'rotation') this.#isRotating = true;
-    if (frame.kind === 'records') {
-      this.#batch.add(frame);
-      if (!this.#batch.isFull && this.#session.connection.hasFrame()) return;
-    }
+    if (frame.kind === 'records') this.#batch.add(frame);
+    const mayGather = isOfLane(frame) || (frame.kind === 'records' && !this.#batch.isFull);
+    if (mayGather && this.#session.connection.hasFrame()) return;
     if (frame.kind === 'pong') this.#readsAhead = (frame.failover?.settings.mode ?? 'off') !== 'off';
-    if (this.#readsAhead && (frame.kind === 'pong' || (frame.kind === 'records' && !this.#batch.isFull))) {
+    if (this.#readsAhead && (frame.kind === 'pong' || mayGather)) {
       this.#applyBesideReader();
       return frame.kind === 'pong' ? this.#dispatch(frame) : undefined;
     }
@@ -169,12 +175,19 @@ export class PrimaryConnection {
         // The primary waits for this ack before it reports its demotion, because a promotion may follow at once.
         return this.#session.send({ kind: 'ack', index: frame.head.index });
       case 'stranded-request':
-        return this.#session.send({
-          kind: 'stranded-answer',
-          rows: await handler.strandedRows(frame.prefix, frame.after),
-        });
+        return this.#session.respond(async () =>
+          this.#session.send({
+            kind: 'stranded-answer',
+            rows: await handler.strandedRows(frame.prefix, frame.after),
+          }),
+        );
       case 'fetch-request':
-        return serveTrieRequest(handler.entries, frame, (response) => this.#session.send(response));
+        return this.#session.respond(() =>
+          serveTrieRequest(handler.entries, frame, (response) => this.#session.send(response)),
+        );
+      case 'part':
+      case 'credit':
+        return;
       case 'follow-answer':
       case 'root-key-answer':
         return this.#session.deliver(frame);

@@ -12,6 +12,7 @@ import type { Clock } from '../../../base/env.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { newProgress, type SyncProgress } from '../../sync/progress.ts';
+import type { Pong } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Contact } from '../rows.ts';
 import { TEXT } from '../texts.ts';
@@ -132,11 +133,12 @@ export class SecondaryTracker {
     this.#observe({ bytesReceived });
   }
 
-  /** A pong that was sent at `primaryTime` has arrived. */
-  measured(roundTripMs: number, primaryTime: number): void {
+  /** A pong has arrived. */
+  measured(roundTripMs: number, { time: primaryTime, load }: Pick<Pong, 'time' | 'load'>): void {
     // The primary read its clock about half a round trip ago.
     this.#observe({
       roundTripMs,
+      load,
       clockSkewMs: Math.round(primaryTime + roundTripMs / 2 - this.#clock.now()),
     });
   }

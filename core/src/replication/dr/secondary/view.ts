@@ -5,6 +5,7 @@ import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { Abilities } from '../../link/program.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
+import type { LinkLoad } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, isOtherPrimary, type RoleRow } from '../rows.ts';
 import type { SourceView } from '../source/follower.ts';
@@ -33,6 +34,8 @@ export type SecondaryView = {
   readonly heardMonotonic: number | undefined;
   readonly fresh: Freshness | undefined;
   readonly roundTripMs: number;
+  /** As of the last pong. Undefined for a primary of 0.4.0 or earlier. */
+  readonly load?: LinkLoad | undefined;
   readonly clockSkewMs: number;
   readonly primaryClusterId: string | undefined;
   readonly primaryClusterName: string | undefined;

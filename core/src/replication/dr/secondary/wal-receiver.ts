@@ -52,7 +52,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     this.#dialled = dialled;
     this.#software = softwareOf(dialled.welcome);
     this.#scope = createScope(parent);
-    this.#connection = new PrimaryConnection(context.env, dialled.channel, this, parent);
+    this.#connection = new PrimaryConnection(context.env, dialled, this, parent);
     this.#adoptKeys = adoptKeysOver(context, this.#connection);
     this.#announced.add(dialled.welcome.head.index, {
       primaryTime: dialled.welcome.time,
@@ -143,10 +143,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     const index = durableIndex(this.#ledger);
     assert(index >= (records.at(-1)?.index ?? 0), 'a WAL entry is durable before it is acknowledged');
     tracker.streamed(index);
-    if (head !== undefined) {
-      this.#checkRoot(head);
-      this.#noteContact(head);
-    }
+    if (head !== undefined) this.#reached(head);
     env.metrics.sample('vault.replication.rpc.client.stream_wals', env.clock.monotonic() - started);
     if (keyring.isStale) await keyring.reload();
     return index - this.#ledger.head().index;
@@ -161,16 +158,13 @@ export class WalReceiver implements Receiver, FrameHandler {
     await this.#adoptKeys(writes, (own) => this.#ledger.apply(records, own));
     if (keyring.isStale) await keyring.reload();
     tracker.streamed(this.#ledger.head().index);
-    if (head !== undefined) this.#checkRoot(head);
-    // Later heads may have been announced during the wait for the key service.
-    const announced = tracker.snapshot().contact?.head.index ?? 0;
-    if (head !== undefined && head.index >= announced) this.#noteContact(head);
+    if (head !== undefined) this.#reached(head);
   }
 
   async onPong(pong: Pong, roundTripMs: number): Promise<Granted> {
     const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
     this.#connection.limitSilence(this.#context.redial.silenceMsMax(pong.failover?.settings));
-    tracker.measured(roundTripMs, pong.time);
+    tracker.measured(roundTripMs, pong);
     this.#announced.add(pong.head.index, {
       primaryTime: pong.time,
       monotonic: env.clock.monotonic() - roundTripMs,
@@ -231,6 +225,13 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (welcome.version < UNAPPLIED_ACK_VERSION) return false;
     const wasMissed = records.some(({ index }) => index <= welcome.head.index);
     return wasMissed || head === undefined || head.index - this.#ledger.head().index > DIRECT_RECORDS_MAX;
+  }
+
+  /** `head` came with WAL entries. Heartbeats may have passed those, and announced later heads. */
+  #reached(head: Head): void {
+    this.#checkRoot(head);
+    const announced = this.#context.tracker.snapshot().contact?.head;
+    this.#noteContact(announced !== undefined && announced.index > head.index ? announced : head);
   }
 
   /** At one index both clusters must have one Merkle root (R5). */

@@ -144,7 +144,10 @@ test('a snapshot restore keeps the settings and the feature, and the pair arms a
   await configure({ mode: 'on' });
   await armed();
   await sites.settle(core.replication.restore({ file, force: false, seal: () => assert.fail('sealed') }));
-  assert.deepEqual([await write(a), core.barrier.ledger.features()], [200, ['local-auto-failover']]);
+  assert.deepEqual(
+    [await write(a), core.barrier.ledger.features()],
+    [200, ['local-assumed-renewals', 'local-auto-failover']],
+  );
   await armed();
 });
 

@@ -74,13 +74,14 @@ test('key material is neither acknowledged nor used until the secondary has it o
 
 test('a renewal that a failover could lose is not acknowledged', async () => {
   const { sites, a, witness, isolate } = await witnessedPair();
-  const token = (await a.write('auth/token/create', { period: '5m' })).text('auth.client_token');
-  const renew = () => sites.settle(a.send('update', 'auth/token/renew', { token }));
-  assert.equal((await renew()).status, 200);
+  const token = (await a.write('auth/token/create', { ttl: '5m' })).text('auth.client_token');
+  const renew = (increment: string) =>
+    sites.settle(a.send('update', 'auth/token/renew', { token, increment }));
+  assert.equal((await renew('10m')).status, 200);
   witness.b.link = 'down';
   isolate();
   assert.equal((await put(a)).status, 200);
-  assert.equal((await renew()).status, 504);
+  assert.deepEqual([(await renew('10m')).status, (await renew('20m')).status], [200, 504]);
 });
 
 test('the secondary claims when the witness returns, although the response to its claim is lost', async () => {

@@ -1,4 +1,5 @@
 /** A connection that carries the frames of one protocol. */
+import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal, Timers } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, ScopeEnded } from '../../../base/scope.ts';
@@ -19,6 +20,8 @@ const LOOKS = 4;
 
 export class FrameChannel<F extends AnyFrame> {
   readonly connection: Connection;
+  /** Bytes of the frames that were given to the connection, and taken from it. */
+  readonly totals = { sent: 0, read: 0 };
   readonly #codec: FrameCodec<F>;
   readonly #timers: Timers;
   readonly #crc32: Crc32;
@@ -30,13 +33,24 @@ export class FrameChannel<F extends AnyFrame> {
     this.#crc32 = (bytes) => crypto.crc32(bytes);
   }
 
-  /** Resolves when there is room for another frame. */
-  send(frame: F): Promise<void> {
-    return this.connection.send(this.#codec.encode(frame, this.#crc32, this.connection.buffers));
+  encode(frame: F): Bytes {
+    return this.#codec.encode(frame, this.#crc32, this.connection.buffers);
+  }
+
+  /** Throws MalformedFrame. */
+  decode(bytes: Bytes): F {
+    return this.#codec.decode(bytes, this.#crc32);
+  }
+
+  /** Resolves when there is room for another frame. It may be encoded already. */
+  send(frame: F | Bytes): Promise<void> {
+    const bytes = frame instanceof Uint8Array ? frame : this.encode(frame);
+    this.totals.sent += bytes.length;
+    return this.connection.send(bytes);
   }
 
   /** Like `send`, but closes the connection and throws Fault when the peer does not read for `ms`. */
-  async sendWithin(frame: F, ms: number, bound: Bound = 'frame'): Promise<void> {
+  async sendWithin(frame: F | Bytes, ms: number, bound: Bound = 'frame'): Promise<void> {
     const moved = () => (bound === 'silence' ? this.connection.bytesSent : 0);
     const { outcome, timedOut } = await this.#withDeadline(ms, moved, () => this.send(frame));
     if (timedOut) throw new Fault(`the peer read nothing for ${ms} ms`);
@@ -62,8 +76,9 @@ export class FrameChannel<F extends AnyFrame> {
   async #receive(): Promise<F | undefined> {
     const bytes = await this.connection.receive();
     if (bytes === undefined) return undefined;
+    this.totals.read += bytes.length;
     try {
-      return this.#codec.decode(bytes, this.#crc32);
+      return this.decode(bytes);
     } catch (error) {
       this.close();
       throw error;
@@ -77,7 +92,7 @@ export class FrameChannel<F extends AnyFrame> {
     work: () => Promise<T>,
   ): Promise<{ readonly outcome: PromiseSettledResult<T>; readonly timedOut: boolean }> {
     const scope = createScope();
-    const deadline = this.#standstill(ms, moved, scope.signal).then(
+    const deadline = standstill(this.#timers, ms, moved, scope.signal).then(
       () => {
         this.close();
         return true;
@@ -91,13 +106,19 @@ export class FrameChannel<F extends AnyFrame> {
     await scope.end();
     return { outcome, timedOut: await deadline };
   }
+}
 
-  async #standstill(ms: number, moved: () => number, signal: Signal): Promise<void> {
-    for (let looks = 0; looks < LOOKS; ) {
-      const before = moved();
-      await this.#timers.sleep(ms / LOOKS, signal);
-      looks = moved() === before ? looks + 1 : 0;
-    }
+/** Resolves when the count of `moved` has stood still for `ms`. */
+export async function standstill(
+  timers: Timers,
+  ms: number,
+  moved: () => number,
+  signal: Signal,
+): Promise<void> {
+  for (let looks = 0; looks < LOOKS; ) {
+    const before = moved();
+    await timers.sleep(ms / LOOKS, signal);
+    looks = moved() === before ? looks + 1 : 0;
   }
 }
 

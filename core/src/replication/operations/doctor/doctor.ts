@@ -35,6 +35,7 @@ import {
   warn,
   wrongAddress,
 } from './hops.ts';
+import { type LinkRow, linkRows } from './links.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
 import { visitSource } from './source.ts';
@@ -82,9 +83,10 @@ export async function doctor(
     options.primaryApiAddr.trim() || (token ? addressOfJwt(token) : (known?.link.primaryApiAddress ?? ''));
   const given = options.primaryClusterAddr.trim() || known?.link.primaryAddress;
   const witness = mode === 'dr' ? await witnessRows(dr, dr.state.signal()) : [];
+  const links = mode === 'dr' ? linkRows(dr) : [];
   if (apiAddress === '' && given === undefined && token === undefined) {
     if (witness.length === 0) throw badRequest(NO_TARGET);
-    return { data: reportOf(witness, await sealChecks(parts, mode)) };
+    return { data: reportOf(witness, await sealChecks(parts, mode), links) };
   }
   if (prober === undefined) throw badRequest('this server has no network to check');
   const { clusterId: ownClusterId } = dr.self.identity('');
@@ -135,6 +137,7 @@ export async function doctor(
         ...witness,
       ],
       await sealChecks(parts, mode),
+      links,
     ),
   };
 }
@@ -251,7 +254,7 @@ function rowsOf(port: Port, address: string, findings: Findings): readonly Row[]
   return HOPS[port].map((hop) => ({ port, hop, target, ...(findings[hop] ?? skipped('')) }));
 }
 
-function reportOf(hops: readonly Row[], seals: readonly Check[]): Json {
+function reportOf(hops: readonly Row[], seals: readonly Check[], links: readonly LinkRow[] = []): Json {
   const failure = hops.find(({ state }) => state === 'stop');
   const warning = hops.find(({ state }) => state === 'warn');
   const where = ({ hop, port, target, reason }: Row) =>
@@ -261,7 +264,10 @@ function reportOf(hops: readonly Row[], seals: readonly Check[]): Json {
     return found && `"seal". ${found.reason}`;
   };
   const failed = failure ? where(failure) : atSeal('stop');
-  const warned = warning ? where(warning) : atSeal('warn');
+  const slow = links.find(({ state }) => state === 'warn');
+  const warned = warning
+    ? where(warning)
+    : (atSeal('warn') ?? (slow && `"link" to ${slow.peer}. ${slow.reason}`));
   const summary = failed
     ? `Failed at ${failed}`
     : warned
@@ -273,5 +279,6 @@ function reportOf(hops: readonly Row[], seals: readonly Check[]): Json {
     wrong_hop: failure === undefined ? null : { port: failure.port, hop: failure.hop },
     hops,
     ...(seals.length > 0 && { seals }),
+    ...(links.length > 0 && { links }),
   };
 }

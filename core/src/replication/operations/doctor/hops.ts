@@ -88,6 +88,12 @@ export function failed(port: Port, { hop, cause, reason }: TraceFailure): Findin
       return stop('The port refuses the replication protocol in the TLS handshake.', PASS_THROUGH);
     case 'tls':
       if (cause === 'plain') return stop('The port answers without TLS.', remedy.plain);
+      if (cause === 'silent') {
+        return stop(
+          `The port accepts the connection, but the TLS handshake fails: ${reason}. Small packets pass, and large ones may not: an MTU black hole.`,
+          `Lower the MTU or clamp the TCP MSS on the route between the sites, or let ICMP "fragmentation needed" through. ${remedy.handshake}`,
+        );
+      }
       if (cause === 'client-certificate' && port === 'api') {
         return stop(
           'The port demands a client certificate that it trusts.',

@@ -1,6 +1,8 @@
-/** Why a renewal waits at the loss gate whatever `max_loss` is, and what `lossless_renewals` changes. */
+/** Which renewals a promotion makes up for (R58), which wait at the loss gate, and what `lossless_renewals` changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
+import { featureKey } from '../../../storage/ledger/features.ts';
 import { type Site, Sites } from '../../../testing/sites.ts';
 import { DELAY_MS, isPrimary, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
@@ -22,18 +24,127 @@ test('the longest grace does not replace a lost renewal', async () => {
   assert.equal(await lookup(), 403);
 });
 
-for (const created of ['before', 'after'])
-  test(`no failover loses the immediate renewal of a token created ${created} the link was cut`, async () => {
-    const { sites, a, b, cut, pass } = await witnessedPair({ maxLossMs: 300_000 });
-    if (created === 'after') cut();
-    const token = (await a.write('auth/token/create', { ttl: '24h' })).text('auth.client_token');
-    await pass(100);
-    if (created === 'before') cut();
-    await sites.settle(a.write('auth/token/renew', { token }));
-    await sites.settle(a.vault.close());
-    await pass(3 * DELAY_MS);
-    assert.equal(isPrimary(b), false);
+type Pair = Awaited<ReturnType<typeof witnessedPair>>;
+
+async function tokenOn({ sites, a, pass }: Pair, body: Record<string, unknown>): Promise<string> {
+  const created = await sites.settle(a.write('auth/token/create', { policies: ['default'], ...body }));
+  await pass(100);
+  return created.text('auth.client_token');
+}
+
+/** Seconds; undefined when the token has ended. */
+async function ttlOn({ sites }: Pair, site: Site, token: string): Promise<number | undefined> {
+  const found = await sites.settle(site.send('update', 'auth/token/lookup', { token }));
+  return found.status === 200 ? Number(found.at('data.ttl')) : undefined;
+}
+
+async function failsOver({ sites, a, b, pass }: Pair): Promise<boolean> {
+  await sites.settle(a.vault.close());
+  await pass(3 * DELAY_MS);
+  return isPrimary(b);
+}
+
+for (const maxLossMs of [0, 10_000])
+  test(`renewals on a cut link neither wait nor disarm, and none is lost, with max_loss=${maxLossMs}ms`, async () => {
+    const pair = await witnessedPair({ maxLossMs });
+    const { sites, a, b, cut, pass, clock } = pair;
+    const token = await tokenOn(pair, { period: '60s' });
+    cut();
+    for (let renewals = 0; renewals < 4; renewals++) {
+      await pass(30_000);
+      const begun = clock.monotonic();
+      assert.equal(
+        (await sites.settle(a.write('auth/token/renew', { token }))).at('auth.lease_duration'),
+        60,
+      );
+      assert.ok(clock.monotonic() - begun < 500);
+    }
+    const promised = clock.now() + 60_000;
+    assert.equal(await failsOver(pair), true);
+    const ttl = (await ttlOn(pair, b, token)) ?? 0;
+    assert.ok(clock.now() + 1000 * (ttl + 1) >= promised && ttl < 60, `${ttl} s`);
+    await pass(1000 * ttl - 2000);
+    assert.notEqual(await ttlOn(pair, b, token), undefined);
+    await pass(4000);
+    assert.equal(await ttlOn(pair, b, token), undefined);
   });
+
+test('a failover extends no token that had ended, cannot be renewed, or has reached its maximum', async () => {
+  const pair = await witnessedPair();
+  const ended = await tokenOn(pair, { ttl: '40s' });
+  await pair.pass(42_000);
+  const fixed = await tokenOn(pair, { ttl: '40s', renewable: false });
+  const capped = await tokenOn(pair, { ttl: '40s', explicit_max_ttl: '40s' });
+  const extended = await tokenOn(pair, { ttl: '40s' });
+  await pair.pass(20_000);
+  assert.equal(await failsOver(pair), true);
+  await pair.pass(21_000 - 3 * DELAY_MS);
+  const ttls = await Promise.all([ended, fixed, capped, extended].map((token) => ttlOn(pair, pair.b, token)));
+  assert.deepEqual(ttls.map(Boolean), [false, false, false, true]);
+});
+
+test('a switchover extends no token', async () => {
+  const pair = await witnessedPair();
+  const token = await tokenOn(pair, { ttl: '1h' });
+  await pair.pass(100_000);
+  await pair.b.vault.core.replication.storeOperationToken('operation');
+  await pair.sites.settle(pair.b.write('sys/replication/dr/switchover', {}, 'operation'));
+  assert.ok(((await ttlOn(pair, pair.b, token)) ?? 3600) <= 3500);
+});
+
+for (const [what, created, increment] of [
+  ['asks for longer than the last one', { ttl: '1h' }, '2h'],
+  ['shortens the token', { ttl: '1h' }, '1m'],
+  ['is of a token with a limited number of uses', { ttl: '1h', num_uses: 5 }, '1h'],
+] as const)
+  test(`a renewal that ${what} disarms a pair whose link is cut`, async () => {
+    const pair = await witnessedPair({ maxLossMs: 300_000 });
+    const token = await tokenOn(pair, created);
+    pair.cut();
+    await pair.sites.settle(pair.a.write('auth/token/renew', { token, increment }));
+    assert.equal(await failsOver(pair), false);
+  });
+
+for (const restarts of [false, true])
+  test(`the repetition of a longer renewal that failed waits too${restarts ? ', after a restart' : ''}`, async () => {
+    const pair = await witnessedPair({ maxLossMs: 300_000, delayMs: 60_000, ttlMs: 20_000 });
+    const { sites, a, witness } = pair;
+    const token = await tokenOn(pair, { ttl: '1h' });
+    const renew = () => a.send('update', 'auth/token/renew', { token, increment: '2h' });
+    pair.isolate();
+    assert.equal((await sites.settle(renew())).status, 504);
+    if (restarts) await pair.restart(a);
+    witness.a.link = 'up';
+    await sites.until('a renews it', async () => (await sites.settle(renew())).status === 200);
+    await sites.settle(a.vault.close());
+    await pair.pass(180_000);
+    assert.equal(isPrimary(pair.b), false);
+  });
+
+test('only acknowledged writes count against max_loss, so a write may follow a minute of renewals and expiries', async () => {
+  const pair = await witnessedPair({ maxLossMs: 10_000 });
+  const token = await tokenOn(pair, { ttl: '1h' });
+  await tokenOn(pair, { ttl: '5s' });
+  pair.cut();
+  await pair.sites.settle(pair.a.write('auth/token/renew', { token }));
+  await pair.pass(60_000);
+  assert.equal(await pair.write(pair.a), 200);
+  await pair.pass(3000);
+  assert.equal(await failsOver(pair), true);
+});
+
+test('a pair that an earlier release has set up waits for its renewals, until the settings are written again', async () => {
+  for (const isWritten of [false, true]) {
+    const pair = await witnessedPair({ maxLossMs: 300_000 });
+    const { barrier } = pair.a.vault.core;
+    await pair.sites.settle(barrier.transact(async (tx) => tx.delete(featureKey(ASSUMED_RENEWALS_FEATURE))));
+    if (isWritten) await pair.configure({ mode: 'on' });
+    const token = await tokenOn(pair, { ttl: '1h' });
+    pair.cut();
+    await pair.sites.settle(pair.a.write('auth/token/renew', { token }));
+    assert.equal(await failsOver(pair), isWritten);
+  }
+});
 
 test('tokens that are replaced instead of renewed leave the pair armed on a cut link', async () => {
   const { sites, a, b, cut, pass } = await witnessedPair({ maxLossMs: 300_000 });
@@ -49,7 +160,7 @@ test('tokens that are replaced instead of renewed leave the pair armed on a cut 
   await sites.until('promoted', () => isPrimary(b));
 });
 
-for (const [maxLossMs, failsOver] of [
+for (const [maxLossMs, takesOver] of [
   [300_000, true],
   [1000, false],
   [0, false],
@@ -67,8 +178,8 @@ for (const [maxLossMs, failsOver] of [
     }
     await sites.settle(a.vault.close());
     await pass(3 * DELAY_MS);
-    if (failsOver) await sites.until('promoted', () => isPrimary(b));
-    assert.deepEqual([isPrimary(b), await settingOf(b)], [failsOver, false]);
+    if (takesOver) await sites.until('promoted', () => isPrimary(b));
+    assert.deepEqual([isPrimary(b), await settingOf(b)], [takesOver, false]);
   });
 
 test('without lossless_renewals, key material still disarms a pair whose link is cut', async () => {

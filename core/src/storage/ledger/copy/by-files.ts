@@ -30,6 +30,11 @@ export type HeldFiles = FileStream & { release(): Promise<void> };
 /** On the sender, a piece has `bytesMax` bytes, or fewer at the end of a file. It is empty after the last file. */
 export type FileExport = HeldFiles & { next(bytesMax: number): Promise<Bytes> };
 
+export type ResumableExport = FileExport & {
+  /** Continues after `offset` bytes of all files. False if those were not read yet, or the next ones are no longer held. */
+  rewind(offset: number): Promise<boolean>;
+};
+
 /** `progress` hears 0 bytes when the list of files is accepted, and then the bytes so far. */
 export type Receiving = { progress(bytes: number, totalBytes: number): void; readonly signal: Signal };
 
@@ -45,7 +50,7 @@ export type Checkpoint = {
 export interface FileCopies {
   /** Version of the files' format. Both sides of a copy need the same. */
   readonly format: number;
-  export(): Promise<Checkpoint & FileExport>;
+  export(): Promise<Checkpoint & ResumableExport>;
   /** The staged ledger at the checkpoint's head. Throws Divergence unless the index has the Merkle roots of that head. */
   import(checkpoint: Checkpoint & FileStream, receiving: Receiving): Promise<Ledger>;
 }

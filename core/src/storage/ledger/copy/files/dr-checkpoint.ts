@@ -26,7 +26,13 @@ import { isConsistent } from '../../pages/directory-check.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import { triesOf } from '../../pages/paged-index.ts';
 import { StateMachine } from '../../state-machine.ts';
-import type { Checkpoint, FileExport, FileStream, Receiving } from '../by-files.ts';
+import {
+  type Checkpoint,
+  type FileStream,
+  PIECE_BYTES_MAX,
+  type Receiving,
+  type ResumableExport,
+} from '../by-files.ts';
 import { settle } from '../repair.ts';
 import { receiveFiles, type Sizes, type Target } from './receiver.ts';
 import { exportFiles } from './sender.ts';
@@ -39,10 +45,13 @@ type ReceivedIndex = {
   readonly targets: ReadonlyMap<string, Target>;
 };
 
+/** Twice what a secondary has in flight, all of which an interruption may lose. */
+const REWIND_BYTES = 32 * PIECE_BYTES_MAX;
+
 export function exportCheckpoint(
   machine: StateMachine<IndexPages>,
   checkpointer: Checkpointer,
-): Promise<Checkpoint & FileExport> {
+): Promise<Checkpoint & ResumableExport> {
   return exportFiles(machine, async (folder, path, index) => {
     const { atCut, classes } = await checkpointer.writeInTurn(index, async () => {
       const { head, damaged, repairing } = machine.content;
@@ -61,7 +70,7 @@ export function exportCheckpoint(
     for (const { name, bytes } of atCut.table)
       sources.push({ name: `data/${name}`, bytes, link: `${path}/data/${name}` });
     const entries = classes.shared.pages.count(0, 0) + classes.local.pages.count(0, 0);
-    return { sources, endsOnFullDisk: true, head: atCut.head, entries };
+    return { sources, endsOnFullDisk: true, rewindBytes: REWIND_BYTES, head: atCut.head, entries };
   });
 }
 

@@ -18,7 +18,7 @@ export function exportGeneration(machine: StateMachine<IndexPages>): Promise<Fil
     const sources = [...(await folder.linkAll(path))];
     for (const name of await folder.volume.list(folder.path))
       if (name === 'index' || name.startsWith('pages-')) sources.push(await linkFile(folder, name, path));
-    return { sources, endsOnFullDisk: false };
+    return { sources, endsOnFullDisk: false, rewindBytes: 0 };
   });
 }
 

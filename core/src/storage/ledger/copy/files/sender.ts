@@ -2,7 +2,7 @@
  * The sending side of every copy by files.
  *
  * - The files only grow, so a hard link and a length keep their state while commits go on, even if the generation is dropped.
- * - One piece is in memory at a time, and a link is removed as soon as its file is read.
+ * - One piece is in memory at a time, and a link is removed once its file is read and no rewind can reach it.
  */
 import { type Bytes, EMPTY, toHex } from '../../../../base/bytes.ts';
 import { Fault } from '../../../../base/refusal.ts';
@@ -11,12 +11,14 @@ import { EXPORTS_FOLDER } from '../../folder/generation-store.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import type { PagedIndex } from '../../pages/paged-index.ts';
 import type { StateMachine } from '../../state-machine.ts';
-import { type FileExport, PIECE_BYTES_MAX } from '../by-files.ts';
+import { PIECE_BYTES_MAX, type ResumableExport } from '../by-files.ts';
 
 type Links = {
   readonly sources: readonly FileSource[];
   /** The links keep replaced files on the disk. Whether the copy ends when clients need that room. */
   readonly endsOnFullDisk: boolean;
+  /** How far the reader may rewind. */
+  readonly rewindBytes: number;
 };
 
 const EXPORTS_POLL_MS = 1000;
@@ -25,7 +27,7 @@ const EXPORTS_POLL_MS = 1000;
 export async function exportFiles<Linked extends Links>(
   machine: StateMachine<IndexPages>,
   link: (folder: GenerationFolder, path: string, pages: PagedIndex) => Promise<Linked>,
-): Promise<Linked & FileExport> {
+): Promise<Linked & ResumableExport> {
   const { generation } = machine.content.rows;
   const { pages, folders } = machine.index;
   const path = `${EXPORTS_FOLDER}/${toHex(machine.env.entropy.bytes(8))}`;
@@ -53,14 +55,22 @@ export async function awaitExports({ index, env }: StateMachine<IndexPages>): Pr
   }
 }
 
-function readerOf(folder: GenerationFolder, path: string, { sources, endsOnFullDisk }: Links): FileExport {
+function readerOf(folder: GenerationFolder, path: string, links: Links): ResumableExport {
   const { volume } = folder;
-  // The last one is being read.
-  const unread = sources.filter(({ bytes }) => bytes > 0).reverse();
+  const { sources, endsOnFullDisk, rewindBytes } = links;
+  let total = 0;
+  // Those before `first` are removed, and `current` is being read.
+  const held = sources
+    .filter(({ bytes }) => bytes > 0)
+    .map((source) => {
+      total += source.bytes;
+      return { source, start: total - source.bytes, end: total };
+    });
+  let [first, current, position] = [0, 0, 0];
   let file: VolumeFile | undefined;
-  let [offset, buffer] = [0, EMPTY];
+  let buffer = EMPTY;
 
-  async function read(source: FileSource, length: number): Promise<Bytes> {
+  async function read(source: FileSource, offset: number, length: number): Promise<Bytes> {
     if ('memory' in source) return source.memory.subarray(offset, offset + length);
     file ??= await volume.open(source.link);
     if (buffer.length < length) buffer = new Uint8Array(length);
@@ -69,31 +79,36 @@ function readerOf(folder: GenerationFolder, path: string, { sources, endsOnFullD
     return piece;
   }
 
-  async function closeAndRemove(link: string): Promise<void> {
+  async function moveTo(index: number): Promise<void> {
     const open = file;
-    file = undefined;
+    [file, current] = [undefined, index];
     await open?.close();
-    await volume.remove(link);
   }
 
   return {
     files: sources.map(({ name, bytes }) => ({ name, bytes })),
     async next(bytesMax: number = PIECE_BYTES_MAX) {
-      if (endsOnFullDisk && unread.length > 0 && !(await folder.hasRoom(0)))
+      if (endsOnFullDisk && current < held.length && !(await folder.hasRoom(0)))
         throw new Fault('the disk is too full to keep a checkpoint');
-      const source = unread.at(-1);
+      const { source, start = 0, end = 0 } = held[current] ?? {};
       if (source === undefined) return EMPTY;
-      const piece = await read(source, Math.min(bytesMax, source.bytes - offset));
-      offset += piece.length;
-      if (offset < source.bytes) return piece;
-      unread.pop();
-      offset = 0;
-      if ('link' in source) await closeAndRemove(source.link);
+      const piece = await read(source, position - start, Math.min(bytesMax, end - position));
+      position += piece.length;
+      if (position === end) await moveTo(current + 1);
+      for (let old = held[first]; old && old.end <= position - rewindBytes; old = held[++first])
+        if ('link' in old.source) await volume.remove(old.source.link);
       return piece;
     },
-    release() {
-      unread.length = 0;
-      return closeAndRemove(path);
+    async rewind(offset) {
+      if (offset > position || offset < (held[first]?.start ?? Number.POSITIVE_INFINITY)) return false;
+      position = offset;
+      await moveTo(held.filter(({ end }) => end <= offset).length);
+      return true;
+    },
+    async release() {
+      held.length = 0;
+      await moveTo(0);
+      await volume.remove(path);
     },
   };
 }

@@ -1,0 +1,52 @@
+/** What the heartbeats say of each DR link that is up: its round trip, and its throughput beside the write rate. */
+import type { Dr } from '../../dr/dr.ts';
+import type { LinkLoad } from '../../dr/protocol/heartbeat.ts';
+import { type Finding, go, warn } from './hops.ts';
+
+export type LinkRow = Finding & {
+  readonly peer: string;
+  readonly round_trip_ms: number;
+  /** Both are null while they are unknown. */
+  readonly throughput_bytes_per_second: number | null;
+  readonly write_bytes_per_second: number | null;
+};
+
+const REMEDY =
+  'Reduce the packet loss or raise the bandwidth between the sites, check the disks of the secondary, or write less.';
+
+export function linkRows({ state }: Dr): readonly LinkRow[] {
+  const { connection, heardMonotonic, primaryClusterName, roundTripMs, load } = state.view();
+  const secondaries = state.sessions().filter(({ connected, lastHeartbeat }) => connected && lastHeartbeat);
+  return [
+    ...(connection === 'ready' && heardMonotonic !== undefined
+      ? [rowOf(primaryClusterName || 'primary', roundTripMs, load)]
+      : []),
+    ...secondaries.map((session) => rowOf(session.id, session.roundTripMs, session.load)),
+  ];
+}
+
+function rowOf(peer: string, roundTripMs: number, load: LinkLoad | undefined): LinkRow {
+  return {
+    peer,
+    round_trip_ms: Math.round(roundTripMs),
+    throughput_bytes_per_second: load?.capacity ?? null,
+    write_bytes_per_second: load?.writeRate ?? null,
+    ...findingOf(`The round trip takes ${Math.round(roundTripMs)} ms.`, load),
+  };
+}
+
+function findingOf(roundTrip: string, load: LinkLoad | undefined): Finding {
+  if (load === undefined)
+    return go(`${roundTrip} The throughput is unknown: the peer runs an earlier release.`);
+  const { writeRate, capacity, isSaturated } = load;
+  const writes = `the primary writes ${rateText(writeRate)}`;
+  if (capacity === undefined)
+    return go(`${roundTrip} The throughput is unknown, because no data has had to wait; ${writes}.`);
+  const figures = `${roundTrip} Replication carries ${rateText(capacity)}, and ${writes}.`;
+  return isSaturated && writeRate >= capacity ? warn(`${figures} It cannot keep up.`, REMEDY) : go(figures);
+}
+
+function rateText(bytesPerSecond: number): string {
+  if (bytesPerSecond >= 1e6) return `${(bytesPerSecond / 1e6).toFixed(1)} MB/s`;
+  return bytesPerSecond >= 1e3 ? `${Math.round(bytesPerSecond / 1e3)} kB/s` : `${bytesPerSecond} B/s`;
+}
