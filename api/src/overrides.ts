@@ -6,7 +6,7 @@ export const OVERRIDES = {
   switchover:
     'Overrides the failed readiness checks that the plan lists. It still waits for the last writes of the primary. Risk: the new primary may be unable to serve, or serve damaged data.',
   promote:
-    'Overrides the refusal to promote a cluster that is still syncing, was replaced by another, has damaged data, or can open no audit device. Risk: writes that it lacks are lost, an interrupted sync mixes old and new data, and without an audit device every request fails.',
+    'Overrides the refusal to promote a cluster that is still syncing, was replaced by another, has damaged data, or can open no audit device. Risk: writes that it lacks are lost, including all that an unfinished sync has fetched, and without an audit device every request fails.',
   withoutWitness:
     'Overrides the need to reach the witness of automatic failover. Risk: a primary that still reaches the witness keeps accepting writes (split brain), so stop the primary first.',
   suspend:

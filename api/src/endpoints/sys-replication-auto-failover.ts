@@ -49,7 +49,7 @@ it is false. On a DR secondary and on a fenced primary a read needs no token.`,
     lossless_renewals: {
       type: 'bool',
       description:
-        'A failover never loses the renewal of a token or lease, so one renewal disarms a pair whose network link is cut. If false, renewals can be lost like other writes. Initially true.',
+        'A failover never loses the renewal of a token or lease: it extends each renewable one by its last duration. If false, renewals can be lost like other writes. Initially true.',
     },
     paused: { type: 'bool', description: 'Keep the settings, but do not fail over.' },
   },

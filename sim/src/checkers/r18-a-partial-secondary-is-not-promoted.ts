@@ -12,8 +12,7 @@ const BEGINNING: readonly string[] = [
 
 export const R18: Invariant = {
   id: 'R18',
-  sentence:
-    'A partially synced secondary is promoted only with force, and an interrupted logical copy resumes.',
+  sentence: 'A secondary is promoted during a sync only with force, and an interrupted copy resumes.',
   watch: (world) => {
     /** First copies that were begun, by machine, start of its process and orders that begin one. */
     const copies = new Map<string, number>();

@@ -176,7 +176,7 @@ function ifPromotedFrom(dr: DrFacts): IfPromoted | undefined {
   return {
     possible: order === undefined || order.allowed ? 'yes' : isForcible ? 'force' : 'no',
     reason: order?.reason ?? '',
-    // A mixture of two moments has no place in the order of writes.
+    // During a sync, the WAL index may count the writes of another branch.
     missingRecords: dr.role === 'syncing' ? undefined : dr.lagRecords,
     missingSeconds: dr.lagSeconds,
     losesNothing: isWhole && dr.role === 'secondary',

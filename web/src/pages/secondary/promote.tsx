@@ -128,7 +128,7 @@ export function Promote() {
 /** What force overrides and what can be lost, by the role; other reasons come in the server's words. */
 const FORCE: Readonly<Record<string, string>> = {
   syncing:
-    'Force overrides the wait for the sync in progress. Until it completes, this cluster holds a partial sync: its data is inconsistent, and some writes are missing.',
+    'Force overrides the wait for the sync in progress. This cluster then serves the data that it had before the sync, and the later writes are missing.',
   replaced:
     'Another cluster of this set was promoted. Force overrides that promotion, and the writes that only that cluster has can be lost. Use force only if that cluster is permanently lost.',
 };

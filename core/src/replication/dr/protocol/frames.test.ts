@@ -265,7 +265,7 @@ test('a frame with fields that a newer version appended is still read', () => {
 test('a hello and a welcome of a release that knew no abilities, no name, or no proof either, are read as having none', () => {
   for (const frame of [EVERY.hello[0], EVERY.welcome[0]]) {
     assert.ok(frame);
-    for (const missing of frame.kind === 'hello' ? [1, 2, 3, 4, 5, 7, 8, 9] : [1, 2, 3, 4, 6, 7, 8]) {
+    for (const missing of frame.kind === 'hello' ? [1, 2, 3, 4, 5, 6, 8, 9, 10] : [1, 2, 3, 4, 5, 7, 8, 9]) {
       const shorter = withChecksum(withoutChecksum(DR_CODEC.encode(frame)).subarray(0, -missing));
       assert.deepEqual(DR_CODEC.decode(shorter), frame);
     }

@@ -34,6 +34,8 @@ export type Throughput = {
 const CREDIT_BYTES = 16 * 1024;
 /** Uncredited bytes stay below `CREDIT_BYTES`, so this always leaves room for a part. */
 const WINDOW_BYTES_MIN = 2 * CREDIT_BYTES;
+/** Only a whole frame is credited, so with one in flight the link would be idle for each round trip. */
+const PARTS_IN_WINDOW = 8;
 const QUEUE_MS = 250;
 /** It also stands for the round trip until that is measured. */
 const ROUND_TRIP_MS_MAX = 1000;
@@ -120,12 +122,15 @@ export class BulkLane<F extends AnyFrame> {
       await this.#credits.until(() => this.#room() >= least, FOREVER, this.#signal);
       this.#waited = { since, until: this.#now() };
     }
-    return Math.max(this.#room(), least);
+    return Math.max(Math.min(this.#room(), Math.floor(this.#window() / PARTS_IN_WINDOW)), least);
   }
 
   #room(): number {
-    const window = WINDOW_BYTES_MIN + this.#delivered.within(this.#roundTripMs + QUEUE_MS);
-    return window - (this.#channel.totals.sent - this.#credited);
+    return this.#window() - (this.#channel.totals.sent - this.#credited);
+  }
+
+  #window(): number {
+    return WINDOW_BYTES_MIN + this.#delivered.within(this.#roundTripMs + QUEUE_MS);
   }
 
   #credit(reported: number): void {

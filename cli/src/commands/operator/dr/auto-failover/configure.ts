@@ -19,7 +19,7 @@ const SETTINGS = flags({
   'lossless-renewals': {
     kind: 'optional-bool',
     usage:
-      'A failover never loses the renewal of a token or lease, so one renewal disarms a pair whose network link is cut. If false, renewals can be lost like other writes. Initially true.',
+      'A failover never loses the renewal of a token or lease: it extends each renewable one by its last duration. If false, renewals can be lost like other writes. Initially true.',
   },
   'max-loss': {
     kind: 'duration',
