@@ -1,7 +1,7 @@
 /** Every measurement by its name, in groups. */
 
 import type { Measurement } from './measurement.ts';
-import { linkCuts, siteLosses } from './measurements/auto-failover.ts';
+import { linkCuts, siteLosses, wan } from './measurements/auto-failover.ts';
 import { background } from './measurements/background.ts';
 import { bulkheads } from './measurements/bulkheads.ts';
 import { catchUp } from './measurements/catch-up.ts';
@@ -86,7 +86,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     namespaces,
     secondaries,
   },
-  witness: { 'site-losses': siteLosses, 'link-cuts': linkCuts },
+  witness: { 'site-losses': siteLosses, 'link-cuts': linkCuts, wan },
   context: { vault, etcd, floors, handshakes, syncs },
   parts: { launch, postgresql, ledger, x509, 'first-paint': firstPaint },
 };

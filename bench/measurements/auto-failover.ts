@@ -1,10 +1,11 @@
 /** Automatic failover as a client of Vault Agent sees it. The chaos scenarios inject the faults, and their checker judges each round. */
 import { endAll, runScenario } from '../../tests/chaos/run.ts';
 import type { Scenario } from '../../tests/chaos/scenario.ts';
+import { wanScenario } from '../../tests/chaos/scenarios/wan.ts';
 import { linkCutScenario, SHORTEST, siteLossScenario } from '../../tests/chaos/scenarios/witness-agent.ts';
 import { must } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
-import { atMost } from '../results/figure.ts';
+import { atLeast, atMost, median } from '../results/figure.ts';
 import { twoCoresOf } from '../rig/machine.ts';
 
 const SEED = 1;
@@ -51,6 +52,42 @@ export const linkCuts = measurement({
       target: atMost(0),
     });
     run.report({ name: 'slowest request of a cut', unit: 'ms', samples: of('slowestMs') });
+  },
+});
+
+export const wan = measurement({
+  about: 'an initial sync, renewals and elections over a link with 100 ms, 1% loss and 10 Mbit/s (root)',
+  sizes: { rounds: wanScenario.rounds },
+  async measure(run, { rounds }) {
+    const of = await samplesOf(run, wanScenario, rounds);
+    const megabytes = (quantity: string) => of(quantity).map((bytes) => bytes / 1e6);
+    run.report({
+      name: 'median latency of a renewal',
+      unit: 'ms',
+      samples: [median(of('renewalMs'))],
+      beside: { name: 'a write', samples: [median(of('writeMs'))] },
+      target: atMost(1.3, 'ratio'),
+    });
+    run.report({
+      name: 'initial sync, on the wire',
+      unit: 'MB',
+      samples: megabytes('wireBytes'),
+      beside: { name: 'its secrets', samples: megabytes('dataBytes') },
+      target: atMost(1.2, 'ratio'),
+    });
+    run.report({
+      name: 'initial sync',
+      unit: 's',
+      samples: of('syncS'),
+      beside: { name: 'a plain TCP copy', samples: of('copyS') },
+      target: atMost(1.5, 'ratio'),
+    });
+    run.report({
+      name: `time armed, through ${2 * rounds} elections`,
+      unit: '%',
+      samples: [(100 * of('isArmed').filter(Boolean).length) / of('isArmed').length],
+      target: atLeast(100),
+    });
   },
 });
 

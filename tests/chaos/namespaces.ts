@@ -99,6 +99,17 @@ export class Lan {
     );
   }
 
+  /** The packets between two hosts pass the host `via`, under Linux's default congestion control. */
+  detour(one: string, other: string, via: string): void {
+    for (const [from, to] of [
+      [one, other],
+      [other, one],
+    ] as const) {
+      const route = [this.address(to), 'via', this.address(via), 'congctl', 'cubic'];
+      must('ip', ['-n', `${this.prefix}${from}`, 'route', 'add', ...route]);
+    }
+  }
+
   /** Host `name` sends at most this much. */
   shape(name: string, rate: string): void {
     const { name: host } = this.#host(name);

@@ -35,6 +35,7 @@ import { stormScenario } from './scenarios/storm.ts';
 import { switchoverScenario } from './scenarios/switchover.ts';
 import { tlsRotationScenario, tlsStrangersScenario } from './scenarios/tls.ts';
 import { upgradeScenario } from './scenarios/upgrade.ts';
+import { wanScenario } from './scenarios/wan.ts';
 import { witnessRaftScenario, witnessScenario } from './scenarios/witness.ts';
 import { linkCutScenario, siteLossScenario } from './scenarios/witness-agent.ts';
 
@@ -47,6 +48,7 @@ export const SCENARIOS: readonly Scenario[] = [
   witnessRaftScenario,
   siteLossScenario,
   linkCutScenario,
+  wanScenario,
   outagesScenario,
   overloadScenario,
   killScenario,

@@ -35,12 +35,12 @@ export function explore(variant: Variant): Exploration {
   }
   const all = [...visits.values()];
   for (const { failure, working, applies, goal } of GOALS) {
-    const good = new Set(all.filter(({ state }) => goal(state)));
+    const good = new Set(all.filter(({ state }) => goal(state, variant)));
     for (const { before, parties } of good)
       for (const [at, visit] of before.entries())
         if (!good.has(visit) && [...(parties[at] ?? '')].every((party) => working.includes(party)))
           good.add(visit);
-    const stuck = all.find((visit) => applies(visit.state) && !good.has(visit));
+    const stuck = all.find((visit) => applies(visit.state, variant) && !good.has(visit));
     if (stuck !== undefined) return failed(failure, stuck);
   }
   return { states: visits.size, failure: undefined };

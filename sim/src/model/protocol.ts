@@ -3,32 +3,45 @@
  *
  * A lease lasts one tick. Versions never repeat, so a remembered one is only current or stale, and positions count from the last
  * confirmed write. That makes the states finite for runs of any length. Any step may be delayed for ever, which covers partitions,
- * pauses and a dead party. Each `Aspect` adds its steps to the core of the protocol; all of them together are too many states.
+ * pauses and a dead party. All steps together are too many states, so each `Aspect` explores some of them.
  */
 
-export type Aspect = 'requests' | 'probation' | 'unfitness';
+/**
+ *   races      writes, arming and disarming, while every message may be late or lost
+ *   requests   also token renewals and synchronous writes, while messages arrive at once or never
+ *   probation  the leases, while the witness may be restored
+ *   unfitness  the leases, while A may be unable to serve
+ */
+export const ASPECTS = ['races', 'requests', 'probation', 'unfitness'] as const;
+export type Aspect = (typeof ASPECTS)[number];
 
-/** Each rule, with the aspect in which its absence shows. */
+const TWO_WRITERS = 'two writers';
+const LOSS = 'a loss beyond the bound';
+const LOST_RENEWAL = 'a lost token renewal';
+const NEEDLESS = 'a needless disarming';
+const IN_VAIN = 'A holds B back, and cannot serve';
+
+/** Each rule, with the aspect in which its absence shows, and how. */
 export const RULES = {
-  'the loss gate': 'requests',
-  'arming requires the head': 'requests',
-  'the gate closes before the arming': 'requests',
-  'no renewal over a claim': 'unfitness',
-  'no grant during a claim': 'unfitness',
-  'a timeout frees nothing': 'requests',
-  'both positions count': 'requests',
-  'B waits out the lease': 'unfitness',
-  'B stores the position': 'requests',
-  'only acknowledged writes count': 'requests',
-  'a token renewal passes the gate': 'requests',
-  'a token renewal waits for an unassumable one': 'requests',
-  'the promotion assumes renewals': 'requests',
-  'a synchronous write waits for B first': 'requests',
-  'a renewal on probation gives no lease': 'probation',
-  'a renewal on probation is marked': 'probation',
-  'B abandons a claim after a gap in its reads': 'probation',
-  'the renewal of an unfit primary is marked': 'unfitness',
-} as const satisfies Record<string, Aspect>;
+  'the loss gate': ['races', LOSS],
+  'arming requires the head': ['races', LOSS],
+  'the gate closes before the arming': ['races', LOSS],
+  'no grant during a claim': ['races', LOSS],
+  'a timeout frees nothing': ['races', LOSS],
+  'both positions count': ['races', LOSS],
+  'B stores the position': ['races', LOSS],
+  'only acknowledged writes count': ['requests', NEEDLESS],
+  'a token renewal passes the gate': ['requests', NEEDLESS],
+  'a token renewal waits for an unassumable one': ['requests', LOSS],
+  'the promotion assumes renewals': ['requests', LOST_RENEWAL],
+  'a synchronous write waits for B first': ['requests', NEEDLESS],
+  'a renewal on probation gives no lease': ['probation', TWO_WRITERS],
+  'a renewal on probation is marked': ['probation', IN_VAIN],
+  'B abandons a claim after a gap in its reads': ['probation', TWO_WRITERS],
+  'no renewal over a claim': ['unfitness', TWO_WRITERS],
+  'B waits out the lease': ['unfitness', TWO_WRITERS],
+  'the renewal of an unfit primary is marked': ['unfitness', IN_VAIN],
+} as const satisfies Record<string, readonly [Aspect, string]>;
 export type Rule = keyof typeof RULES;
 
 /** In place of a required position: leave it as it is; no position is enough. */
@@ -46,12 +59,12 @@ type Entry = 'w' | 'x' | 'r' | 'u' | 's';
 /** How long a primary has renewed without a gap: not at all, in this tick, since the last tick, and again in this one. */
 type Run = 'none' | 'begun' | 'ripe' | 'kept';
 type Version = 'none' | 'current' | 'stale' | 'won';
-/** `lease` is false once a tick has passed since the request. `holdsBack`: B takes it for a sign of life. */
+/** `isTimely` until a tick has passed since the request. B takes a renewal that is not marked for a sign of life. */
 type Swap = {
   readonly version: Version;
   readonly position: number;
-  readonly lease: boolean;
-  readonly holdsBack: boolean;
+  readonly isTimely: boolean;
+  readonly isMarked: boolean;
 };
 type Heartbeat = { readonly position: number; readonly lease: boolean };
 
@@ -81,11 +94,9 @@ export const START = {
   late: undefined as number | undefined,
   ping: undefined as Heartbeat | undefined,
   pong: undefined as Heartbeat | undefined,
-  // Only the checker knows these. A request or an operator has needed a disarming; A could serve, and held B back, in this tick.
+  // Only the checker knows these. A request or an operator has needed a disarming; a renewal has held B back, and not let A serve.
   isExcused: false,
-  hasServed: false,
-  hasHeldBack: false,
-  ticksInVain: 0,
+  isInVain: false,
 };
 export type State = Readonly<typeof START>;
 
@@ -96,16 +107,33 @@ export type Variant = { readonly aspect: Aspect; readonly without?: Rule };
 
 const LOG_MAX = 2;
 
-export function* stepsFrom(s: State, variant: Variant): Generator<Step> {
-  yield ['tick', '', tick(s, variant)];
-  if (s.lease && s.log.length < LOG_MAX) yield* requests(s, variant);
+const DELIVERIES: readonly string[] = ['grant', 'granted', 'the renewal lands', 'renewed'];
+
+export function stepsFrom(s: State, variant: Variant): readonly Step[] {
+  const steps = [...singleSteps(s, variant)];
+  return variant.aspect === 'requests' ? steps.map((step) => delivered(s, step, variant)) : steps;
+}
+
+/** The step together with the delivery of what it has sent. */
+function delivered(s: State, [name, parties, change]: Step, variant: Variant): Step {
+  if (!(change.renewal || change.ping || change.pong)) return [name, parties, change];
+  const next = [...singleSteps({ ...s, ...change }, variant)].find(([each]) => DELIVERIES.includes(each));
+  return next === undefined
+    ? [name, parties, { ...change, ping: undefined }]
+    : delivered(s, [name, parties + next[1], { ...change, ...next[2] }], variant);
+}
+
+function* singleSteps(s: State, variant: Variant): Generator<Step> {
+  yield ['tick', '', tick(s)];
+  if (hasWrites(variant) && s.lease && s.log.length < LOG_MAX) yield* requests(s, variant);
   yield* replication(s);
   yield* ofPrimary(s, variant);
   yield* s.isPromoted ? ofNewPrimary(s, variant) : ofSecondary(s, variant);
-  if (variant.aspect === 'unfitness') yield ['the fitness of A changes', 'x', { isUnfit: !s.isUnfit }];
+  if (variant.aspect === 'unfitness')
+    yield ['the fitness of A changes', 'x', { ...givenUp(s), isUnfit: !s.isUnfit }];
   if (variant.aspect === 'probation') {
     const hasGap = variant.without !== 'B abandons a claim after a gap in its reads' || s.isPromoted;
-    const ticked = { ...s, ...tick(s, variant) };
+    const ticked = { ...s, ...tick(s) };
     const claim = hasGap ? 'none' : s.claim;
     yield [
       'the witness is restored',
@@ -117,36 +145,42 @@ export function* stepsFrom(s: State, variant: Variant): Generator<Step> {
 
 export function violationIn(s: State, { aspect, without }: Variant): string | undefined {
   const lost = s.isPromoted ? s.log.slice(s.held) : '';
-  if (s.lease && (aspect === 'probation' ? s.leaseOfB : s.isPromoted)) return 'two writers';
+  if (s.lease && (aspect === 'probation' ? s.leaseOfB : s.isPromoted)) return TWO_WRITERS;
   // A primary that a restored witness has misled writes on its own branch, which becomes a stranded set.
-  if (aspect !== 'probation' && lost.includes('x')) return 'a loss beyond the bound';
-  if (without === 'the promotion assumes renewals' && lost.includes('r')) return 'a lost renewal';
-  return s.ticksInVain > 2 ? 'A holds B back, and cannot serve' : undefined;
+  if (aspect !== 'probation' && lost.includes('x')) return LOSS;
+  if (without === 'the promotion assumes renewals' && lost.includes('r')) return LOST_RENEWAL;
+  return s.isInVain ? IN_VAIN : undefined;
 }
 
+const hasWrites = ({ aspect }: Variant) => aspect === 'races' || aspect === 'requests';
 const isEligible = (s: State) => s.held >= Math.max(s.atWitness, s.atB);
 
 /** From every state in which it `applies`, the working parties can reach the `goal`. */
 export const GOALS: readonly {
   readonly failure: string;
   readonly working: string;
-  applies(s: State): boolean;
-  goal(s: State): boolean;
+  applies(s: State, variant: Variant): boolean;
+  goal(s: State, variant: Variant): boolean;
 }[] = [
   {
     failure: 'A cannot go on without the witness',
     working: 'AB',
     applies: (s) => !s.isPromoted && !s.isUnfit,
-    goal: (s) => s.lease && s.isFreeByB,
+    goal: (s, variant) => s.lease && (s.isFreeByB || !hasWrites(variant)),
   },
   {
     failure: 'A cannot go on without B',
     working: 'AW',
     applies: (s) => !s.isClaimed,
-    goal: (s) => s.lease && s.isFreeByWitness,
+    goal: (s, variant) => s.lease && (s.isFreeByWitness || !hasWrites(variant)),
   },
   { failure: 'B cannot take over', working: 'BW', applies: isEligible, goal: (s) => s.isPromoted },
-  { failure: 'a needless disarming', working: 'BW', applies: (s) => !s.isExcused, goal: (s) => s.isPromoted },
+  {
+    failure: NEEDLESS,
+    working: 'BW',
+    applies: (s, { aspect }) => aspect === 'requests' && !s.isExcused,
+    goal: (s) => s.isPromoted,
+  },
   {
     failure: 'the pair cannot arm again',
     working: 'ABW',
@@ -155,21 +189,17 @@ export const GOALS: readonly {
   },
 ];
 
-function tick(s: State, { aspect }: Variant): Partial<State> {
+function tick(s: State): Partial<State> {
   const aged = (run: Run): Run => (run === 'begun' || run === 'kept' ? 'ripe' : 'none');
-  const isInVain = aspect !== 'requests' && s.hasHeldBack && !s.hasServed;
   return {
     lease: false,
     leaseOfB: false,
     mustWait: false,
     run: aged(s.run),
     runOfB: aged(s.runOfB),
-    renewal: s.renewal && { ...s.renewal, lease: false },
+    renewal: s.renewal && { ...s.renewal, isTimely: false },
     ping: s.ping && { ...s.ping, lease: false },
     pong: s.pong && { ...s.pong, lease: false },
-    hasServed: false,
-    hasHeldBack: false,
-    ticksInVain: isInVain ? s.ticksInVain + 1 : 0,
   };
 }
 
@@ -178,7 +208,6 @@ function* requests(s: State, { aspect, without }: Variant): Generator<Step> {
   const append = (entry: Entry) => ({ log: s.log + entry });
   const isFree = s.isFreeByWitness || s.isFreeByB;
   const isAged = without === 'only acknowledged writes count' ? s.log !== '' : /[wx]/.test(s.log);
-  if (aspect === 'probation') return;
   if (!isAged) yield ['acknowledge within max_loss', 'A', append('w')];
   if (isFree || without === 'the loss gate') yield ['acknowledge beyond max_loss', 'A', append('x')];
   if (aspect !== 'requests') return;
@@ -214,99 +243,56 @@ function* replication(s: State): Generator<Step> {
 }
 
 /** Rules 1, 2, 5, 9 and 10. */
-function* ofPrimary(s: State, { aspect, without }: Variant): Generator<Step> {
-  const mayOpen = aspect !== 'requests' || s.isAwaited;
+function* ofPrimary(s: State, variant: Variant): Generator<Step> {
+  const { aspect, without } = variant;
+  const mayOpen = aspect === 'races' || s.isAwaited;
   const armed = without === 'arming requires the head' ? 0 : s.log.length;
   const isOnProbation = aspect === 'probation' && (s.run === 'none' || s.run === 'begun');
   const isMarked =
     (isOnProbation && without !== 'a renewal on probation is marked') ||
     (s.isUnfit && without !== 'the renewal of an unfit primary is marked');
-  const lease = !isOnProbation || without === 'a renewal on probation gives no lease';
-  if (!mayOpen) yield ['an operator disarms', 'A', { isAwaited: true, isExcused: true }];
-  for (const [name, position] of [
-    ['keep', KEEP],
-    ['open', OPEN],
-    ['arm', armed],
-  ] as const) {
-    if (name !== 'keep' && !mayOpen) continue;
+  if (hasWrites(variant) && !mayOpen)
+    yield ['an operator disarms', 'A', { isAwaited: true, isExcused: true }];
+  for (const [name, position] of Object.entries({ keep: KEEP, ...(mayOpen && { open: OPEN, arm: armed }) })) {
     const staysFree = name !== 'arm' || without === 'the gate closes before the arming';
-    const isExcused = s.isExcused || (name !== 'keep' && aspect !== 'requests');
+    const [isFreeByB, isFreeByWitness] = [s.isFreeByB && staysFree, s.isFreeByWitness && staysFree];
     if (!s.ping && !s.pong && !s.isUnfit)
-      yield [
-        `ping: ${name}`,
-        'A',
-        { ping: { position, lease: true }, isFreeByB: s.isFreeByB && staysFree, isExcused },
-      ];
-    if (!s.renewal && (!s.isClaimed || without === 'no renewal over a claim')) {
-      const renewal = {
-        version: 'current',
-        position,
-        lease,
-        holdsBack: !isMarked && aspect !== 'requests',
-      } as const;
-      yield [`renew: ${name}`, 'AW', { renewal, isFreeByWitness: s.isFreeByWitness && staysFree, isExcused }];
-    }
+      yield [`ping: ${name}`, 'A', { ping: { position, lease: true }, isFreeByB }];
+    const renewal = { version: 'current', position, isTimely: true, isMarked } as const;
+    if (!s.renewal && (!s.isClaimed || without === 'no renewal over a claim'))
+      yield [`renew: ${name}`, 'AW', { renewal, isFreeByWitness }];
   }
-  const leased = (isValid: boolean) => ({
-    lease: s.lease || isValid,
-    hasServed: aspect !== 'requests' && (s.hasServed || (isValid && !s.isUnfit)),
-  });
-  if (s.pong)
-    yield [
-      'granted',
-      'AB',
-      { pong: undefined, ...leased(s.pong.lease), isFreeByB: s.isFreeByB || s.pong.position === OPEN },
-    ];
+  const { pong, renewal } = s;
+  if (pong) {
+    const isFreeByB = s.isFreeByB || pong.position === OPEN;
+    yield ['granted', 'AB', { pong: undefined, lease: s.lease || pong.lease, isFreeByB }];
+  }
   yield ['reconnect', '', { ping: undefined, pong: undefined }];
-  const { renewal } = s;
-  const gaveUp = { renewal: undefined, late: renewal?.version === 'current' ? renewal.position : s.late };
-  if (renewal)
-    yield [
-      'the renewal times out',
-      'A',
-      { ...gaveUp, isFreeByWitness: s.isFreeByWitness || without === 'a timeout frees nothing' },
-    ];
+  if (renewal) {
+    const isFreeByWitness = s.isFreeByWitness || without === 'a timeout frees nothing';
+    yield ['the renewal times out', 'A', { ...givenUp(s), isFreeByWitness }];
+  }
   if (renewal?.version === 'current') {
     const won = { ...renewal, version: 'won', position: renewal.position === OPEN ? OPEN : KEEP } as const;
-    // Only where a primary is on probation does a response that never arrives say anything about its fitness.
-    const hasHeldBack =
-      s.hasHeldBack || (renewal.holdsBack && (aspect === 'probation' || (s.isUnfit && renewal.lease)));
-    yield [
-      'the renewal lands',
-      'AW',
-      {
-        ...written(s),
-        renewal: won,
-        atWitness: put(s.atWitness, renewal.position),
-        isClaimed: false,
-        hasHeldBack,
-      },
-    ];
+    const atWitness = put(s.atWitness, renewal.position);
+    yield ['the renewal lands', 'AW', { ...written(s), renewal: won, atWitness, isClaimed: false }];
   }
   if (renewal?.version === 'won') {
-    const isTimely = aspect === 'probation' && (renewal.lease || isOnProbation);
-    const run = isTimely ? continued(s.run) : s.run;
-    yield [
-      'renewed',
-      'AW',
-      {
-        renewal: undefined,
-        ...leased(renewal.lease),
-        run,
-        isFreeByWitness: s.isFreeByWitness || renewal.position === OPEN,
-      },
-    ];
+    const counts = !isOnProbation || without === 'a renewal on probation gives no lease';
+    const lease = s.lease || (renewal.isTimely && counts);
+    const isInVain = renewal.isTimely && !renewal.isMarked && (!lease || s.isUnfit);
+    const run = aspect === 'probation' && renewal.isTimely ? continued(s.run) : s.run;
+    const isFreeByWitness = s.isFreeByWitness || renewal.position === OPEN;
+    yield ['renewed', 'AW', { renewal: undefined, lease, isInVain, run, isFreeByWitness }];
   }
   if (s.late !== undefined)
     yield ['a late renewal lands', 'x', { ...written(s), atWitness: put(s.atWitness, s.late) }];
-  const forgotten = {
-    lease: false,
-    isFreeByWitness: false,
-    isFreeByB: false,
-    ping: undefined,
-    pong: undefined,
-  };
-  yield ['an election at A', 'x', { ...gaveUp, ...forgotten }];
+  const forgotten = { lease: false, isFreeByWitness: false, isFreeByB: false };
+  yield ['an election at A', 'x', { ...givenUp(s), ...forgotten, ping: undefined, pong: undefined }];
+}
+
+function givenUp({ renewal, late }: State): Partial<State> {
+  return { renewal: undefined, late: renewal?.version === 'current' ? renewal.position : late };
 }
 
 /** Rules 6 and 7. */

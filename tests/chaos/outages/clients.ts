@@ -5,6 +5,7 @@ import { complaintsOf, type Ending, lostOf, type Request } from '../witness/judg
 import { eventsOf, readBack } from '../witness/read-back.ts';
 import { Traffic } from '../witness/traffic.ts';
 import type { World } from '../world.ts';
+import { Fleet } from './fleet.ts';
 import { type ProductionPair, SETTINGS } from './production-pair.ts';
 
 export type Stage = { readonly world: World; readonly pair: ProductionPair; readonly history: History };
@@ -16,6 +17,7 @@ export class Clients {
   readonly a: string;
   readonly b: string;
   readonly #direct: Traffic;
+  readonly #fleet: Fleet;
   readonly #stage: Stage;
 
   constructor(stage: Stage, hasKeys: boolean) {
@@ -24,6 +26,7 @@ export class Clients {
     this.#stage = stage;
     [this.a, this.b] = [pair.primary.name, pair.secondary.name];
     this.balanced = new Traffic(world, `balanced${run}`, [pair.balancedEntrance()], hasKeys);
+    this.#fleet = new Fleet(world, pair, `run${run}`);
     this.#direct = new Traffic(
       world,
       `direct${run}`,
@@ -37,7 +40,7 @@ export class Clients {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.balanced.stop(), this.#direct.stop()]);
+    await Promise.all([this.balanced.stop(), this.#direct.stop(), this.#fleet.stop()]);
   }
 
   /** Call it when the pair is armed. Throws Broken with the checker's complaints. */
@@ -48,7 +51,7 @@ export class Clients {
     const { a, b, requests } = this;
     const found = await readBack(pair, requests);
     const evidence = { a, b, ending, maxLossMs: SETTINGS.max_loss * 1000, periods: [], requests, ...found };
-    demand(complaintsOf(evidence));
+    demand([...complaintsOf(evidence), ...(await this.#fleet.complaints())]);
     world.tally.lost += lostOf(evidence).length;
     for (const event of eventsOf(requests)) history.add(event);
     pair.rotateAuditLogs();

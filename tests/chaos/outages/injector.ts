@@ -50,7 +50,15 @@ export class Injector {
       const isNew = (name: NodeName) =>
         !this.faults.some(({ kind, nodes }) => kind === fault.kind && nodes.includes(name));
       const victims = fault.kind === 'reboot' ? fault.nodes : fault.nodes.filter(isNew);
-      await Promise.all(victims.map((name) => inject(this.#serverOf(name))));
+      const strike = () => Promise.all(victims.map((name) => inject(this.#serverOf(name))));
+      for (const [downMs, upMs] of fault.flapsMs ?? []) {
+        const earlier = this.#repairs.length;
+        await strike();
+        await sleep(downMs);
+        for (const repair of this.#repairs.splice(earlier)) await repair();
+        await sleep(upMs);
+      }
+      await strike();
     }
     this.faults.push({ ...fault, fromMs, toMs: performance.now() });
   }

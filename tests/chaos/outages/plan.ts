@@ -27,6 +27,8 @@ export type Fault = {
   readonly nodes: readonly NodeName[];
   /** The packets of `nodes` that a network fault drops. Either direction alone stops TCP. */
   readonly drops?: 'inbound' | 'outbound' | 'all';
+  /** A route flaps before it stays down: how long it is down and then up, for each time. */
+  readonly flapsMs?: readonly (readonly [down: number, up: number])[];
 };
 
 export type Plan = {
@@ -36,6 +38,7 @@ export type Plan = {
 };
 
 const GAP_MS = [1000, 4000] as const;
+const FLAP_MS = [300, 3000] as const;
 const OF_NETWORK: readonly Kind[] = ['key-service', 'link', 'witness-link'];
 
 /** Consecutive seeds cover all of `kinds`. */
@@ -52,16 +55,24 @@ export function planOf(seed: number, kinds: readonly Kind[]): Plan {
       afterMs: at === 0 ? 0 : random.between(...GAP_MS),
     };
   });
-  return { faults, hasKeys: random.chance(0.3) };
+  const hasKeys = random.chance(0.3);
+  const flap = () => [random.between(...FLAP_MS), random.between(...FLAP_MS)] as const;
+  const flapping = faults.map((fault) =>
+    fault.drops && fault.kind !== 'key-service' && random.chance(0.4)
+      ? { ...fault, flapsMs: [flap(), flap()] }
+      : fault,
+  );
+  return { faults: flapping, hasKeys };
 }
 
 export function formatPlan({ faults, hasKeys }: Plan): string {
-  const steps = faults.map(({ kind, nodes, drops, afterMs }) =>
+  const steps = faults.map(({ kind, nodes, drops, flapsMs, afterMs }) =>
     [
       afterMs > 0 && `+${(afterMs / 1000).toFixed(1)}s`,
       kind,
       kind !== 'witness-down' && nodes.join('+'),
       drops,
+      flapsMs && 'flapping',
     ]
       .filter(Boolean)
       .join(' '),

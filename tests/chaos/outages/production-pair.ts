@@ -1,4 +1,4 @@
-/** The production deployment on a network of namespaces, with a witness and a key service. HAProxy runs on the clients' host. */
+/** The production deployment on a network of namespaces, with a distant link, a witness and a key service. HAProxy runs on the clients' host. */
 import assert from 'node:assert/strict';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ import { startSite, transitSeal } from '../../acceptance/site.ts';
 import { DR } from '../../acceptance/switchover-load.ts';
 import { CLIENTS } from '../inside.ts';
 import type { Lan } from '../namespaces.ts';
+import { Wan } from '../wan.ts';
 import { Wire, type WireOptions } from '../wire.ts';
 import { EtcdWitness, WITNESS_HOST } from '../witness/etcd-witness.ts';
 import { hostsOf, keepEvidence, preparePair, type Settings } from '../witness/pair.ts';
@@ -23,17 +24,20 @@ import { Host } from './host.ts';
 
 export const KEY_HOST = 'kms';
 /** `delay` leaves time for an election. Some outages end the primary within `max_loss` of their first fault, and some do not. */
-export const SETTINGS: Settings = { ttl: 5, delay: 9, max_loss: 8 };
+export const SETTINGS: Settings = { ttl: 5, delay: 9, max_loss: 10 };
+export const SYNCHRONOUS_MOUNT = 'strict';
 export const APP = { user: 'app', password: 'correct horse' };
 
 const SITES = ['east', 'west'] as const;
 const NODES = 3;
+/** Each token is renewed every 10 s, so a lost renewal shows. */
+const FLEET_TOKENS = 20;
 const ANSWER_MS_MAX = 15_000;
 const STATUS_MS_MAX = 4000;
 
 /** As `preparePair`. */
 export function prepareProduction(): readonly string[] {
-  needPrograms('haproxy', 'strace');
+  needPrograms('haproxy', 'strace', 'socat');
   return [...preparePair(NODES), KEY_HOST];
 }
 
@@ -44,6 +48,7 @@ export class ProductionPair {
   primary: Cluster;
   secondary: Cluster;
   appToken = '';
+  readonly fleetTokens: string[] = [];
   readonly #deployment: Deployment;
   /** By address. */
   readonly #hosts: ReadonlyMap<string, Host>;
@@ -90,12 +95,21 @@ config {
     await pair.ask('POST', 'sys/mounts/secret', { type: 'kv-v2' });
     await pair.ask('POST', 'sys/mounts/transit', { type: 'transit' });
     await pair.ask('POST', READ_PATH, { data: { value: 'constant' } });
-    await pair.ask('PUT', 'sys/policies/acl/app', { policy: APP_POLICY });
+    await pair.ask('POST', `sys/mounts/${SYNCHRONOUS_MOUNT}`, {
+      type: 'kv',
+      config: { durability: 'remote:1' },
+    });
+    const policy = `${APP_POLICY}\npath "${SYNCHRONOUS_MOUNT}/*" { capabilities = ["create", "update", "read"] }`;
+    await pair.ask('PUT', 'sys/policies/acl/app', { policy });
     await pair.ask('POST', `auth/userpass/users/${APP.user}`, {
       password: APP.password,
       token_policies: 'app',
+      token_period: '24h',
     });
     pair.appToken = await deployment.logIn(APP.user, APP.password);
+    while (pair.fleetTokens.length < FLEET_TOKENS)
+      pair.fleetTokens.push(await deployment.logIn(APP.user, APP.password));
+    await Wan.open(world, lan, names[0] ?? [], names[1] ?? []);
     await settled(pair.primary, pair.secondary);
     await eventually(() => pair.ask('POST', `${DR}/auto-failover`, { mode: 'on', ...SETTINGS }));
     await pair.arm();

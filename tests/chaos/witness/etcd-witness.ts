@@ -1,10 +1,14 @@
-/** An etcd on a host of its own. Of its record (docs/formats/witness.md) the tests read only the holder and the claims. */
+/** An etcd on a host of its own. Of its record (docs/formats/witness.md) the tests read only the holder, the claims and the position. */
 import type { TlsFiles } from '../../../tools/cluster/certificates.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
 
-export type Tenure = { readonly holder: string; readonly claims: readonly unknown[] };
+export type Tenure = {
+  readonly holder: string;
+  readonly claims: readonly unknown[];
+  readonly required: unknown;
+};
 
 export const WITNESS_HOST = 'wit';
 const WRITE_MS_MAX = 120_000;

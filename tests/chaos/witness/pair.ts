@@ -63,6 +63,13 @@ export class Pair {
 
   /** A replicating pair with `nodes` nodes a site. Automatic failover is still off. */
   static async start(world: World, lan: Lan, nodes: number): Promise<Pair> {
+    const pair = await Pair.startApart(world, lan, nodes);
+    await pair.replicate();
+    return pair;
+  }
+
+  /** The same before `replicate`. */
+  static async startApart(world: World, lan: Lan, nodes: number): Promise<Pair> {
     const witness = new EtcdWitness(world, lan, needEtcd());
     await witness.start();
     const startSite = async (name: string) => {
@@ -80,9 +87,7 @@ export class Pair {
       });
       return new RaftSite(world, name, sites);
     };
-    const pair = new Pair(lan, witness, ...(await Promise.all([startSite('east'), startSite('west')])));
-    await pair.#replicate();
-    return pair;
+    return new Pair(lan, witness, ...(await Promise.all([startSite('east'), startSite('west')])));
   }
 
   /** A batch token for the commands of a DR secondary. */
@@ -127,7 +132,7 @@ export class Pair {
     return keepEvidence([...this.primary.nodes, ...this.secondary.nodes], history);
   }
 
-  async #replicate(): Promise<void> {
+  async replicate(): Promise<void> {
     await this.ask('POST', 'sys/mounts/transit', { type: 'transit' });
     await this.ask('POST', READ_PATH, { data: { value: 'constant' } });
     const policy = `path "${DR}/secondary/*" { capabilities = ["update"] }`;

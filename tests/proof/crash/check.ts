@@ -90,6 +90,17 @@ function checkFollowed(recording: Recording, booted: Booted, time: number, compl
     complain(`R3: the root at ${head.index} is not that of the primary`);
 }
 
+/** Without its peer, the image has its former state or one of the new primary. `checkLog` compares the data with that root. */
+function checkRejoin({ rejoin, roots }: Recording, { core }: Booted, complain: Complain): void {
+  const { ledger } = core.barrier;
+  if (rejoin === undefined) return;
+  const { index } = ledger.head();
+  const root = shownRoot(ledger.head().root);
+  const isNew = index >= rejoin.firstIndex && (roots.get(index) ?? root) === root;
+  if (ledger.repairing() || (root !== rejoin.formerRoot && !isNew))
+    complain(`R57: the data at ${index} is no state that a primary had`);
+}
+
 async function checkWrites(
   booted: Booted,
   identity: Identity,
@@ -125,6 +136,7 @@ async function check(recording: Recording, image: Image, booted: Booted, complai
     return;
   }
   await checkLog(booted, complain);
+  checkRejoin(recording, booted, complain);
   const { converted } = recording;
   const { ledger } = core.barrier;
   if (converted && !isDeepStrictEqual([ledger.head(), ledger.oldest()], [converted.head, converted.oldest]))

@@ -43,6 +43,8 @@ export type Recording = {
   readonly heads: readonly SeenHead[];
   /** Merkle roots of the primary by index, as its status shows them. */
   readonly roots: ReadonlyMap<number, string>;
+  /** When the run is a rejoin: the Merkle root before it, and the WAL index that the new primary had by then. */
+  readonly rejoin?: { readonly formerRoot: string; readonly firstIndex: number };
   /** The head row that a release left, when the run only converts its folder. */
   readonly converted?: HeadDocument | undefined;
 };

@@ -23,6 +23,8 @@ export const OPERATION_TOKEN_KEY = 'own/core/dr-operation-token';
 export type Link = PrimaryLink & {
   /** `host:port` at which the other secondaries of that primary listen once they are promoted. */
   readonly successorsAt?: readonly string[] | undefined;
+  /** Of that primary, when `update-primary` checked the link. A promotion before the first contact must outrank it. */
+  readonly epochCounter?: number | undefined;
 };
 
 /** A leaf of a primary's CA, with which any successor can answer that primary's secondaries. Nobody pins it, so it authorizes nothing. */

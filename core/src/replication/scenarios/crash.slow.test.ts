@@ -177,11 +177,12 @@ test('a rejoin, cut at every commit and without its primary: the old state is pr
     await updatePrimary(b, a, 'a').catch(() => undefined);
     roots.push(b.ledger.head().root);
     await world.until('it is over', async () => fuse.blown || (await a.inSync(b).catch(() => false)));
+    const { epoch } = b.ledger.head();
     await b.halt();
     await powerCycle(a, fuse, [a.rootKey]);
     assert.ok(roots.includes(a.ledger.head().root) && !a.ledger.repairing(), `after commit ${at}`);
     await promote(a, (await a.status())['role'] === 'replaced');
-    assert.ok(a.ledger.head().epoch.counter > b.ledger.head().epoch.counter);
+    assert.ok(a.ledger.head().epoch.counter > epoch.counter);
     const values = await Promise.all([0, 1, 2, 3].map((i) => a.read(`seed/${i}`)));
     const stranded = await a.read('stranded');
     assert.deepEqual(

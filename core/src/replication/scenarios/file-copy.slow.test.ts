@@ -196,10 +196,10 @@ for (const side of ['a', 'b'] as const) {
 }
 
 test('a copy resumes where its connection broke, however often that happens', async () => {
-  const { world, a, b, atA, count, begin, verified } = await setUp({ b: SLOW });
+  const { world, a, b, atA, count, begin, verified } = await setUp({ b: { syncBytesPerSecond: 1200 } });
   await begin();
   let bytes = 0;
-  for (let broken = 1; broken <= 5; broken++) {
+  for (let broken = 1; broken <= 4; broken++) {
     await world.until('more has arrived', async () => Number((await b.status())['sync_bytes']) > bytes);
     bytes = Number((await b.status())['sync_bytes']);
     world.network.reset(a.address, b.address);

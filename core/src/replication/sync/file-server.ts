@@ -29,6 +29,8 @@ type Held = {
 };
 
 export type FileConnection = {
+  /** Whether this connection has requested a checkpoint. */
+  hasAsked(): boolean;
   /** The WAL index of the checkpoint that `request` resumes, if that is still held. */
   heldAt(request: CheckpointRequest): number | undefined;
   /** It may wait for a rewrite of the index pages, and so take longer than a connection may be silent. */
@@ -62,6 +64,7 @@ export class FileServer {
       return held?.name === resume?.name ? held : undefined;
     };
     return {
+      hasAsked: () => reader.hasAsked,
       heldAt: (request) => resumedBy(request)?.files.head.index,
       checkpoint: async (request) => {
         if (reader.hasAsked) throw new MalformedFrame('requested a second checkpoint');

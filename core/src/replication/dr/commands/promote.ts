@@ -182,6 +182,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     was.succession?.epoch.counter ?? 0,
     witnessed.epochCounter,
     contact?.head.epoch.counter ?? 0,
+    was.link?.epochCounter ?? 0,
   );
 
   const write = async (tx: Tx, epoch: Epoch) => {

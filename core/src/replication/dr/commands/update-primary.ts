@@ -125,6 +125,7 @@ export async function linkThatAnswers(
     ...withAddressesOf(link, welcome),
     primaryClusterId: welcome.clusterId,
     primaryClusterName: welcome.clusterName,
+    epochCounter: welcome.head.epoch.counter,
   };
   if (way === 'strand') {
     const activation = token === undefined ? undefined : activationOf(dr, row.setId, token);

@@ -167,7 +167,8 @@ export class WalSender implements Sender<SessionView> {
       .run((frame) => this.#take(frame), this.#deps.connected)
       .finally(() => {
         unwatch();
-        return this.hello.interleaves ? undefined : this.#files.release();
+        // A release up to 0.4.0 does not resume its copy.
+        return this.#files.hasAsked() && !this.hello.interleaves ? this.#files.release() : undefined;
       });
   }
 
