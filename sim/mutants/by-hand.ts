@@ -40,8 +40,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'partial-sync-looks-fresh',
     file: 'replication/dr/secondary/wal-receiver.ts',
-    find: 'const fresh = this.#ledger.repairing()',
-    replace: 'const fresh = false',
+    find: 'this.#onSameLog || matches ?',
+    replace: 'true ?',
     breaks: 'a partially synced secondary reports no lag',
     profile: 'interrupted-rejoin',
   },
@@ -63,9 +63,9 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-is-noted-too-late',
     file: 'replication/sync/merkle-sync.ts',
-    find: 'await replay(options, apart ?? ledger, before.head.index);',
+    find: 'await replay(options, target, before.head.index);',
     replace:
-      "await replay(options, apart ?? ledger, (await primary.ask({ kind: 'head-request' })).head.index);",
+      "await replay(options, target, (await primary.ask({ kind: 'head-request' })).head.index);",
     breaks: 'writes during a Merkle comparison are missed, so the resync never ends',
     profile: 'busy-rejoin',
   },

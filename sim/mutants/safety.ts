@@ -71,8 +71,8 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-lease-is-checked-before-the-commit-only',
     file: GUARD,
-    find: 'if (!this.mayWrite()) throw',
-    replace: 'if (false) throw',
+    find: 'failover === undefined && !this.mayWrite()',
+    replace: 'false',
     breaks: 'a slow commit is acknowledged after the write lease has expired',
     profile: 'write-lease',
   },

@@ -116,9 +116,8 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'renewed-with-two-ends',
-    file: 'model/leases/renew.ts',
-    find: `  tx.delete(leaseExpiryKey(stored.expireTime, authLeaseId(stored)));
-`,
+    file: 'model/tokens/assumed-renewal.ts',
+    find: 'if (before.expireTime !== undefined) tx.delete(leaseExpiryKey(before.expireTime, id));',
     replace: '',
     breaks: 'a renewed token also expires at its old time',
     profile: 'tenants',
