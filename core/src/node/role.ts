@@ -108,7 +108,7 @@ async function startServing({ core, rateLimits, outside }: RoleDeps): Promise<Se
     epochs: await loadEpochs(core, 'active'),
     mayWrite,
     supervisor: new Supervisor({ env: core.env, store: core.store, plugins: outside.plugins, mayWrite }),
-    reachStore: (own) => keys.awaiting(own),
+    reachStore: (own, isCovered) => keys.awaiting(own, isCovered),
     areKeysReplicated: () => keys.areReplicated(),
   });
 }

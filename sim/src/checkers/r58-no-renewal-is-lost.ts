@@ -7,7 +7,7 @@ const SLACK_MS = 5000;
 export const R58: Invariant = {
   id: 'R58',
   sentence:
-    'After an automatic failover, a token lives as long as its last acknowledged renewal has promised, and no longer than a renewal at the promotion would have.',
+    'After an automatic failover, a replicated token lives as long as its last acknowledged renewal has promised, and no longer than a renewal at the promotion would have.',
   watch(world) {
     /** By token: when its last acknowledged renewal was answered, and what it granted. */
     const promised = new Map<string, { readonly time: number; readonly ms: number }>();

@@ -62,10 +62,15 @@ export async function renewToken(
     },
     now,
   );
-  const { internal } = renewal;
-  const renewed: TokenEntry = { ...stored, expireTime, lastRenewalTime: now, ...(internal && { internal }) };
+  const { internal, maxTtlMs = stored.maxTtlMs ?? 0 } = renewal;
+  const isOtherMax = maxTtlMs !== (stored.maxTtlMs ?? 0);
+  const changes = { ...(internal && { internal }), ...(isOtherMax && { maxTtlMs }) };
+  const renewed: TokenEntry = { ...stored, expireTime, lastRenewalTime: now, ...changes };
   putRenewedToken(tx, renewed, stored);
-  const changesMore = stored.numUses > 0 || !sameJson(renewed.internal, stored.internal);
+  const changesMore =
+    stored.numUses > 0 ||
+    isRaised(stored.maxTtlMs ?? 0, maxTtlMs, renewal) ||
+    !sameJson(renewed.internal, stored.internal);
   const lifetime = changesMore ? undefined : await lifetimeOfToken(tx, stored);
   markIfUnassumable(tx, lifetime, { time: now, expireTime }, renewal.limits.maxTtlMs);
   return { entry: renewed, ttlMs, warnings };
@@ -146,11 +151,25 @@ export async function renewLease(
   const { lease, ttlMs, warnings } =
     told !== undefined && told.lease.expireTime < current.lease.expireTime ? told : current;
   const { renewingUntil: _told, ...rest } = current.lease;
-  const renewed: SecretLease = { ...rest, expireTime: lease.expireTime, lastRenewal: lease.lastRenewal };
+  const { maxTtlMs = rest.maxTtlMs } = renewal;
+  const renewed: SecretLease = {
+    ...rest,
+    maxTtlMs,
+    expireTime: lease.expireTime,
+    lastRenewal: lease.lastRenewal,
+  };
   putSecretLease(tx, renewed, current.before);
   const granted = { time: lease.lastRenewal ?? 0, expireTime: lease.expireTime };
-  markIfUnassumable(tx, await lifetimeOfLease(tx, current.before), granted, renewal.limits.maxTtlMs);
+  const lifetime = isRaised(rest.maxTtlMs, maxTtlMs, renewal)
+    ? undefined
+    : await lifetimeOfLease(tx, current.before);
+  markIfUnassumable(tx, lifetime, granted, renewal.limits.maxTtlMs);
   return { lease: renewed, ttlMs, warnings };
+}
+
+/** Of a role's maximum TTL, where 0 is none. A renewal stores the present one, because it also limits an assumed renewal. */
+function isRaised(beforeMs: number, afterMs: number, { limits }: Pick<TokenRenewal, 'limits'>): boolean {
+  return beforeMs > 0 && Math.min(afterMs || limits.maxTtlMs, limits.maxTtlMs) > beforeMs;
 }
 
 /** A start that the clock has gone behind counts by its age, or the maximum TTL would grow by that step. */

@@ -56,6 +56,8 @@ export type ReachOptions = {
   readonly asServer?: boolean;
   /** The work changes nothing outside, so it needs no write lease. */
   readonly onlyLooks?: boolean | undefined;
+  /** The caller waits for the DR secondaries itself, so a write waits only for its key material. */
+  readonly isCovered?: boolean;
   /** `max_request_duration` of the request's listener. Absent takes the server's default. */
   readonly requestMsMax?: number | undefined;
 };

@@ -77,6 +77,8 @@ export const TEXT = {
   reindexRuns: 'A reindex is already running; the replication status shows its progress.',
   promotedDamaged:
     'The repair of damaged entries had not finished. Reading one of them fails, and later checks do not find them. Restore a backup, or write the affected secrets again.',
+  promotedBeforeRejoin:
+    'This cluster had not caught up with the last promotion, so every write since then is missing. If that primary still serves, it stops as soon as it learns of this promotion, and keeps those writes as a stranded set.',
   promotedPartialSync:
     'The data was still being synchronized and is only partially synced: some writes of the old primary are missing. See last_promotion in the replication status.',
   promotedBehind: (lost: number, mine: number, announced: number) =>

@@ -189,6 +189,7 @@ test('a rejoin, cut at every commit and without its primary: the old state is pr
       values.map((value) => value?.trim()),
       values.map((_, i) => (stranded ? `value ${i}` : 'new')),
     );
+    assert.equal((await a.replication.strandedSets()).length, stranded ? 0 : 1);
     served.add(stranded);
     assert.deepEqual(await leftOfSync(a), []);
     await world.close();

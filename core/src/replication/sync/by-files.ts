@@ -60,9 +60,9 @@ export class FileCopy {
   }
 
   /** The staged ledger, at the head of the primary's checkpoint. Undefined when the logical copy has to be used. */
-  async fetch(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
+  async run(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
     try {
-      return await this.#fetch(options, signal);
+      return await this.#run(options, signal);
     } catch (error) {
       if (error instanceof FileCopyInterrupted && !signal.aborted) throw error;
       this.#startsLeft = 0;
@@ -80,7 +80,7 @@ export class FileCopy {
     await running?.imported.catch(() => undefined);
   }
 
-  async #fetch(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
+  async #run(options: FileCopyOptions, signal: Signal): Promise<Ledger | undefined> {
     const { copies, primary, progress } = options;
     const resume = this.#running?.name ? { name: this.#running.name, offset: this.#offset } : undefined;
     if (resume === undefined && !(await this.#mayStart())) return undefined;

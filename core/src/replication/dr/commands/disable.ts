@@ -35,7 +35,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
       reason: 'replication disabled',
       async prepare() {
         if (checksSource) mustEnforceRestrictions(dr);
-        if (mode === 'secondary') await endSync(barrier.ledger, dr.state.view().contact?.head);
+        if (mode === 'secondary') await endSync(dr);
       },
       async commit(setRole) {
         // Stranded sets stay: they are the only copy of what they hold.

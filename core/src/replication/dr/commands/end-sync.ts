@@ -1,14 +1,21 @@
 /** What becomes of a Merkle sync when its secondary begins to write. */
-import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';
+import type { Dr } from '../dr.ts';
+import { dropLiveWrites } from '../stranded/own-writes.ts';
 
 /**
  * After the follower has stopped. Returns whether the data is partially synced, and is declared to be the state of this cluster.
  * That needs `force`, and happens only to data that is damaged, or whose sync an earlier release began.
  */
-export async function endSync(ledger: Ledger, announced: Head | undefined): Promise<boolean> {
+export async function endSync({ deps, state, stranded }: Dr): Promise<boolean> {
+  const { ledger } = deps.barrier;
+  const announced = state.view().contact?.head;
   await ledger.endRepair();
   await ledger.dropDifferences();
-  if (!ledger.repairing()) return false;
+  if (!ledger.repairing()) {
+    await dropLiveWrites(deps.barrier);
+    await stranded.recount();
+    return false;
+  }
   const mine = ledger.head();
   const epoch = ledger.epochs().at(-1);
   const base = announced !== undefined && announced.index > mine.index ? announced : mine;

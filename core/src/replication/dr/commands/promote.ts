@@ -116,7 +116,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
         // A primary that has stopped for good needs its write lease no more. Any other may be writing until it ends (R33).
         if (lastHead !== undefined) await grantor.release();
         await grantor.awaitExpiry(state.signal());
-        isPartialSync = await endSync(ledger, state.view().contact?.head);
+        isPartialSync = await endSync(dr);
       },
       commit: (setRole) => becomePrimary(dr, { ...prepared, isPartialSync }, setRole),
     });
@@ -140,7 +140,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       isPartialSync ? TEXT.promotedPartialSync : undefined,
       isPartialSync && wasCorrupted ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
-      replaces,
+      replaces ?? (promotion.isOnOtherBranch && TEXT.promotedBeforeRejoin),
       isKeyRetired ? LOST_ROTATION_WARNING : undefined,
       witnessed.isOverridden ? WITNESS_TEXT.overridden : undefined,
       promotion.source?.summary,
@@ -245,6 +245,8 @@ function describe(
   now: number,
 ): Promotion {
   const announced = contact?.head.index;
+  // It lacks at least the WAL entry that opened the primary's epoch.
+  const isOnOtherBranch = contact !== undefined && contact.head.epoch.counter > head.epoch.counter;
   return {
     time: now,
     epoch,
@@ -256,6 +258,7 @@ function describe(
     planned: isPlanned(head, contact),
     knownLost: announced === undefined ? 0 : Math.max(0, announced - head.index),
     forced,
+    ...(isOnOtherBranch && { isOnOtherBranch }),
     ...(versionOf(contact?.software ?? '') === '0.1.0' && { formerIgnoresRekeys: true }),
   };
 }

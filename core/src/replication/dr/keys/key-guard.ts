@@ -218,14 +218,14 @@ export class KeyGuard {
   }
 
   /** `store` for work that acts outside on what it has stored, such as a new password: the secondaries have it first. */
-  awaiting(store: Store): Store {
+  awaiting(store: Store, isCovered = false): Store {
     return {
       read: (work) => store.read(work),
       transact: async (work, beforeEffect) => {
         const touched: Touched = { read: [], written: [] };
         const result = await store.transact((tx) => work(new TrackedTx(tx, touched)), beforeEffect);
         if (!this.isIdle) await this.afterWrite(touched.written);
-        if (touched.written.length > 0)
+        if (touched.written.length > 0 && !isCovered)
           await this.#deps.guard.confirmWithinLoss(this.#deps.barrier.ledger.head().index);
         return result;
       },

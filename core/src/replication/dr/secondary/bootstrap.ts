@@ -127,7 +127,7 @@ export class DrBootstrap extends Bootstrap {
     const { barrier } = this.#parts.deps;
     const copies = barrier.ledger.fileCopies();
     if (copies === undefined || this.staged.ledger !== undefined) return undefined;
-    const staged = await this.#fileCopy.fetch({ ...source, copies }, signal);
+    const staged = await this.#fileCopy.run({ ...source, copies }, signal);
     if (staged === undefined) return undefined;
     this.staged.hold(staged);
     if (barrier.ledger.epochs()[0]?.id === staged.epochs()[0]?.id) await this.#verify(staged, signal);

@@ -7,7 +7,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { type BarrierControl, KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
 import { isReplicatedEntry } from '../../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
-import type { Reading } from '../../../storage/ledger/ledger.ts';
+import type { Head, Reading } from '../../../storage/ledger/ledger.ts';
 import {
   isEmpty,
   type Kept,
@@ -15,6 +15,7 @@ import {
   type LostWrites,
   saveLostWrites,
 } from '../../skeleton/stranded/save.ts';
+import { dropStranded, findStranded } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
@@ -34,10 +35,9 @@ export function keepStranded(
   const { ledger } = barrier;
   const { fork, assumed, now: kept, ...origin } = facts;
   const { epoch, index, hash } = ledger.head();
-  const id = `${index}-${hash.slice(0, 16)}`;
   const lost: LostWrites = {
     description: {
-      id,
+      id: idOf(ledger.head()),
       kept,
       ...origin,
       to: index,
@@ -50,6 +50,16 @@ export function keepStranded(
     keyring: (tx) => keyringOf(barrier, tx),
   };
   return saveLostWrites(barrier, lost, UNPACED);
+}
+
+/** For a cluster that serves its own history after all. What it had saved for a rejoin is then not lost. */
+export async function dropLiveWrites(barrier: BarrierControl): Promise<void> {
+  const set = await barrier.read((tx) => findStranded(tx, idOf(barrier.ledger.head())));
+  if (set !== undefined && set.cause === undefined && set.records > 0) await dropStranded(barrier, set.id);
+}
+
+function idOf({ index, hash }: Head): string {
+  return `${index}-${hash.slice(0, 16)}`;
 }
 
 /** The keyring to save; its stored form when a sync has already replaced it with one under another root key. */

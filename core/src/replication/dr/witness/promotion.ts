@@ -35,6 +35,7 @@ export class WitnessedPromotion {
   readonly #side: SecondarySide | undefined;
   readonly #request: PromotionRequest;
   #record: WitnessRecord | undefined;
+  readonly #wasArmed: boolean;
   #mustClaim = false;
   #isOverridden = false;
   /** Monotonic. Undefined if the primary may have served until the promotion. */
@@ -50,6 +51,7 @@ export class WitnessedPromotion {
     this.#client = client;
     this.#side = side;
     this.#request = request;
+    this.#wasArmed = side?.isArmed() === true;
   }
 
   /** The new primary has to begin with a suspended write lease. */
@@ -127,6 +129,8 @@ export class WitnessedPromotion {
     const settings = this.#latestSettings();
     const isAssumed = barrier.ledger.features().includes(ASSUMED_RENEWALS_FEATURE);
     if (!isAssumed || settings === undefined || !promisesRenewals(settings)) return undefined;
+    // A disarmed primary has promised nothing, and may have revoked any number of tokens.
+    if (!this.#wasArmed || this.#record?.required === 'open') return undefined;
     const agoMs = env.clock.monotonic() - (this.#servedUntil ?? Number.POSITIVE_INFINITY);
     return env.clock.now() - Math.floor(Math.max(0, agoMs));
   }

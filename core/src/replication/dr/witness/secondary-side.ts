@@ -75,7 +75,7 @@ export class SecondarySide {
     this.#client = client;
     this.#scope = scope;
     this.#silence = new Silence(clock);
-    if (this.#isArmed()) this.#lastGrant = { time: lastContact ?? clock.now() };
+    if (this.isArmed()) this.#lastGrant = { time: lastContact ?? clock.now() };
   }
 
   get signal(): Signal {
@@ -180,7 +180,8 @@ export class SecondarySide {
     return this.#state.kind === 'claiming' || this.#state.kind === 'promoting';
   }
 
-  #isArmed(): boolean {
+  /** As this cluster has stored it. */
+  isArmed(): boolean {
     const { armedRevision, revision } = this.#parts.settings();
     return armedRevision === revision && !this.#wasRecovered();
   }
@@ -198,7 +199,7 @@ export class SecondarySide {
     const { deps, store, settings, clusterId } = this.#parts;
     const [reading, row, { ledger }] = [this.#reading, store.row(), deps.barrier];
     if (!this.isDesignated()) return REASON.notDesignated;
-    if (!this.#isArmed()) return this.#wasRecovered() ? REASON.recovered : this.#reason;
+    if (!this.isArmed()) return this.#wasRecovered() ? REASON.recovered : this.#reason;
     if (reading?.kind !== 'ok') return reading?.error ?? (this.#seen.witnessError || REASON.unread);
     const claimant = {
       clusterId: clusterId(),
@@ -222,7 +223,7 @@ export class SecondarySide {
 
   #storeDisarmed(reason: string): Promise<void> | undefined {
     this.#reason = reason;
-    if (!this.#isArmed()) return undefined;
+    if (!this.isArmed()) return undefined;
     return this.#parts.store.amend(
       'secondary',
       ({ autoFailover, ...row }) =>
@@ -325,7 +326,7 @@ export class SecondarySide {
     else if (silence.renewedAt >= linkLostAt) this.#reportOutage(REASON.renewing);
     // A backup of the witness may bring the position back.
     const isOpen = this.#reading?.kind === 'ok' && this.#reading.record.required === 'open';
-    if (isOpen && this.#isArmed() && now - silence.grantedAt >= silenceMsMax(settings))
+    if (isOpen && this.isArmed() && now - silence.grantedAt >= silenceMsMax(settings))
       await this.#storeDisarmed(REASON.voided);
   }
 
@@ -364,7 +365,7 @@ export class SecondarySide {
       ({ record } = result);
       this.#parts.log.write('info', 'this cluster claimed the primary role at the witness');
     }
-    if (this.#now() < this.#silence.promoteAt(record.settings) || !this.#isArmed()) return;
+    if (this.#now() < this.#silence.promoteAt(record.settings) || !this.isArmed()) return;
     const { delayMs, maxLossMs } = settings();
     const claim = {
       lastGrant: this.#lastGrant?.time ?? attempt.time,

@@ -39,7 +39,7 @@ export type ReachDeps = OutsideDeps & {
   /** `default_max_request_duration`, ms. */
   readonly requestMsMax?: number | undefined;
   /** Wraps the store, so that a write of key material returns when the secondaries have it. */
-  readonly reachStore: (store: Store) => Store;
+  readonly reachStore: (store: Store, isCovered: boolean) => Store;
   /** Absent where this node stores nothing. */
   readonly areKeysReplicated?: World['areKeysReplicated'];
   readonly epochs: () => readonly EpochStart[];
@@ -54,7 +54,10 @@ export function reachFrom(
   owner: Signal,
 ): Reach {
   const { env, epochs, mayWrite, sharesCredentials } = deps;
-  return async (work, { onlyLooks, asServer, requestMsMax = deps.requestMsMax ?? 0 } = {}) => {
+  return async (
+    work,
+    { onlyLooks, asServer, isCovered = false, requestMsMax = deps.requestMsMax ?? 0 } = {},
+  ) => {
     if (owner.aborted) throw roleLeft();
     const kept = keptFor(deps.outside, { owner: ownerOfMount(instance), until: deps.role });
     const whole = outsideOf(
@@ -64,7 +67,7 @@ export function reachFrom(
     const outside = onlyLooks
       ? whole
       : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);
-    const store = storeInNamespace(deps.reachStore(deps.store), instance.namespace);
+    const store = storeInNamespace(deps.reachStore(deps.store, isCovered), instance.namespace);
     const scope = createScope(owner);
     const { signal } = scope;
     // The work keeps the rights that it began with, so it must not see what a tenant has configured since.

@@ -30,10 +30,14 @@ export function needsSecondaries(pass: Pass): boolean {
   return isGuarded(pass) && vouchesForState(pass);
 }
 
+/** Whether `coveredWorld` confirms each write. A read stores only what it could compute again, such as a CRL. */
+export function isCovered(pass: Pass): boolean {
+  return isGuarded(pass) && (pass.request.operation !== 'read' || pass.admitted !== undefined);
+}
+
 /** The world of a handler that stores a password before it sets it outside: the secondaries have it first. */
 export function coveredWorld(pass: Pass, world: World): World {
-  // A read stores only what it could compute again, such as a CRL.
-  if (!isGuarded(pass) || (pass.request.operation === 'read' && !pass.admitted)) return world;
+  if (!isCovered(pass)) return world;
   const covered =
     (write: World['write']): World['write'] =>
     async (work) => {

@@ -1,8 +1,10 @@
 /** Which renewals a promotion makes up for (R58), which wait at the loss gate, and what `lossless_renewals` changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { nobodyOutside } from '../../../base/testing/outside.ts';
 import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
+import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { type Site, Sites } from '../../../testing/sites.ts';
 import { DELAY_MS, isPrimary, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
@@ -81,6 +83,63 @@ test('a failover extends no token that had ended, cannot be renewed, or has reac
   await pair.pass(21_000 - 3 * DELAY_MS);
   const ttls = await Promise.all([ended, fixed, capped, extended].map((token) => ttlOn(pair, pair.b, token)));
   assert.deepEqual(ttls.map(Boolean), [false, false, false, true]);
+});
+
+/** With `max_loss=0`, and one lease of a minute. */
+async function databasePair(config: Record<string, unknown> = {}) {
+  const sites = new Sites();
+  sites.outside = { ...nobodyOutside, databases: new AclServer() };
+  const pair = await witnessedPair({ maxLossMs: 0 }, sites);
+  await sites.settle(pair.a.write('sys/mounts/db', { type: 'database', config }));
+  await sites.settle(pair.a.write('db/config/cache', CONNECTION));
+  await sites.settle(pair.a.write('db/roles/reader', { db_name: 'cache', default_ttl: 60, max_ttl: 600 }));
+  const lease_id = (await sites.settle(pair.a.read('db/creds/reader'))).text('lease_id');
+  await pair.pass(3000);
+  return { ...pair, lease_id };
+}
+
+test('renewals of a database lease on a cut link do not disarm, and none is lost', async () => {
+  const pair = await databasePair();
+  const { sites, a, b, cut, pass, clock, lease_id } = pair;
+  cut();
+  for (let renewals = 0; renewals < 3; renewals++) {
+    await pass(30_000);
+    assert.equal((await sites.settle(a.write('sys/leases/renew', { lease_id }))).at('lease_duration'), 60);
+  }
+  const promised = clock.now() + 60_000;
+  assert.equal(await failsOver(pair), true);
+  const ttl = Number((await sites.settle(b.write('sys/leases/lookup', { lease_id }))).at('data.ttl'));
+  assert.ok(clock.now() + 1000 * (ttl + 1) >= promised, `${ttl} s`);
+});
+
+test('the intent of a synchronous request that fails on a cut link does not disarm', async () => {
+  const pair = await databasePair({ durability: 'remote:1' });
+  pair.cut();
+  assert.equal((await pair.sites.settle(pair.a.send('update', 'db/rotate-root/cache'))).status, 504);
+  assert.equal(await failsOver(pair), true);
+});
+
+test('an assumed renewal keeps to the maximum TTL of the last real one', async () => {
+  const pair = await databasePair();
+  const { sites, a, b, pass, lease_id } = pair;
+  await sites.settle(a.write('db/roles/reader', { db_name: 'cache', default_ttl: 60, max_ttl: 70 }));
+  await sites.settle(a.write('sys/leases/renew', { lease_id }));
+  await pass(30_000);
+  assert.equal(await failsOver(pair), true);
+  const ttl = Number((await sites.settle(b.write('sys/leases/lookup', { lease_id }))).at('data.ttl'));
+  assert.ok(ttl > 0 && ttl <= 40 - (3 * DELAY_MS) / 1000, `${ttl} s`);
+});
+
+test('the promotion of a disarmed pair extends no token, because it may have been revoked', async () => {
+  const pair = await witnessedPair({ maxLossMs: 0 });
+  const { sites, a, b } = pair;
+  const token = await tokenOn(pair, { ttl: '40s' });
+  pair.cut();
+  await sites.settle(a.write('auth/token/revoke', { token }));
+  await pair.pass(60_000);
+  assert.equal(await failsOver(pair), false);
+  await sites.settle(b.operate('promote'));
+  assert.deepEqual([isPrimary(b), await ttlOn(pair, b, token)], [true, undefined]);
 });
 
 test('a switchover extends no token', async () => {

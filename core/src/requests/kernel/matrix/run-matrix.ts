@@ -18,6 +18,7 @@ import {
   awaitSecondaries,
   beforeCommit,
   coveredWorld,
+  isCovered,
 } from '../durability/await-secondaries.ts';
 import { refuseStale } from '../forwarding/freshness.ts';
 import { changeIdentity, forward } from '../forwarding/to-primary.ts';
@@ -204,7 +205,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
         keepIntent(pass, world);
         return ahead.reach(pass.question, worldOf(pass, world));
       },
-      { onlyLooks: ahead.onlyLooks, requestMsMax: request.listener.requestMsMax },
+      { onlyLooks: ahead.onlyLooks, isCovered: isCovered(pass), requestMsMax: request.listener.requestMsMax },
     ),
   );
   pass.finding = await (pass.attempt?.watch(call) ?? call);

@@ -76,11 +76,13 @@ async function reach(
   const { renew, extend } = engineNamed(core.backends, lease.mountType)?.secrets ?? {};
   if (renew === undefined && extend === undefined) return {};
   await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
-  return (await reachOfLease(core, lease)).reach(async (world) => {
+  const tell = async (world: World): Promise<Outcome> => {
     if (extend !== undefined) return { extension: await extend(lease, incrementMs, world) };
     await renew?.(lease.internal, lease.expireTime, world);
     return { told: renewed };
-  });
+  };
+  // What an engine notes of the new end is part of the renewal.
+  return (await reachOfLease(core, lease)).reach(tell, { isCovered: true });
 }
 
 async function handle(call: Call, { told, extension }: Outcome): Promise<Response> {

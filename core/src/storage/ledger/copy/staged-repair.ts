@@ -109,7 +109,11 @@ export class Differences implements StagedRepair {
           `the sync needs at least ${Math.ceil(this.#bytes / MIB)} MiB more, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
         );
       const rows = batch.map((each) => ({ key: rowOf(machine, each.key), value: encode(machine, each) }));
-      await machine.exclusive(() => write(machine, rows, 'ordinary'));
+      await machine.exclusive(async () => {
+        // A response may still arrive after another one has failed the sync.
+        if (!machine.content.repairing) throw new Fault('the sync has ended');
+        await write(machine, rows, 'ordinary');
+      });
     }
   }
 
