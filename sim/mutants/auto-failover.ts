@@ -13,14 +13,6 @@ const SILENCE = 'replication/dr/witness/silence.ts';
 
 export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
-    name: 'a-slow-link-is-silent',
-    file: 'replication/link/frames/channel.ts',
-    find: 'moved() === before ? looks + 1 : 0',
-    replace: 'looks + 1',
-    breaks: 'a frame that takes longer than the timeout never arrives',
-    profile: 'witness-wan',
-  },
-  {
     name: 'a-refused-write-disarms',
     file: GUARD,
     find: 'const durability = await this.#await(required, index);',

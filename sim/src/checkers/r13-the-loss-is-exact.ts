@@ -155,7 +155,9 @@ async function checkPromotion(world: World, machine: Machine, before: Head | und
   }
   const announced = told.primary_announced_index;
   const lost = announced === null ? null : Math.max(0, announced - told.last_index);
-  if (told.known_lost_records !== lost) {
+  // The index of a cluster that lacks a whole epoch may count another branch.
+  const mayBeUnknown = lost === 0 && head.epoch.counter > before.epoch.counter + 1;
+  if (told.known_lost_records !== lost && !(mayBeUnknown && told.known_lost_records === null)) {
     world.violate('R13', `${machine.name} knows of ${lost} lost records and says ${told.known_lost_records}`);
   }
   const own = world.history.records.get(told.last_hash);

@@ -224,8 +224,8 @@ export type Promotion = {
   /** Records that the old primary had announced and that are not here. */
   readonly knownLost: number;
   readonly forced: boolean;
-  /** It had no WAL entry of its primary's epoch, so their WAL indexes cannot be compared. */
-  readonly isOnOtherBranch?: true;
+  /** It had no WAL entry of its primary's epoch, so its WAL index may count another branch. */
+  readonly lackedEpoch?: true;
   /** This cluster had been fenced, or knew of a promoted one that it did not follow. */
   readonly wasOutdated?: true;
   /** The old primary ran release 0.1.0, which rejoins past a lost rekey. */
@@ -242,6 +242,6 @@ export type Promotion = {
 
 /** How many announced WAL entries a promotion lost. Undefined when that is unknown. */
 export function knownLost(promotion: Promotion): number | undefined {
-  const { announcedIndex, forced, isOnOtherBranch } = promotion;
-  return announcedIndex === undefined || forced || isOnOtherBranch ? undefined : promotion.knownLost;
+  const { announcedIndex, forced, lackedEpoch, knownLost: lost } = promotion;
+  return announcedIndex === undefined || forced || (lackedEpoch && lost === 0) ? undefined : lost;
 }

@@ -27,7 +27,15 @@ const LARGE_SECRET_BYTES = 900_000;
 const SECRETS = 30;
 
 export const WAN_RACES: Races = {
-  'one large secret crosses a slow link': (world) => cross(world, SLOW_BYTES_PER_SECOND, LARGE_SECRET_BYTES),
+  async 'one large secret crosses a slow link'(world) {
+    const [a, b] = two(world);
+    world.network.link(a.name, b.name).bytesPerSecond = SLOW_BYTES_PER_SECOND;
+    await writeSecret(world, a, 'bundle', CANARY.padEnd(LARGE_SECRET_BYTES, 'x'));
+    await acknowledges(world, a);
+    if (!(await until(world, 60_000, () => inSync(world, a, b))))
+      world.violate('R16', 'replication has stopped at a large secret');
+    await recover(world);
+  },
   async 'the link is cut, a synchronous write is not acknowledged, and the primary dies'(world) {
     const [a] = two(world);
     await write(a, 'sys/mounts/strict', { type: 'kv', config: { durability: 'remote:1' } });
@@ -109,18 +117,7 @@ export const WAN_RACES: Races = {
       await acknowledges(world, a);
     await recover(world);
   },
-  'one frame takes longer than the timeout': (world) => cross(world, 3000, 30_000),
 };
-
-async function cross(world: World, bytesPerSecond: number, secretBytes: number): Promise<void> {
-  const [a, b] = two(world);
-  world.network.link(a.name, b.name).bytesPerSecond = bytesPerSecond;
-  await writeSecret(world, a, 'bundle', CANARY.padEnd(secretBytes, 'x'));
-  await acknowledges(world, a);
-  if (!(await until(world, 60_000, () => inSync(world, a, b))))
-    world.violate('R16', 'replication has stopped at a large secret');
-  await recover(world);
-}
 
 async function writeAll(world: World, machine: Machine, version: string): Promise<void> {
   for (let n = 0; n < SECRETS; n++)

@@ -140,7 +140,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       isPartialSync ? TEXT.promotedPartialSync : undefined,
       isPartialSync && wasCorrupted ? TEXT.promotedDamaged : undefined,
       lost ? TEXT.promotedBehind(lost, lastIndex, announcedIndex) : undefined,
-      replaces ?? (promotion.isOnOtherBranch && TEXT.promotedBeforeRejoin),
+      replaces ?? (promotion.lackedEpoch && TEXT.promotedBeforeRejoin),
       isKeyRetired ? LOST_ROTATION_WARNING : undefined,
       witnessed.isOverridden ? WITNESS_TEXT.overridden : undefined,
       promotion.source?.summary,
@@ -245,8 +245,7 @@ function describe(
   now: number,
 ): Promotion {
   const announced = contact?.head.index;
-  // It lacks at least the WAL entry that opened the primary's epoch.
-  const isOnOtherBranch = contact !== undefined && contact.head.epoch.counter > head.epoch.counter;
+  const lackedEpoch = contact !== undefined && contact.head.epoch.counter > head.epoch.counter;
   return {
     time: now,
     epoch,
@@ -258,7 +257,7 @@ function describe(
     planned: isPlanned(head, contact),
     knownLost: announced === undefined ? 0 : Math.max(0, announced - head.index),
     forced,
-    ...(isOnOtherBranch && { isOnOtherBranch }),
+    ...(lackedEpoch && { lackedEpoch }),
     ...(versionOf(contact?.software ?? '') === '0.1.0' && { formerIgnoresRekeys: true }),
   };
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nobodyOutside } from '../../../base/testing/outside.ts';
 import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
+import { DR_CODEC } from '../../../replication/dr/protocol/frames.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { type Site, Sites } from '../../../testing/sites.ts';
@@ -114,7 +115,9 @@ test('renewals of a database lease on a cut link do not disarm, and none is lost
 
 test('the intent of a synchronous request that fails on a cut link does not disarm', async () => {
   const pair = await databasePair({ durability: 'remote:1' });
-  pair.cut();
+  pair.sites.network.onFrame = (frame) => {
+    if (DR_CODEC.decode(frame).kind === 'records') pair.cut();
+  };
   assert.equal((await pair.sites.settle(pair.a.send('update', 'db/rotate-root/cache'))).status, 504);
   assert.equal(await failsOver(pair), true);
 });
