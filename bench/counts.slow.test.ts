@@ -132,7 +132,7 @@ function countQuestions({ network }: World): () => number {
       const connection = await at(address).connect(...asked);
       const send = connection.send.bind(connection);
       connection.send = (bytes) => {
-        if (!['ping', 'pong', 'ack'].includes(DR_CODEC.decode(bytes).kind)) questions += 1;
+        if (!['ping', 'pong', 'ack', 'credit'].includes(DR_CODEC.decode(bytes).kind)) questions += 1;
         return send(bytes);
       };
       return connection;

@@ -105,6 +105,8 @@ for (const way of ['the WAL', 'a Merkle sync'] as const) {
     const { sites, a, b } = await SealedSites.mixedPair('strict', 'auto');
     await sites.part(a, b);
     const old = rootKeyOf(b);
+    const { ledger } = b.vault.core.barrier;
+    const { root } = ledger.head();
     b.service.state = 'unreachable';
     await rotate(sites, a);
     if (way !== 'the WAL') await dropWal(a);
@@ -113,13 +115,13 @@ for (const way of ['the WAL', 'a Merkle sync'] as const) {
     const waits = new RegExp(`can wrap the primary's root key ${rootKeyOf(a)}`);
     assert.match(String(await b.status('last_error')), waits);
     assert.match(await rootKeyCheck(b), waits);
-    const { ledger } = b.vault.core.barrier;
     assert.deepEqual(
       [rootKeyOf(b), ledger.repairing(), await b.status('state'), await b.status('connection_state')],
-      [old, false, 'idle', 'ready'],
+      [old, way !== 'the WAL', 'idle', 'ready'],
     );
+    if (ledger.repairing()) assert.equal(ledger.head().root, root, 'the differences are only staged');
 
-    // In a Merkle sync this one arrives after the first key entries, in the middle of a round.
+    // This one arrives during the wait.
     await rotate(sites, a);
     const commits: number[] = [];
     ledger.onChange((keys) => void commits.push(keys.filter((key) => ROOT_KEY_ENTRIES.includes(key)).length));

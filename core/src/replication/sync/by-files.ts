@@ -162,7 +162,7 @@ async function* piecesOf(
   for (const file of files) {
     for (end += file.bytes; position < end; ) {
       // An interruption loses the piece in transit, so pieces are large only on a connection that has carried much.
-      const earned = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / PIECES_IN_FLIGHT_MAX));
+      const earned = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / 2));
       const bytes = Math.min(end - position, bytesMax, earned);
       position += bytes;
       inFlight.push(request(primary, bytes));

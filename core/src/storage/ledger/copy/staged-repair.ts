@@ -129,7 +129,8 @@ export class Differences implements StagedRepair {
     await first.adopt(writes, (own) =>
       machine.exclusive(async () => {
         const plan = planRow(machine, { ...(await planOf(machine)), to: head });
-        await write(machine, [...writes, ...own, plan], 'ordinary');
+        const applied = writes.map(({ key }) => ({ key: rowOf(machine, key), value: undefined }));
+        await write(machine, [...writes, ...applied, ...own, plan], 'ordinary');
       }),
     );
   }
