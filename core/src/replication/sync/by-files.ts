@@ -101,6 +101,8 @@ export class FileCopy {
     const staged = await Promise.race([this.#running.imported, interruption]);
     this.#startsLeft = 0;
     await this.abandon();
+    // A request beyond the end releases the checkpoint. Otherwise its timeout does.
+    await primary.ask({ kind: 'piece-request', bytes: 1 }).catch(() => undefined);
     return staged;
   }
 

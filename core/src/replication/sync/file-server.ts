@@ -97,7 +97,9 @@ export class FileServer {
     if (held?.reader !== reader) throw new Fault('the checkpoint has been released');
     held.lastRequest = this.#env.clock.monotonic();
     try {
-      return await held.turn.run(() => held.files.next(bytes));
+      const piece = await held.turn.run(() => held.files.next(bytes));
+      if (piece.length === 0) await this.#release(secondary, held);
+      return piece;
     } catch (error) {
       await this.#release(secondary, held);
       throw error;
