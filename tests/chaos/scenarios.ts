@@ -31,6 +31,7 @@ import {
   slowLinkScenario,
 } from './scenarios/partition.ts';
 import { pauseScenario, zombieScenario } from './scenarios/pause.ts';
+import { secondDisasterScenario } from './scenarios/second-disaster.ts';
 import { stormScenario } from './scenarios/storm.ts';
 import { switchoverScenario } from './scenarios/switchover.ts';
 import { tlsRotationScenario, tlsStrangersScenario } from './scenarios/tls.ts';
@@ -54,6 +55,7 @@ export const SCENARIOS: readonly Scenario[] = [
   killScenario,
   switchoverScenario,
   failoverScenario,
+  secondDisasterScenario,
   zombieScenario,
   pauseScenario,
   partitionScenario,
