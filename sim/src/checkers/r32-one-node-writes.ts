@@ -108,8 +108,9 @@ async function watchTakeovers(world: World, cluster: SeveralNodes): Promise<void
     // A restart between two looks can interrupt the quorum too, and the new process counts only after a lease period.
     const survivors = running.filter(({ process }) => process.alive).map(({ name }) => name);
     if (world.scenario.store === 'raft' && !cluster.raft.hasQuorumAmong(survivors)) alone = now;
+    // Among those of the last look, because it may have died since.
+    const taker = running.find(({ id, name }) => able.has(id) && name === database.holder()?.id);
     running = [...nodes.values()];
-    const taker = [...nodes.values()].find(({ id, name }) => able.has(id) && name === database.holder()?.id);
     for (const id of able.keys()) if (![...nodes.values()].some((node) => node.id === id)) able.delete(id);
     for (const node of nodes.values()) {
       const disk = world.scenario.store === 'raft' ? cluster.raft.diskOf(node.name).knobs : undefined;

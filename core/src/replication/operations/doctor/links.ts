@@ -1,6 +1,7 @@
 /** What the heartbeats say of each DR link that is up: its round trip, and its throughput beside the write rate. */
 import type { Dr } from '../../dr/dr.ts';
 import type { LinkLoad } from '../../dr/protocol/heartbeat.ts';
+import { SILENT_MS } from '../../skeleton/session.ts';
 import { type Finding, go, warn } from './hops.ts';
 
 export type LinkRow = Finding & {
@@ -14,24 +15,32 @@ export type LinkRow = Finding & {
 const REMEDY =
   'Reduce the packet loss or raise the bandwidth between the sites, check the disks of the secondary, or write less.';
 
-export function linkRows({ state }: Dr): readonly LinkRow[] {
+export function linkRows({ state, deps }: Dr): readonly LinkRow[] {
+  const now = deps.env.clock.monotonic();
   const { connection, heardMonotonic, primaryClusterName, roundTripMs, load } = state.view();
   const secondaries = state.sessions().filter(({ connected, lastHeartbeat }) => connected && lastHeartbeat);
   return [
     ...(connection === 'ready' && heardMonotonic !== undefined
-      ? [rowOf(primaryClusterName || 'primary', roundTripMs, load)]
+      ? [rowOf(primaryClusterName || 'primary', now - heardMonotonic, roundTripMs, load)]
       : []),
-    ...secondaries.map((session) => rowOf(session.id, session.roundTripMs, session.load)),
+    ...secondaries.map((session) =>
+      rowOf(session.id, now - session.lastHeardMonotonic, session.roundTripMs, session.load),
+    ),
   ];
 }
 
-function rowOf(peer: string, roundTripMs: number, load: LinkLoad | undefined): LinkRow {
+function rowOf(peer: string, silentMs: number, roundTripMs: number, load: LinkLoad | undefined): LinkRow {
   return {
     peer,
     round_trip_ms: Math.round(roundTripMs),
     throughput_bytes_per_second: load?.capacity ?? null,
     write_bytes_per_second: load?.writeRate ?? null,
-    ...findingOf(`The round trip takes ${Math.round(roundTripMs)} ms.`, load),
+    ...(silentMs > SILENT_MS
+      ? warn(
+          `Nothing has arrived for ${Math.round(silentMs / 1000)} s.`,
+          'Check the peer, and the network link to it.',
+        )
+      : findingOf(`The round trip takes ${Math.round(roundTripMs)} ms.`, load)),
   };
 }
 
