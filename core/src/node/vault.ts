@@ -170,6 +170,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     takesAuditLine: () => selfTests.takesAuditLine(),
     commitChecked: (isOverdue) => selfTests.commitChecked(isOverdue),
     unfitCauses: () => fitness.causes(),
+    commitsFail: () => fitness.suspectsCommits || fitness.isFailing('commits'),
     whySiteUnfit: () => {
       const cause = selfTests.siteCause();
       return cause && CAUSES[cause].reason;

@@ -65,6 +65,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly otherNodes?: () => readonly Member[];
   /** Why this node is unfit. */
   readonly unfitCauses?: () => readonly Cause[];
+  /** From the first failure on, before that makes the node unfit. */
+  readonly commitsFail?: () => boolean;
   /** Why this active node has been unable to write or audit for seconds, while no other node of its cluster can take over. */
   readonly whySiteUnfit?: () => string | undefined;
   /** Tells the node's fitness whether the regular commit of automatic failover is overdue. */

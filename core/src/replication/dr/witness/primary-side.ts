@@ -358,8 +358,12 @@ export class PrimarySide implements LeaseWitness {
       silentMs: this.#silentMs(settings.secondaryClusterId),
       confirmed: backlog.confirmed,
       lagMs: backlog.oldestMs(),
-      // The secondary first has to find a new active node.
-      isAwaited: this.#awaited > backlog.confirmed && this.#now() - this.#startedAt >= REGAIN_MS_MAX,
+      isAwaited:
+        this.#awaited > backlog.confirmed &&
+        // The secondary first has to find a new active node.
+        this.#now() - this.#startedAt >= REGAIN_MS_MAX &&
+        // Its last write is not worth the failover that this node is about to need.
+        !deps.commitsFail?.(),
     };
   }
 

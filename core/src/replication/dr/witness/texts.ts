@@ -14,7 +14,8 @@ export const REASON = {
   cooldown: (until: number) =>
     `the cooldown after an automatic failover lasts until ${utc(until)}; resume to end it`,
   suspended: 'the write lease is suspended',
-  notPrimary: 'the primary is fenced or demoted',
+  notPrimary:
+    'the primary is fenced or demoted. If it does not rejoin by itself, run "holdfast operator dr follow" on it',
   notRunning: 'replication is not running on this node',
   nodeSealing: 'a node of the primary was just sealed',
   copy: `this cluster is a restored copy of the primary: ${RECREATE}`,

@@ -65,7 +65,8 @@ export class FrameChannel<F extends AnyFrame> {
     const moved = () => (bound === 'silence' ? this.connection.bytesReceived : 0);
     const { outcome, timedOut } = await this.#withDeadline(ms, moved, () => this.#receive());
     if (outcome.status === 'rejected') throw outcome.reason;
-    if (outcome.value === undefined && timedOut) throw new PeerSilent(`the peer sent nothing for ${ms} ms`);
+    if (outcome.value === undefined && timedOut)
+      throw new PeerSilent(`the peer sent nothing for ${Math.round(ms)} ms`);
     return outcome.value;
   }
 
