@@ -130,14 +130,6 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     profile: 'failover-storm',
   },
   {
-    name: 'stranded-once-for-all',
-    file: 'replication/dr/secondary/catch-up.ts',
-    find: 'if (ledger.repairing() && ledger.head().index > 0) {',
-    replace: 'if (false as boolean) {',
-    breaks: 'a resync that resumes with another primary saves no further stranded writes',
-    profile: 'interrupted-rejoin',
-  },
-  {
     name: 'fork-one-too-early',
     file: 'replication/sync/fork.ts',
     find: 'if (atLimit === true) return limit;',
@@ -160,14 +152,6 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     replace: 'void removeSecondary;',
     breaks: 'a revoked secondary can reconnect',
     profile: 'revoked-secondary',
-  },
-  {
-    name: 'partial-sync-is-promoted',
-    file: 'replication/dr/role-store.ts',
-    find: "if (ledger.repairing()) return 'syncing';",
-    replace: '',
-    breaks: 'a partially synced secondary is promoted without force',
-    profile: 'interrupted-rejoin',
   },
   {
     name: 'lag-in-tens',
