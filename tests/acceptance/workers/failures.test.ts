@@ -23,9 +23,11 @@ test('a worker that dies under load takes no acknowledged write and no audit lin
   const acknowledged = new Map<string, string>();
   let lost = 0;
   let next = 0;
+  // A connection that ends between two requests is opened again, so no request has to be lost.
+  const hasExited = () => lost > 0 || readFileSync(site.node.logFile, 'utf8').includes('worker exited');
   await Promise.all(
     clients.map(async (client) => {
-      while (next < 200 || lost === 0) {
+      while (next < 200 || !hasExited()) {
         const key = `k${next++}`;
         if (key === 'k100') site.node.signal('SIGUSR2');
         const answer = await client('POST', `secret/data/${key}`, { data: { value: key } }).catch(
