@@ -13,7 +13,7 @@ import {
   TOKEN_PREFIX,
 } from '../tokens/keys.ts';
 import { revokeTree } from '../tokens/revoke.ts';
-import { HOUR_MS, tokenWorld } from '../tokens/testing/world.ts';
+import { tokenWorld } from '../tokens/testing/world.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { wrapResponse } from '../wrapping/wrap.ts';
 import { createExpiry, dueLeases } from './expiry.ts';
@@ -21,21 +21,11 @@ import { registerLease } from './register.ts';
 import { revokePrefix } from './revoke-prefix.ts';
 import { createSecretRevoker } from './secret-revoker.ts';
 import { expireDue } from './testing/expire.ts';
+import { SECRET } from './testing/world.ts';
 import { startTidy } from './tidy.ts';
 import { cleanRevokedTokens, REVOKED_PER_BATCH_MAX } from './token-cleanup.ts';
 
 type World = ReturnType<typeof tokenWorld>;
-
-const SECRET = {
-  path: 'database/creds/app',
-  mountPath: 'database/',
-  mountType: 'database',
-  storage: 'shared/logical/database/',
-  ttlMs: HOUR_MS,
-  maxTtlMs: 0,
-  renewable: true,
-  internal: {},
-};
 
 /** As on a busy node, each read of a transaction waits for the next turn. */
 function busy({ store, deps }: World) {

@@ -8,6 +8,17 @@ import { type LeaseSpec, registerLease } from '../register.ts';
 import type { RevokeSecret } from '../secret-revoker.ts';
 import { expireDue } from './expire.ts';
 
+export const SECRET = {
+  path: 'database/creds/app',
+  mountPath: 'database/',
+  mountType: 'database',
+  storage: 'shared/logical/database/',
+  ttlMs: HOUR_MS,
+  maxTtlMs: 0,
+  renewable: true,
+  internal: {},
+};
+
 /** A world with an engine whose revocations are recorded, and fail while `broken`. */
 export function leaseWorld() {
   const world = tokenWorld();
@@ -28,13 +39,7 @@ export function leaseWorld() {
     register: async (spec: Partial<LeaseSpec> & Pick<LeaseSpec, 'token'>) =>
       world.store.transact((tx) =>
         registerLease(tx, deps, {
-          path: 'database/creds/app',
-          mountPath: 'database/',
-          mountType: 'database',
-          storage: 'shared/logical/database/',
-          ttlMs: HOUR_MS,
-          maxTtlMs: 0,
-          renewable: true,
+          ...SECRET,
           internal: { user: 'v-1' },
           ...spec,
         }),
