@@ -36,7 +36,7 @@ type Term = {
 const FAILED_TAKEOVER_PAUSE_MS = 1000;
 /** How long a Raft node keeps the lease while it reopens its storage, times `performance_multiplier`, ms. */
 const REOPEN_MS_MAX = 5000;
-/** The same for an unfit node, whose requests may be waiting for what has failed, ms. */
+/** The same while it closes its vault, if it is unfit or a commit has failed: its requests may be waiting for what has failed, ms. */
 const UNFIT_DRAIN_MS_MAX = 500;
 
 const SHUTTING_DOWN = 'this node is shutting down';
@@ -207,10 +207,11 @@ export class LeaderLoop {
       leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
     if (!isOrderly || this.#deps.fitness.isHung()) storage.retreat();
     const reopening = createScope(signal);
-    if (candidacy.isHandingOver()) this.#releaseAfter(UNFIT_DRAIN_MS_MAX, leadership, reopening);
-    // The disk that has failed a commit may also hang while the vault closes.
-    else if (consensus !== undefined && !isOrderly) this.#releaseAfter(REOPEN_MS_MAX, leadership, reopening);
+    const draining = createScope(reopening.signal);
+    if (candidacy.isHandingOver() || (consensus !== undefined && !isOrderly))
+      this.#releaseAfter(UNFIT_DRAIN_MS_MAX, leadership, draining);
     await this.#replaceVault(signal, async () => {
+      await draining.end();
       if (leadership.status !== 'restarting') await this.#release(leadership);
       // Each Raft node has its own store, so another one may serve while this one cannot open its data.
       else if (consensus !== undefined) this.#releaseAfter(REOPEN_MS_MAX, leadership, reopening);
@@ -219,9 +220,9 @@ export class LeaderLoop {
   }
 
   /** Requests that are still in flight then end as after a lost lease. */
-  #releaseAfter(ms: number, leadership: Leadership, reopening: Scope): void {
+  #releaseAfter(ms: number, leadership: Leadership, scope: Scope): void {
     const { env, consensus, failures } = this.#deps;
-    reopening.run(
+    scope.run(
       async (signal) => {
         await env.timers.sleep(ms * (consensus?.multiplier ?? 1), signal);
         await leadership.release();
