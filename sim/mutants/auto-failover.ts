@@ -71,7 +71,7 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'no-loss-gate',
     file: PRIMARY,
-    find: 'backlog.acknowledgedMs() < lossMsMax',
+    find: 'backlog.oldestMs() < lossMsMax',
     replace: 'lossMsMax > 0',
     breaks: 'an armed primary acknowledges writes however far its secondary lags',
     profile: 'witness-races',

@@ -6,12 +6,10 @@ export interface LeaseWitness {
   grantors(): readonly string[];
   /** The loss gate: whether the WAL up to `index` may be acknowledged, if a failover may lose `lossMsMax` of it. */
   isWithinLoss(index: number, lossMsMax: number): boolean;
-  /** The write at `index` is about to be acknowledged, so it counts against `max_loss` from now on. */
-  noteAcknowledging(index: number): void;
+  /** A request has come to the loss gate, so its write counts against `max_loss`. If it must wait, the pair may have to disarm. */
+  arrive(index: number, lossMsMax: number): void;
   /** The WAL index that the secondary must have before the renewal at `index` is acknowledged. */
   requiredForRenewal(index: number): number;
-  /** A request waits at the loss gate, so the pair may have to disarm. */
-  noteAwaited(index: number): void;
   /** False once the lease has lapsed for so long that requests should fail rather than wait. */
   isWorthWaiting(): boolean;
   /** The witness takes the renewals, which count after one `ttl`, or the first one is in flight. */

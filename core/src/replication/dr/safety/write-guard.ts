@@ -159,7 +159,6 @@ export class WriteGuard {
 
   /** After a commit, under automatic failover. Uncovered 504 if a failover could lose more than `max_loss` of the WAL up to `index`. */
   async confirmWithinLoss(index: number): Promise<void> {
-    this.#deps.witness?.()?.noteAcknowledging(index);
     if (!(await this.awaitLossGate(index, this.#failover()?.maxLossMs)))
       throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
   }
@@ -172,9 +171,9 @@ export class WriteGuard {
 
   /** Waits until the designated secondary has caught up that far, or this primary is free. False if neither comes about. */
   async awaitLossGate(index: number, lossMsMax = 0): Promise<boolean> {
-    if (this.isWithinLoss(index, lossMsMax)) return true;
-    this.#deps.witness?.()?.noteAwaited(index);
-    return this.#untilWitnessed(() => this.isWithinLoss(index, lossMsMax));
+    this.#deps.witness?.()?.arrive(index, lossMsMax);
+    const isWithin = () => this.isWithinLoss(index, lossMsMax);
+    return isWithin() || this.#untilWitnessed(isWithin);
   }
 
   /** The lease has only just lapsed, and the witness or the secondaries may yet renew it. */

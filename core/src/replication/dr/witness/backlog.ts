@@ -1,4 +1,4 @@
-/** The WAL entries that the designated secondary has not confirmed, and the age of the oldest (rule 3). */
+/** The writes that have come to the loss gate and that the designated secondary has not confirmed, and the age of the oldest (rule 3). */
 import type { Clock } from '../../../base/env.ts';
 import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';
@@ -17,15 +17,13 @@ type Span = { lastIndex: number; since: Moment | undefined };
 
 export class Backlog {
   readonly #clock: Clock;
-  /** Both are oldest first. All entries make the lag, and only the acknowledged ones count against `max_loss`. */
-  readonly #written: Span[];
-  readonly #acknowledged: Span[];
+  /** Oldest first. */
+  readonly #spans: Span[];
   #confirmed = -1;
 
   constructor(clock: Clock, headIndex: number) {
     this.#clock = clock;
-    this.#written = [{ lastIndex: headIndex, since: undefined }];
-    this.#acknowledged = [{ lastIndex: headIndex, since: undefined }];
+    this.#spans = [{ lastIndex: headIndex, since: undefined }];
   }
 
   /** The highest index that the secondary has ever confirmed. */
@@ -33,23 +31,22 @@ export class Backlog {
     return this.#confirmed;
   }
 
-  written(index: number): void {
-    this.#add(this.#written, index);
-  }
-
-  acknowledged(index: number): void {
-    this.#add(this.#acknowledged, index);
+  add(index: number): void {
+    const last = this.#spans.at(-1);
+    if (index <= (last?.lastIndex ?? this.#confirmed)) return;
+    if (last?.since && (this.#spans.length >= SPANS_MAX || ageMs(this.#clock, last.since) < SPAN_MS))
+      last.lastIndex = index;
+    else this.#spans.push({ lastIndex: index, since: momentOf(this.#clock) });
   }
 
   confirm(index: number): void {
     this.#confirmed = Math.max(this.#confirmed, index);
-    for (const spans of [this.#written, this.#acknowledged])
-      while (spans[0] !== undefined && spans[0].lastIndex <= index) spans.shift();
+    while (this.#spans[0] !== undefined && this.#spans[0].lastIndex <= index) this.#spans.shift();
   }
 
   /** Undefined while the age is unknown. */
   summary(): BacklogSummary | undefined {
-    const oldestMs = Math.ceil(this.acknowledgedMs());
+    const oldestMs = Math.ceil(this.oldestMs());
     return Number.isFinite(oldestMs)
       ? { confirmed: this.#confirmed, oldestMs, time: this.#clock.now() }
       : undefined;
@@ -61,28 +58,13 @@ export class Backlog {
     const now = momentOf(this.#clock);
     if (now.time < time - MARGIN_MS) return;
     const ms = oldestMs + Math.max(0, now.time - time) + MARGIN_MS;
-    for (const [oldest] of [this.#written, this.#acknowledged])
-      if (oldest !== undefined) oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
-  }
-
-  oldestMs(): number {
-    return this.#ageOf(this.#written);
-  }
-
-  acknowledgedMs(): number {
-    return this.#ageOf(this.#acknowledged);
-  }
-
-  #add(spans: Span[], index: number): void {
-    const last = spans.at(-1);
-    if (index <= (last?.lastIndex ?? this.#confirmed)) return;
-    if (last?.since && (spans.length >= SPANS_MAX || ageMs(this.#clock, last.since) < SPAN_MS))
-      last.lastIndex = index;
-    else spans.push({ lastIndex: index, since: momentOf(this.#clock) });
+    const [oldest] = this.#spans;
+    if (oldest !== undefined) oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
   }
 
   /** An unknown age is too old. */
-  #ageOf([oldest]: readonly Span[]): number {
+  oldestMs(): number {
+    const [oldest] = this.#spans;
     return oldest === undefined ? 0 : ageMs(this.#clock, oldest.since);
   }
 }

@@ -111,7 +111,6 @@ export class PrimarySide implements LeaseWitness {
     const unwatch = deps.barrier.ledger.onChange((keys, { index }) => {
       renewals.written(keys, index);
       this.#commits.committed();
-      this.#backlog?.entries.written(index);
     });
     this.signal.addEventListener('abort', unwatch, { once: true });
     this.signal.addEventListener('abort', () => deps.commitChecked?.(false), { once: true });
@@ -177,19 +176,16 @@ export class PrimarySide implements LeaseWitness {
   isWithinLoss(index: number, lossMsMax: number): boolean {
     if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
-    return backlog.confirmed >= index || backlog.acknowledgedMs() < lossMsMax;
+    return backlog.confirmed >= index || backlog.oldestMs() < lossMsMax;
   }
 
-  noteAcknowledging(index: number): void {
-    if (this.#isRunning) this.#currentBacklog().acknowledged(index);
+  arrive(index: number, lossMsMax: number): void {
+    if (this.#isRunning) this.#currentBacklog().add(index);
+    if (!this.isWithinLoss(index, lossMsMax)) this.#awaited = Math.max(this.#awaited, index);
   }
 
   requiredForRenewal(index: number): number {
     return this.#renewals?.required(index) ?? index;
-  }
-
-  noteAwaited(index: number): void {
-    this.#awaited = Math.max(this.#awaited, index);
   }
 
   isWorthWaiting(): boolean {
@@ -459,7 +455,6 @@ export class PrimarySide implements LeaseWitness {
     const { index } = deps.barrier.ledger.head();
     if (this.#backlog?.of !== of) this.#backlog = { of, entries: new Backlog(deps.env.clock, index) };
     const { entries } = this.#backlog;
-    entries.written(index);
     entries.confirm(this.sessionOf(of)?.durable ?? -1);
     return entries;
   }
