@@ -94,6 +94,15 @@ export class FailoverBook {
     return changes.slice(Math.max(0, last)).flatMap(({ settings }) => settings[name] ?? []);
   }
 
+  /** After a disk was set back. A promotion that no disk holds any more has not happened. */
+  forgetLost(): void {
+    const { machines, history } = this.#world;
+    const heads = machines.flatMap(({ name }) => history.standing(name)?.head ?? []);
+    const isLost = (last: Promotion | undefined) =>
+      last && !heads.some((head) => history.holds(head, last.fact));
+    while (isLost(this.promotions.at(-1))) this.promotions.pop();
+  }
+
   /** Before the checkers see the commit. */
   committed({ disk, fresh }: Commit): void {
     const world = this.#world;

@@ -200,7 +200,10 @@ export class World {
       const Disk = scenario.store === 'raft' ? LogDisk : scenario.folders ? FolderDisk : SimDisk;
       const disk = new Disk(name, random, {
         committed: (at, writes) => this.history.committed(at, writes),
-        replaced: (at) => this.history.scan(at),
+        replaced: (at) => {
+          this.history.scan(at);
+          this.failovers.forgetLost();
+        },
         broke: (at, text) => this.violate('R1', `${at.name}: ${text}`),
         failed: (at, process, why) => {
           this.note(at.name, `disk: ${why}`);
