@@ -43,7 +43,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
     find: 'this.#onSameLog || matches ?',
     replace: 'true ?',
     breaks: 'a partially synced secondary reports no lag',
-    profile: 'interrupted-rejoin',
+    profile: 'two-branches',
   },
   {
     name: 'sent-counts-as-held',
