@@ -70,10 +70,9 @@ export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role'
   const announced = announcedHead(view);
   if (announced === undefined) return undefined;
   const missing = announced.index - durableIndex(ledger);
-  // This cluster lacks at least the WAL entry that opened a later epoch, so its index counts another branch.
-  if (missing <= 0 && announced.epoch.counter > ledger.head().epoch.counter && !unappliedRecords({ ledger }))
-    return undefined;
-  return Math.max(0, missing);
+  // Without the WAL entry that opened a later epoch, its index may count another branch.
+  const lacksEpoch = announced.epoch.counter > ledger.head().epoch.counter && !unappliedRecords({ ledger });
+  return lacksEpoch && (missing <= 0 || view.state !== 'stream-wals') ? undefined : Math.max(0, missing);
 }
 
 /** The source of a warm standby announces none. */

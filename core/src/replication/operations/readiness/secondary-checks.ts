@@ -77,8 +77,12 @@ function lagCheck(facts: Snapshot): Check {
     );
   }
   const records = missingRecords(facts);
-  if (records === undefined)
-    return warn('lag', '', 'The lag is unknown: no primary has reported its last WAL index.', FOLLOW);
+  if (records === undefined) {
+    const cause = view.contact
+      ? "this cluster lacks its primary's epoch"
+      : 'no primary has reported its last WAL index';
+    return warn('lag', '', `The lag is unknown: ${cause}.`, FOLLOW);
+  }
   const ageMs = view.fresh && monotonic - view.fresh.monotonic;
   const later = `${ageMs === undefined ? 'Later writes' : `Writes of the last ${durationText(ageMs)}`} may be missing.`;
   const choose =
