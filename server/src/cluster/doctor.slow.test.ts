@@ -30,6 +30,8 @@ type Faults = {
   facts?: Partial<NodeFacts>;
   /** The cluster addresses that it cannot reach. */
   blocked?: RegExp;
+  /** Those to which only small packets pass. */
+  dropsLarge?: RegExp;
   isDown?: true;
   answeredBy?: string;
   publicLeadsTo?: string;
@@ -73,6 +75,8 @@ test('the doctor checks every node of both sites', async (t) => {
     if (faults[from]?.blocked?.test(address))
       return { addresses: [], failure: { hop: 'route', cause: 'silent', reason: 'timed out' } };
     const route = { addresses: [], connectMs: 1 };
+    if (faults[from]?.dropsLarge?.test(address))
+      return { ...route, failure: { hop: 'tls', cause: 'silent', reason: 'timed out' } };
     const der = network.certificateAt(address, alpn);
     if (der === undefined) return { ...route, failure: { hop: 'tls', cause: 'closed', reason: 'closed' } };
     const { subject, issuer, publicKey } = new X509Certificate(der);
@@ -262,6 +266,7 @@ test('the doctor checks every node of both sites', async (t) => {
     await finds(/warn network\(b2.test:8201\) a3: The host cannot be reached/, { a3: { blocked: /b2/ } });
     await finds(/warn network\(b2.test:8201\) b3: /, { b3: { blocked: /b2/ } });
     await finds(/stop network\(\) b3: The node reaches no active node/, { b3: { blocked: /^a/ } });
+    await finds(/stop network\(\) b3: .* an MTU black hole/, { b3: { dropsLarge: /^a/ } });
   });
 
   await t.test('the public name and the clocks', async () => {

@@ -165,6 +165,14 @@ test('observe mode records what it would have done, on both clusters and across 
   assert.doesNotMatch(JSON.stringify((await a.read(`${DR}/events`)).json), /is armed/);
 });
 
+test('the doctor warns of a link on which nothing arrives', async () => {
+  const { sites, a, cut, pass } = await witnessedPair();
+  cut();
+  await pass(5000);
+  const report = await sites.settle(a.write(`${DR}/doctor`));
+  assert.match(report.rows('data.links', 'state', 'reason').join(), /^warn Nothing has arrived for \d s/);
+});
+
 for (const command of ['failover', 'secondary/promote']) {
   test(`${command} needs without_witness while the witness is down, which readiness and doctor show`, async () => {
     const { sites, a, b, witness, isolate, pass, write } = await witnessedPair();

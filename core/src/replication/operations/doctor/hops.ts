@@ -29,6 +29,8 @@ export const stop = (reason: string, remedy: string): Finding => ({ state: 'stop
 export const PASS_THROUGH =
   "Use the primary's cluster port (8201 by default). A load balancer in front of it must pass TCP through, without TLS or a PROXY header of its own.";
 
+export const MTU_BLACK_HOLE = 'Small packets pass, and large ones may not: an MTU black hole.';
+
 const OF_PORT = {
   api: {
     address: 'Give primary_api_addr as https://host:8200.',
@@ -90,7 +92,7 @@ export function failed(port: Port, { hop, cause, reason }: TraceFailure): Findin
       if (cause === 'plain') return stop('The port answers without TLS.', remedy.plain);
       if (cause === 'silent') {
         return stop(
-          `The port accepts the connection, but the TLS handshake fails: ${reason}. Small packets pass, and large ones may not: an MTU black hole.`,
+          `The port accepts the connection, but the TLS handshake fails: ${reason}. ${MTU_BLACK_HOLE}`,
           `Lower the MTU or clamp the TCP MSS on the route between the sites, or let ICMP "fragmentation needed" through. ${remedy.handshake}`,
         );
       }

@@ -4,7 +4,7 @@ import type { DrContext } from '../../dr/context.ts';
 import { addressesOf } from '../../link/primary-link.ts';
 import { go, stop, warn } from '../readiness/check.ts';
 import { visitCluster } from './cluster-port.ts';
-import { failed, hasFailed } from './hops.ts';
+import { failed, hasFailed, MTU_BLACK_HOLE } from './hops.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
 
@@ -57,9 +57,13 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
   };
   const all = await Promise.all(addressesOf(row.link).map((address) => visitCluster({ ...visit, address })));
   if (!all.every(hasFailed)) return [go('network', '', 'The active node of the primary responds.')];
-  // A wrong certificate says more than the handshake that a standby node refuses.
+  // A wrong certificate, or a handshake that times out, says more than one that a standby node refuses.
   const cause = all
-    .flatMap(({ proxy, certificate }) => [proxy, certificate])
+    .flatMap(({ proxy, certificate, tls }) => [
+      proxy,
+      certificate,
+      tls?.reason.endsWith(MTU_BLACK_HOLE) ? tls : undefined,
+    ])
     .find((hop) => hop?.state === 'stop');
   const reason = `The node reaches no active node of the primary, so it cannot replicate. ${cause?.reason ?? ''}`;
   return [
