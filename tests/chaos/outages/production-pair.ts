@@ -7,7 +7,7 @@ import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import { type Deployment, startProduction } from '../../../tools/cluster/production.ts';
-import { settled, unsettled } from '../../../tools/cluster/settled.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
 import { insist, type Site } from '../../../tools/cluster/site.ts';
 import { needEtcd, needPrograms } from '../../../tools/need.ts';
 import { startSite, transitSeal } from '../../acceptance/site.ts';
@@ -131,6 +131,12 @@ config {
 
   /** Waits until the pair has settled and is armed. Its only command ends the cooldown after a failover. */
   async arm(): Promise<void> {
+    await this.#armed();
+    await settled(this.primary, this.secondary);
+    await this.#armed();
+  }
+
+  async #armed(): Promise<void> {
     const statusOf = async (site: Cluster) => (await site.operate('GET', `${DR}/status`)).data;
     await eventually(
       async () => {
@@ -141,14 +147,12 @@ config {
         }
         const seals = await Promise.all(this.servers.map((server) => server.must('GET', 'sys/seal-status')));
         return {
-          reasons: await unsettled(this.primary, this.secondary),
           settings: states.map(({ auto_failover }) => auto_failover),
           unfit: seals.flatMap(({ unfit }) => unfit ?? []),
         };
       },
-      ({ reasons, settings, unfit }) =>
-        reasons.length + unfit.length === 0 &&
-        settings.every(({ armed, witness }) => armed && witness.state === 'reachable'),
+      ({ settings, unfit }) =>
+        unfit.length === 0 && settings.every(({ armed, witness }) => armed && witness.state === 'reachable'),
     );
   }
 
