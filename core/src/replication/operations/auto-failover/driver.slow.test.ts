@@ -166,9 +166,9 @@ test('observe mode records what it would have done, on both clusters and across 
 });
 
 test('the doctor warns of a link on which nothing arrives', async () => {
-  const { sites, a, cut, pass } = await witnessedPair();
-  cut();
-  await pass(5000);
+  const { sites, a, b, pass } = await witnessedPair({ delayMs: 30_000 });
+  sites.network.hold(a.address, b.address);
+  await pass(3100);
   const report = await sites.settle(a.write(`${DR}/doctor`));
   assert.match(report.rows('data.links', 'state', 'reason').join(), /^warn Nothing has arrived for \d s/);
 });
