@@ -350,6 +350,20 @@ groups:
         annotations:
           summary: "The TLS certificate of the listener {{ $labels.address }} of {{ $labels.instance }} expires within a day, or has expired"
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcertificateexpiring"
+      - alert: HoldfastReloadFailed
+        expr: holdfast_config_reload_failed == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "The last reload of {{ $labels.instance }} failed: it runs with its earlier settings, and may not start again"
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastreloadfailed"
+      - alert: HoldfastRestartPending
+        expr: holdfast_config_pending_restart > 0
+        for: 1h
+        labels: { severity: warn }
+        annotations:
+          summary: "A changed setting of {{ $labels.instance }} waits for a restart"
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastrestartpending"
       - alert: HoldfastRegistrationFailing
         expr: holdfast_service_registration_healthy == 0
         for: 5m

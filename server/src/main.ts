@@ -97,13 +97,17 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   disableReports();
   watchMemoryPressure();
   const certificates = await devCertificates(args.dev);
-  const read = (): ServerConfig => readConfig(args, certificates, environment, 'reload');
-  const config = readConfig(args, certificates, environment, 'start');
+  const read = (occasion: 'start' | 'reload') => readConfig(args, certificates, environment, occasion);
+  const config = read('start');
+  const hasFiles = args.configPaths.length > 0;
   const facts = { ...release(environment), ...(config.apiLevel && { apiLevel: config.apiLevel }) };
   const ending = waitForEnd();
   const supervisor = await openSupervisor(environment, process.pid);
   const server = await startServer({
     config,
+    onDisk: hasFiles
+      ? { read: () => read('start'), systemd: Boolean(environment['NOTIFY_SOCKET']) }
+      : undefined,
     release: facts,
     edges,
     logSink: streamSink(),
@@ -130,9 +134,13 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
     for (const warning of config.warnings) log.write('warn', warning);
     if (config.note !== undefined) log.write('info', config.note);
     for (const flag of args.ignored) log.write('warn', `flag -${flag} has no effect`);
-    ending.onReload(() => reload(server, supervisor, args.configPaths.length > 0 ? read : undefined, out));
+    ending.onReload(() => reload(server, supervisor, () => (hasFiles ? read('reload') : undefined), out));
     const { vault } = server;
-    supervisor.ready(() => nodeStatus(vault.core.nodeState(), vault.core.replication.drMode()));
+    supervisor.ready(
+      () =>
+        nodeStatus(vault.core.nodeState(), vault.core.replication.drMode()) +
+        (server.hasReloadFailed() ? '; the last reload failed' : ''),
+    );
     const reason = await ending.ended;
     if (reason.kind === 'signal') {
       out.write('==> Holdfast shutdown triggered\n');
@@ -250,21 +258,13 @@ async function enterDev(
 async function reload(
   server: RunningServer,
   supervisor: Supervisor,
-  read: (() => ServerConfig) | undefined,
+  read: () => ServerConfig | undefined,
   out: NodeJS.WriteStream,
 ): Promise<void> {
-  const { log } = server.env;
   supervisor.reloading();
   out.write('==> Holdfast reload triggered\n');
-  try {
-    await server.reload(read?.());
-  } catch (error) {
-    log.write('error', 'could not reload the configuration; continuing with the old one', {
-      error: messageOf(error),
-    });
-  } finally {
-    supervisor.reloaded();
-  }
+  await server.reload(read);
+  supervisor.reloaded();
 }
 
 type End = { readonly kind: 'signal' } | { readonly kind: 'storage'; readonly text: string };

@@ -2,7 +2,6 @@
 
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env } from '@holdfast/core/base/env';
@@ -11,6 +10,7 @@ import { paceOf } from '@holdfast/core/base/pace';
 import { createScope } from '@holdfast/core/base/scope';
 import type { Vault } from '@holdfast/core/node/vault';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
+import type { ConfigFacts } from '@holdfast/core/replication/operations/deps';
 import { clusterState } from '@holdfast/core/requests/kernel/core';
 import { gaugeState } from '@holdfast/core/requests/system/state-gauges';
 import { thisNode } from '@holdfast/core/requests/system/storage/raft/this-node';
@@ -22,7 +22,9 @@ import type { RegistrationConfig } from './config/registration-stanza.ts';
 import { sanitizedState } from './config/sanitized.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { multiplierOf } from './config/storage-stanza.ts';
+import { withAdopted } from './config/written.ts';
 import { nodeCrypto, threadsOf } from './crypto/node-crypto.ts';
+import { installedFiles } from './deploy/installed-files.ts';
 import { reportDisk } from './disk-metrics.ts';
 import type { Edges } from './edges.ts';
 import { bodiesBytesMaxFor } from './http/body.ts';
@@ -35,6 +37,7 @@ import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, withManual } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
+import { causeOf, configChanges, examineDisk, RELOADED, successorOf } from './process/config-changes.ts';
 import { measureCpuFactor } from './process/cpu-factor.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
 import { faultReader } from './process/faults.ts';
@@ -62,8 +65,9 @@ export type RunningServer = {
   config(): ServerConfig;
   /** Lets log lines through, which are held back until then. */
   openLog(): void;
-  /** Takes what may change while running from `next` (undefined keeps it), and opens log and audit files anew. */
-  reload(next: ServerConfig | undefined): Promise<void>;
+  /** Takes what may change while running from the result of `read`, if any, and opens log and audit files anew. It logs each failure. */
+  reload(read: () => ServerConfig | undefined): Promise<void>;
+  hasReloadFailed(): boolean;
   /** Stops accepting, lets requests finish, seals, closes the storage. */
   stop(): Promise<void>;
 };
@@ -71,6 +75,8 @@ export type RunningServer = {
 /** Throws Error with a sentence for the operator when a listener, the log or the storage cannot be opened. */
 export async function startServer(options: {
   readonly config: ServerConfig;
+  /** Absent without a configuration file. `read` reads the files again, as a start does. */
+  readonly onDisk?: { readonly read: () => ServerConfig; readonly systemd: boolean } | undefined;
   readonly release: Release;
   /** Makes the edges of the vault that need its world. */
   readonly edges: (env: Env, config: ServerConfig, requests: Omit<Service, 'material'>) => Edges;
@@ -146,6 +152,14 @@ export async function startServer(options: {
           connectionsMax: shares.connections,
           requestMsMax: config.defaultMaxRequestMs,
         });
+  const { onDisk } = options;
+  const hostFiles = onDisk && installedFiles(config, onDisk.systemd);
+  let failedReload: ConfigFacts['failedReload'];
+  let pendingRestart = 0;
+  registry.onRead(() => {
+    registry.gauge('holdfast.config.reload_failed', Number(failedReload !== undefined));
+    registry.gauge('holdfast.config.pending_restart', pendingRestart);
+  });
   let sealsConfig = config.seals;
   const seals = new Seals(config.seals, log.named('seal'), 'full', env);
   const versions = new VersionClient(log.named('core'));
@@ -230,11 +244,19 @@ export async function startServer(options: {
         ...edges,
         ...(witness && { witness }),
         seals: () => seals.current(),
-        nodeFacts: () =>
-          nodeFacts(
+        nodeFacts: () => ({
+          ...nodeFacts(
             { ...config, seals: sealsConfig },
             listeners.map((listener) => listener.settings()),
           ),
+          ...(onDisk && {
+            configuration: {
+              failedReload,
+              disk: examineDisk({ config, listeners }, onDisk.read, clock.now()),
+            },
+          }),
+          ...(hostFiles && { files: hostFiles() }),
+        }),
       },
       selfInit: selfInit.shown,
       workers: workers?.writer,
@@ -279,58 +301,74 @@ export async function startServer(options: {
     },
     (error) => options.storageFailed(messageOf(error)),
   );
+  const apply = async (next: ServerConfig, failed: ReloadFailed): Promise<void> => {
+    const applied = (names: readonly string[]): void => {
+      config = { ...config, written: withAdopted(config.written, next.written, names) };
+    };
+    reloadListeners(listeners, next, failed);
+    workers?.reload();
+    log.setLevel(next.log.level);
+    const { restart } = configChanges({ config, listeners }, next);
+    for (const name of restart) log.write('warn', `changing ${name} requires a restart`);
+    pendingRestart = restart.length;
+    try {
+      reloadHooks(next);
+      if (next.hooks || config.hooks)
+        log.write('info', 'reloaded the hooks', { hooks: next.hooks?.length ?? 0 });
+      config = { ...config, hooks: next.hooks, publicAddr: next.publicAddr };
+      applied(RELOADED.hooks);
+    } catch (error) {
+      // A broken hook must not hold up a new certificate or seal.
+      failed('could not reload the hooks; they and public_addr are unchanged', error);
+    }
+    vault.core.replication.hooks.reload();
+    config = { ...config, ...reloadable(next, config) };
+    applied(RELOADED.switches);
+    seals.reload(next.seals);
+    sealsConfig = next.seals;
+    applied(RELOADED.seals);
+    void vault.core.seal.checkNow();
+    for (const mistake of next.unobeyed ?? []) log.write('warn', mistake);
+    // A stanza with a mistake reads as none, and must not take the node out of service.
+    if (next.registration !== undefined || next.unobeyed === undefined) await register(next.registration);
+    else if (registration)
+      return log.write('warn', 'service registration is unchanged until these are corrected');
+    applied(RELOADED.registration);
+  };
   return {
     vault,
     env,
     listeners,
     config: () => config,
     openLog: () => gate.open(),
-    async reload(next) {
-      if (next !== undefined) {
-        reloadListeners(listeners, next, log);
-        workers?.reload();
-        log.setLevel(next.log.level);
-        for (const [name, of] of Object.entries(NEEDS_RESTART)) {
-          if (!isDeepStrictEqual(of(next), of(config)))
-            log.write('warn', `changing ${name} requires a restart`);
-        }
-        try {
-          reloadHooks(next);
-          if (next.hooks || config.hooks)
-            log.write('info', 'reloaded the hooks', { hooks: next.hooks?.length ?? 0 });
-          config = { ...config, hooks: next.hooks, publicAddr: next.publicAddr };
-        } catch (error) {
-          // A broken hook must not hold up a new certificate or seal.
-          log.write('error', 'could not reload the hooks; they and public_addr are unchanged', {
-            error: messageOf(error),
-          });
-        }
-        vault.core.replication.hooks.reload();
-        config = { ...config, ...reloadable(next, config) };
-        seals.reload(next.seals);
-        sealsConfig = next.seals;
-        void vault.core.seal.checkNow();
-        for (const mistake of next.unobeyed ?? []) log.write('warn', mistake);
-        // A stanza with a mistake reads as none, and must not take the node out of service.
-        if (next.registration !== undefined || next.unobeyed === undefined) await register(next.registration);
-        else if (registration)
-          log.write('warn', 'service registration is unchanged until these are corrected');
+    async reload(read) {
+      const errors: unknown[] = [];
+      const failed: ReloadFailed = (message, error, fields) => {
+        errors.push(error);
+        log.write('error', message, { ...fields, error: messageOf(error) });
+      };
+      try {
+        const next = read();
+        if (next !== undefined) await apply(next, failed);
+      } catch (error) {
+        failed('could not reload the configuration; continuing with the old one', error);
       }
-      for (const file of files) file.reopen();
-      await vault.core.audit.reload();
-      await vault.core.drills.reload();
+      // Also after a failure, because logrotate has renamed the files.
+      try {
+        for (const file of files) file.reopen();
+        await vault.core.audit.reload();
+        await vault.core.drills.reload();
+      } catch (error) {
+        failed('could not reopen the log and audit files', error);
+      }
+      failedReload = errors.length === 0 ? undefined : { time: clock.now(), cause: causeOf(errors) };
     },
+    hasReloadFailed: () => failedReload !== undefined,
     stop: closeAll,
   };
 }
 
-/** A reload warns when one of these has changed. */
-const NEEDS_RESTART: Readonly<Record<string, (config: ServerConfig) => unknown>> = {
-  request_workers: ({ requestWorkers }) => requestWorkers,
-  vault_api_level: ({ apiLevel }) => apiLevel,
-  'a plugin setting': ({ plugins }) => plugins,
-  'the witness': ({ witness }) => witness,
-};
+type ReloadFailed = (message: string, error: unknown, fields?: Readonly<Record<string, string>>) => void;
 
 /** What SIGHUP may change besides the hooks; all else stays as it was at the start. */
 function reloadable(
@@ -344,23 +382,15 @@ function reloadable(
   };
 }
 
-function reloadListeners(listeners: readonly Listener[], next: ServerConfig, log: ServerLog): void {
+function reloadListeners(listeners: readonly Listener[], next: ServerConfig, failed: ReloadFailed): void {
   for (const listener of listeners) {
-    const { address } = listener.config;
-    const wanted = next.listeners.find((candidate) => candidate.address === address);
-    if (wanted === undefined || (wanted.tls === undefined) !== (listener.config.tls === undefined)) {
-      log.write('warn', 'changing the address or TLS mode of a listener requires a restart', {
-        listener: address,
-      });
-      continue;
-    }
+    const wanted = successorOf(listener, next);
     try {
-      listener.reload(wanted);
+      if (wanted !== undefined) listener.reload(wanted);
     } catch (error) {
       // The old certificate goes on serving: a typo must not take the server off the network.
-      log.write('error', 'could not reload the listener; it keeps its certificate and settings', {
-        listener: address,
-        error: String(error),
+      failed('could not reload the listener; it keeps its certificate and settings', error, {
+        listener: listener.config.address,
       });
     }
   }

@@ -53,6 +53,11 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     runBy: ['tools/cluster/production.ts', "deploy('up')"],
   },
   {
+    pattern: /^holdfast operator dr doctor -description=deployment\.hcl$/,
+    why: 'needs the hosts of a deployment',
+    runBy: ['cli/src/commands/operator/dr/doctor.system.test.ts', '`-description='],
+  },
+  {
     pattern: /^curl .*sys\/rotate\/recovery\/init/s,
     why: 'needs a self-initialized server',
     runBy: ['tests/proof/operations/self-init.test.ts', 'sys/rotate/recovery/init'],

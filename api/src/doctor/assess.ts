@@ -1,6 +1,7 @@
 /** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
 import type { Sighting } from '../failover.ts';
 import { whoServes } from '../who-serves.ts';
+import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
 import {
   authorityOf,
   type DeploymentFinding,
@@ -9,6 +10,7 @@ import {
   type DoctorCheckName,
   type DoctorState,
   isFinding,
+  type LocatedCheck as Located,
   type NodeCheck,
   PUBLIC_NAME,
   unknownCheck,
@@ -17,7 +19,6 @@ import {
 import type { MissingNode, Survey } from './survey.ts';
 
 type Visits = Survey['visits'];
-type Located = NodeCheck & { readonly node: string };
 
 /** As in the readiness of a secondary. */
 const SKEW_MS_MAX = 5000;
@@ -26,6 +27,8 @@ const SKEW_MS_MAX = 5000;
 const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
   nodes: 'Every listed node is unsealed and responds.',
   settings: 'The settings and versions agree.',
+  configuration: 'Every node runs with the configuration on its disk.',
+  files: 'The hosts have the files of the description.',
   network: 'Every node reaches the others.',
   clocks: 'The clocks agree.',
   'public-name': 'It leads to the serving primary.',
@@ -34,12 +37,16 @@ const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
   plugins: 'Every node has the registered binaries.',
 };
 /** No single node reports on these. */
-const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'clocks'];
+const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'files', 'clocks'];
 
 const END_SPLIT_BRAIN = 'Keep clients away from the former primary, and rejoin it.';
 
-/** `sightings` says which clusters serve, including those that gave no report. */
-export function assessDeployment(survey: Survey, sightings: readonly Sighting[] = []): DeploymentReport {
+/** `sightings` says which clusters serve, including those that gave no report. Files are checked only with `generated`. */
+export function assessDeployment(
+  survey: Survey,
+  sightings: readonly Sighting[] = [],
+  generated?: Generated,
+): DeploymentReport {
   const { visits } = survey;
   const rivals = unvisitedRivals(visits, sightings);
   const missing = [
@@ -47,10 +54,21 @@ export function assessDeployment(survey: Survey, sightings: readonly Sighting[] 
     ...survey.missing.filter(({ node }) => !rivals.some((rival) => rival.node === node)),
   ];
   const isSplit = rivals.length > 0 || clustersOf(primariesOf(visits)).length > 1;
+  const ofFiles = generated ? compareFiles(survey, generated) : [];
+  const gaps: Partial<Record<DoctorCheckName, readonly Gap[]>> = {
+    configuration: visits
+      .filter(({ report }) => !report.checks.some(({ name }) => name === 'configuration'))
+      .map(({ node }) => ({
+        node,
+        gap: 'The configuration of a node that runs an earlier release, or without a file',
+      })),
+    files: ofFiles.filter((result) => 'gap' in result),
+  };
   const all: readonly Located[] = [
     ...missing.map(({ node, problem }) => ({ ...problem, node })),
     ...roleChecks({ ...survey, missing }),
     ...settingChecks(visits),
+    ...ofFiles.filter((result) => 'state' in result),
     ...clockChecks(visits),
     ...untriedRoutes(visits),
     ...ownChecks(survey),
@@ -91,23 +109,33 @@ export function assessDeployment(survey: Survey, sightings: readonly Sighting[] 
       })),
     ],
     // `Object.keys` loses the type of the keys.
-    checks: (Object.keys(DOCTOR_CHECKS) as DoctorCheckName[]).map((name) => {
-      const found = findings.filter((finding) => finding.name === name);
-      if (found.length > 0)
-        return { name, state: worstOf(found), summary: `${counted(found.length, 'finding')}.` };
-      if (missing.length > 0)
-        return {
-          name,
-          state: 'unknown',
-          summary: `Checked on ${visits.length} of ${counted(total, 'node')}.`,
-        };
-      const passed = all.find((check) => check.name === name);
-      const summary = passed || COMPARISONS.includes(name) ? (PASSED[name] ?? passed?.reason) : undefined;
-      return summary === undefined
-        ? { name, state: 'skipped', summary: 'Not configured.' }
-        : { name, state: 'go', summary };
-    }),
+    checks: (Object.keys(DOCTOR_CHECKS) as DoctorCheckName[])
+      .filter((name) => name !== 'files' || generated)
+      .map((name) => {
+        const found = findings.filter((finding) => finding.name === name);
+        if (found.length > 0)
+          return { name, state: worstOf(found), summary: `${counted(found.length, 'finding')}.` };
+        if (missing.length > 0)
+          return {
+            name,
+            state: 'unknown',
+            summary: `Checked on ${visits.length} of ${counted(total, 'node')}.`,
+          };
+        if (gaps[name]?.length)
+          return { name, state: 'unknown', summary: 'No finding, but not everything could be checked.' };
+        const passed = all.find((check) => check.name === name);
+        const summary = passed || COMPARISONS.includes(name) ? (PASSED[name] ?? passed?.reason) : undefined;
+        return summary === undefined
+          ? { name, state: 'skipped', summary: 'Not configured.' }
+          : { name, state: 'go', summary };
+      }),
     findings,
+    not_checked: [
+      ...[...Map.groupBy(Object.values(gaps).flat(), ({ gap }) => gap)].map(
+        ([gap, all]) => `${gap}: ${all.map(({ node }) => node).join(', ')}.`,
+      ),
+      ...(generated ? [NEVER_COMPARED] : []),
+    ],
   };
 }
 

@@ -5,6 +5,8 @@ import type { Check, CheckState, Cluster } from '../failover.ts';
 export const DOCTOR_CHECKS = {
   nodes: 'Nodes',
   settings: 'Settings',
+  configuration: 'Configuration',
+  files: 'Files',
   certificates: 'Certificates',
   network: 'Network',
   clocks: 'Clocks',
@@ -22,6 +24,27 @@ export type DoctorCheckName = keyof typeof DOCTOR_CHECKS;
 export type DoctorState = CheckState | 'unknown' | 'skipped';
 
 export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & { readonly state: DoctorState };
+
+export type LocatedCheck = NodeCheck & { readonly node: string };
+
+export type FileState = `sha256:${string}` | 'missing' | 'unreadable' | 'not-generated';
+
+/** What a host has of the files that `deploy generate` writes for it. */
+export type NodeFiles = {
+  /** Its configuration directory. */
+  readonly directory: string;
+  /** Whether systemd runs the server. */
+  readonly systemd: boolean;
+  readonly files: readonly {
+    readonly name: string;
+    /** In the configuration directory. */
+    readonly copied: FileState;
+    /** The copy that `install.sh` makes. */
+    readonly installed?: { readonly path: string; readonly state: FileState };
+    /** Only a start reads it, and it has changed since. */
+    readonly awaits_restart: boolean;
+  }[];
+};
 
 /** The subject of the check that a node's certificate is valid for `public_addr`. */
 export const PUBLIC_NAME = 'public_addr';
@@ -59,6 +82,8 @@ export type NodeReport = Cluster &
     /** The primary of a secondary, or the enrolled secondaries of a primary. */
     readonly peers: readonly DoctorPeer[];
     readonly settings: readonly Setting[];
+    /** Absent up to 0.4.0, and without a configuration file. */
+    readonly files?: NodeFiles;
     readonly checks: readonly NodeCheck[];
   };
 
@@ -82,6 +107,8 @@ export type DeploymentReport = {
   }[];
   /** What has not passed, the worst first. */
   readonly findings: readonly DeploymentFinding[];
+  /** What cannot be known, although nothing is wrong. It does not count for `state`. */
+  readonly not_checked: readonly string[];
 };
 
 export const WORST_FIRST: readonly DoctorState[] = ['stop', 'warn', 'unknown', 'go', 'skipped'];

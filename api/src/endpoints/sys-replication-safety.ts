@@ -160,8 +160,8 @@ export const sysReplicationDrDoctorNode = declare({
   backend: 'sys',
   path: 'replication/dr/doctor/node',
   synopsis: 'Checks this node as a part of its deployment.',
-  description: `Each node responds for itself, a standby node too. It checks its certificates, its routes to the other nodes, the witness,
-the backups, the public name and the on-call token. It also lists the other nodes, and the settings on which they must agree.`,
+  description: `Each node responds for itself, a standby node too. It checks its configuration, its certificates, its routes to the other nodes, the witness,
+the backups, the public name and the on-call token. It also lists the other nodes, the settings on which they must agree, and the checksums of its generated files.`,
   fields: {
     ...DR_OPERATION_TOKEN,
     on_call_token: {

@@ -11,6 +11,7 @@ import { checkMachine } from './machine.ts';
 import { ConfigError, Findings, placeOf } from './place.ts';
 import type { ServerConfig } from './server-config.ts';
 import { mergeSettings, readSettings, type Settings } from './settings.ts';
+import { writtenIn } from './written.ts';
 
 export type ConfigText = { readonly file: string; readonly text: string };
 
@@ -43,7 +44,8 @@ export function loadConfig(
   });
   const check = occasion === 'start' ? checkMachine : undefined;
   const all = first === undefined ? texts : [first, ...texts];
-  return { ...parseConfig(all, environment, findings, check), sources: paths };
+  const config = parseConfig(all, environment, findings, check);
+  return { ...config, sources: paths, written: writtenIn(texts.map(({ text }) => parseHcl(text))) };
 }
 
 /** The same for texts that were read already. */

@@ -13,6 +13,7 @@ import type { SealsConfig } from './seal-stanza.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 import type { TelemetryConfig } from './telemetry-stanza.ts';
 import type { WitnessConfig } from './witness-stanza.ts';
+import type { Written } from './written.ts';
 
 export type LogConfig = {
   readonly level: LogLevel;
@@ -29,6 +30,8 @@ export type ServerConfig = {
   readonly sources: readonly string[];
   /** The files that `file://` references name, except those of seals. Absent when there are none. */
   readonly secretFiles?: readonly string[];
+  /** Absent unless it was read from files. A reload updates the settings that it applies. */
+  readonly written?: Written;
   readonly storage: StorageConfig;
   /** Absent for the default. */
   readonly entryBytesMax?: number;

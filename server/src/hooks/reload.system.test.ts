@@ -42,7 +42,7 @@ test('a reload adopts usable hooks and protects their files, and keeps them when
     `hook "http" { url = "http://${address}", secret = "env://UNSET" }`,
     `hook "http" { url = "http://${address}", secret = "s", headers = { Authorization = "env://UNSET" } }`,
   ]) {
-    await server.reload(configOf(text));
+    await server.reload(() => configOf(text));
     assert.match(await ask('replication/dr/hooks/test', {}), /"output":"moved"/, text);
     assert.partialDeepStrictEqual(JSON.parse(await ask('config/state/sanitized')).data, {
       hooks: [{ name: 'exec' }],
@@ -50,6 +50,6 @@ test('a reload adopts usable hooks and protects their files, and keeps them when
     });
   }
   assert.match(await ask('audit/file', { type: 'file', options: { file_path: script } }), /"errors"/);
-  await server.reload(configOf(''));
+  await server.reload(() => configOf(''));
   assert.match(await ask('replication/dr/hooks/test', {}), /has no hook/);
 });

@@ -34,6 +34,8 @@ const CASES = [
   ['CertificateRenewalDue', CERTIFICATE, `${expiresIn(21)} ${expiresIn(365)}`, [26], [25, 31]],
   ['CertificateRenewalDue', CERTIFICATE, expiresIn(2), [14], [15]],
   ['CertificateRenewalDue', CERTIFICATE, `${expiresIn(1)} ${expiresIn(7)}`, [], [30, 60]],
+  ['ReloadFailed', 'holdfast_config_reload_failed', '0 1x6 0', [6], [5, 8]],
+  ['RestartPending', 'holdfast_config_pending_restart', '0 2x61 0', [61], [60, 63]],
 ] as const;
 
 test('an automatic failover alerts with its first sample, and the other rules once their cause has lasted', (t) => {

@@ -1,6 +1,6 @@
 /** What the operations layer needs from the host, in addition to what `dr/` needs. */
 
-import type { Setting } from '@holdfast/api/doctor/report';
+import type { NodeFiles, Setting } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
@@ -32,6 +32,21 @@ export type NodeFacts = {
   readonly certificates: HostFacts['certificates'];
   /** The hosts at which clients reach this node, and whether a certificate is valid for each. */
   readonly names: readonly { readonly setting: string; readonly host: string; readonly isCovered: boolean }[];
+  /** Absent without a configuration file. */
+  readonly configuration?: ConfigFacts;
+  readonly files?: NodeFiles;
+};
+
+/** The names of changed settings, by what applies them. */
+export type ConfigChanges = { readonly reload: readonly string[]; readonly restart: readonly string[] };
+
+/** No cause quotes the value of a setting. */
+export type ConfigFacts = {
+  /** Of the last reload. `time` is ms since 1970. */
+  readonly failedReload: { readonly time: number; readonly cause: string } | undefined;
+  readonly disk:
+    | ({ readonly kind: 'usable' } & ConfigChanges)
+    | { readonly kind: 'unusable'; readonly cause: string };
 };
 
 export type OperationsDeps = {

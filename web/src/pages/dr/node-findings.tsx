@@ -22,8 +22,8 @@ export function NodeFindings({ options }: { readonly options: CallOptions }) {
   return (
     <Card title="This node">
       <p>
-        Checks its certificates, its routes to the other nodes, the witness, the backups, the public name and
-        your token. To check all nodes and compare their settings, run{' '}
+        Checks its configuration, its certificates, its routes to the other nodes, the witness, the backups,
+        the public name and your token. To check all nodes and compare their settings, run{' '}
         <code>holdfast operator dr doctor -dr-token=-</code> with the on-call token.
       </p>
       <div className="form-actions">

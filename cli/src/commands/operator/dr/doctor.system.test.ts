@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { type TestContext, test } from 'node:test';
 import type { NodeReport } from '@holdfast/api/doctor/report';
+import { workspace } from '@holdfast/server/deploy/testing/example';
 import { run } from '../../../run.ts';
 import { fakeServer } from '../../../testing/fake-server.ts';
 import { pretendedHost } from '../../../testing/pretended-host.ts';
@@ -61,6 +62,26 @@ test('a failure exits with 2, and an unknown node only with -strict', async (t) 
   assert.match(await doctor('-strict'), /^2 /);
   two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
   assert.match(await doctor(), /^2 .* Split brain/);
+});
+
+test('a description is compared with the nodes that were found', async (t) => {
+  const { one, report, doctor } = await cluster(t);
+  const { generate, folder, path } = workspace(t);
+  const description = `-description=${path('deployment.hcl')}`;
+  await generate();
+  assert.doesNotMatch(await doctor(), / files /);
+  assert.match(
+    await doctor(description, '-strict'),
+    /^2 .* files on a1.test:8200, .* no such node.* Not checked/,
+  );
+  assert.match(
+    await doctor(description, `-out=${path('other')}`),
+    /^1 .*other.deployment.lock.json does not/,
+  );
+  assert.match(await doctor(`-out=${folder}`), /^1 -out needs -description/);
+  assert.match(await doctor(description, 'token=x'), /^1 .* cannot be combined/);
+  one.answer(`${DOCTOR}/node`, report(0, { role: 'none' }));
+  assert.match(await doctor(description), /^2 .* not in a DR pair/);
 });
 
 test('a token for the connection check alone keeps its fields and its exit code', async (t) => {

@@ -1,5 +1,6 @@
 /** `operator dr doctor`: checks a whole deployment, or the connection from a future secondary to its primary. */
 
+import type { Generated } from '@holdfast/api/doctor/files';
 import { certificatesPem } from '@holdfast/api/pem';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
@@ -11,6 +12,7 @@ import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { keyValues } from '../../../input/key-values.ts';
 import { mapOf, parseTree, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
+import { givenDeployment, orRefused, outFlag } from '../deploy/given.ts';
 import { plain } from './answers.ts';
 import { checkDeployment } from './doctor/deployment.ts';
 import { deploymentText } from './doctor/print.ts';
@@ -38,11 +40,15 @@ export const drDoctor = command({
 Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
 
   Without arguments, it checks every node of every cluster: settings that must
-  agree, certificates, routes in both directions, clocks, the witness, backups,
-  the public name and the on-call token. Run it against any node or the load
-  balancer, with the on-call token in VAULT_TOKEN or -dr-token:
+  agree, changes that wait for a reload or a restart, certificates, routes in
+  both directions, clocks, the witness, backups, the public name and the
+  on-call token. Run it against any node or the load balancer, with the on-call
+  token in VAULT_TOKEN or -dr-token:
 
       $ {program} operator dr doctor
+
+  With -description, it also finds files that were not generated, copied or
+  installed after a change of the description.
 
   With arguments, it checks a cluster before you enable it as a DR secondary.
   Your token needs the sudo capability.
@@ -81,6 +87,13 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
       usage:
         'Comma-separated API addresses of nodes that the doctor cannot find or verify by itself. They receive your token.',
     },
+    description: {
+      kind: 'string',
+      nonEmpty: true,
+      usage:
+        'Description of the deployment, to compare with the generated files and with those of each node.',
+    },
+    ...outFlag,
     strict: { kind: 'bool', usage: 'Exit with 2 for any failure, warning or unknown result.' },
   }),
   output: ['format'],
@@ -94,11 +107,16 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
         1,
         '-nodes and -on-call-token check a deployment, and cannot be combined with arguments',
       );
+    if (fields.size > 0 && call.flags.description !== '')
+      throw new Failure(1, '-description checks a deployment, and cannot be combined with arguments');
+    const generated = await generatedOf(call.flags.description, call.flags.out);
     const token = await drTokenOf(call);
     const onCallToken = await secretOf(call, call.flags['on-call-token'], 'On-call token');
     const client = (await call.connect()).with(token === '' ? {} : { token });
     const answer =
-      fields.size > 0 ? client.write(DOCTOR, fields) : diagnoseAll(call, client, { addresses, onCallToken });
+      fields.size > 0
+        ? client.write(DOCTOR, fields)
+        : diagnoseAll(call, client, { addresses, onCallToken, generated });
     const explained = answer.catch((error: unknown) => explainDenial(client, call.program, error));
     const report = await printAnswer(call, FAILURE, explained, wholeText);
     const [verdict, state] = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
@@ -106,7 +124,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
     if (verdict === 'stop') return 2;
     if (state !== 'stop') return 0;
     // Scripts that use only the flags of 0.3.0 rely on the exit code of the connection check.
-    if (addresses.length > 0 || onCallToken !== '') return 2;
+    if (addresses.length > 0 || onCallToken !== '' || generated !== undefined) return 2;
     call.terminal.warn(
       'The deployment fails a check. The exit code is that of the connection check; add -strict to include the deployment.',
     );
@@ -128,6 +146,15 @@ export async function printDiagnosis(call: BaseCall, answer: Promise<Secret | un
   return report.get('verdict') === 'stop' ? 2 : 0;
 }
 
+/** Throws Failure 1. */
+async function generatedOf(file: string, out: string): Promise<Generated | undefined> {
+  if (file === '' && out !== '') throw new Failure(1, '-out needs -description');
+  if (file === '') return undefined;
+  const { description, folder } = await givenDeployment([file], out);
+  const { generatedFiles } = await import('@holdfast/server/deploy/generated-files');
+  return orRefused(() => generatedFiles(description, folder, Date.now()));
+}
+
 /** The released fields keep describing the connection. On a primary that has none to check, they describe the deployment. */
 async function diagnoseAll(
   call: BaseCall,
@@ -140,6 +167,8 @@ async function diagnoseAll(
     throw error;
   });
   const found = await checkDeployment(call, client.forPreflight(), options);
+  if (found === undefined && options.generated !== undefined)
+    throw new Failure(2, 'This server is not in a DR pair, so it cannot be compared with the description.');
   const deployment = parseTree(JSON.stringify(found?.report ?? null));
   if (!(connection instanceof ApiError))
     return found && connection?.data

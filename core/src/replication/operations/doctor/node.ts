@@ -30,6 +30,7 @@ import { go, stop, warn } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { certificateCheck, checksOf } from '../readiness/host-checks.ts';
 import { ownSealCheck, wouldStaySealed } from '../readiness/seal-checks.ts';
+import { configurationChecks } from './configuration.ts';
 import { witnessRows } from './doctor.ts';
 import { routeChecks } from './routes.ts';
 
@@ -79,7 +80,12 @@ export async function examineNode(
     public_addr: publicAddress?.url ?? '',
     peers,
     settings,
-    checks: [...(facts ? certificateChecks(facts, env.clock.now()) : []), ...checks.flat()],
+    ...(facts?.files && { files: facts.files }),
+    checks: [
+      ...(facts?.configuration ? configurationChecks(facts.configuration) : []),
+      ...(facts ? certificateChecks(facts, env.clock.now()) : []),
+      ...checks.flat(),
+    ],
   };
 }
 

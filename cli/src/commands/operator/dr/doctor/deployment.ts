@@ -1,5 +1,6 @@
 /** The doctor's calls to the nodes of a deployment. They follow no redirect, so a token stays at the address that was verified. */
 import { assessDeployment } from '@holdfast/api/doctor/assess';
+import type { Generated } from '@holdfast/api/doctor/files';
 import {
   authorityOf,
   type DeploymentReport,
@@ -24,7 +25,7 @@ import { plain } from '../answers.ts';
 import { findWhoServes } from '../known-clusters.ts';
 import { mayCarryToken } from '../other-nodes.ts';
 
-type Options = Omit<SurveyOptions, 'token'>;
+type Options = Omit<SurveyOptions, 'token'> & { readonly generated: Generated | undefined };
 
 const HEALTH_MS_MAX = 10_000;
 /** A node waits up to 5 s for each of DNS, route and TLS, and 10 s for a backup destination. */
@@ -44,7 +45,10 @@ export async function checkDeployment(
   const first = await visit(client, options);
   if ('problem' in first) {
     const missing = [{ ...first, node: authorityOf(client.addressText), cluster_name: '' }];
-    return { report: assessDeployment({ visits: [], missing, publicHealth: undefined }), isPrimary: false };
+    return {
+      report: assessDeployment({ visits: [], missing, publicHealth: undefined }, [], options.generated),
+      isPrimary: false,
+    };
   }
   if (first.report.role === 'none') return undefined;
   const survey = await surveyDeployment(first, visitorOf(client, options), {
@@ -56,7 +60,10 @@ export async function checkDeployment(
     if (error instanceof RequestError || error instanceof Failure) return undefined;
     throw error;
   });
-  return { report: assessDeployment(survey, who?.clusters), isPrimary: first.report.role === 'primary' };
+  return {
+    report: assessDeployment(survey, who?.clusters, options.generated),
+    isPrimary: first.report.role === 'primary',
+  };
 }
 
 function visitorOf(client: Client, options: Options): Visitor {

@@ -5,7 +5,13 @@ import { hanging } from '../answers.ts';
 const INDENT = 9;
 
 /** Paragraphs. Other servers wrote parts of them, so control characters are removed. */
-export function deploymentText({ nodes, checks, findings, summary }: DeploymentReport): readonly string[] {
+export function deploymentText({
+  nodes,
+  checks,
+  findings,
+  not_checked,
+  summary,
+}: DeploymentReport): readonly string[] {
   return [
     table([
       ['Node', 'Cluster', 'Role', 'Version', 'State'],
@@ -19,6 +25,9 @@ export function deploymentText({ nodes, checks, findings, summary }: DeploymentR
     ]),
     table([['Check', 'State', 'Result'], ...checks.map((check) => [check.name, check.state, check.summary])]),
     ...findings.map(findingText),
+    ...(not_checked.length > 0
+      ? [['Not checked:', ...not_checked.map((gap) => hanging('  - ', gap))].join('\n')]
+      : []),
     summary,
   ].map((paragraph) => paragraph.replace(/[^\P{C}\n]/gu, ''));
 }

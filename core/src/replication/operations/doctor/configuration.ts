@@ -1,0 +1,40 @@
+/** Whether a node runs with what its files say. It only warns, because the node serves for as long as it runs. */
+import type { NodeCheck } from '@holdfast/api/doctor/report';
+import { utc } from '@holdfast/api/time';
+import type { ConfigFacts } from '../deps.ts';
+import { go, warn } from '../readiness/check.ts';
+
+const RELOAD = 'run "systemctl reload holdfast", or send SIGHUP';
+
+export function configurationChecks({ failedReload, disk }: ConfigFacts): readonly NodeCheck[] {
+  const findings: NodeCheck[] = [];
+  const found = (subject: string, reason: string, remedy: string) =>
+    findings.push(warn('configuration', subject, reason, remedy));
+  if (failedReload !== undefined)
+    found(
+      'last reload',
+      `The reload at ${utc(failedReload.time)} failed: ${failedReload.cause}.`,
+      `Correct the files, and ${RELOAD}. The server log has the whole message.`,
+    );
+  if (disk.kind === 'unusable')
+    found(
+      'next start',
+      `The server would not start with the files on disk: ${disk.cause}.`,
+      'Correct the files before you restart this node. After a copy of generated files, install.sh sets their owner.',
+    );
+  if (disk.kind === 'usable' && disk.restart.length > 0)
+    found(
+      'restart',
+      `Changed on disk, and waiting for a restart: ${disk.restart.join(', ')}.`,
+      'Run "systemctl restart holdfast", on one node at a time.',
+    );
+  if (disk.kind === 'usable' && disk.reload.length > 0)
+    found(
+      'reload',
+      `Changed on disk, and not loaded yet: ${disk.reload.join(', ')}.`,
+      `A reload is enough: ${RELOAD}.`,
+    );
+  return findings.length > 0
+    ? findings
+    : [go('configuration', '', 'The node runs with the configuration and certificates on its disk.')];
+}

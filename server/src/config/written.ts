@@ -1,0 +1,66 @@
+/** The settings as the files spell them, so that two readings can be compared by name, whichever settings there are. */
+import { hash } from 'node:crypto';
+import type { HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
+import { folded } from './block-reader.ts';
+import { resolveReference } from './references.ts';
+
+/** The digest of each value, by a name such as `storage.raft.path`. It must not leave the process, because a value may be a short secret. */
+export type Written = ReadonlyMap<string, string>;
+
+/** A block, its label and a setting. Deeper keys are the operator's data. */
+const NAME_PARTS_MAX = 3;
+/** Listeners are compared one by one, and `initialize` has no effect after the first start. */
+const LEFT_OUT = ['listener', 'initialize'];
+/** The server reads the files of these references again by itself. */
+const REREAD = /^(?:seal|hsm|kms)\.|^hook\.http\.secret$/;
+
+export function writtenIn(roots: readonly HclObject[]): Written {
+  const leaves = roots
+    .flatMap((root) => leavesOf(root, []))
+    .filter(({ keys }) => !LEFT_OUT.includes(folded(keys[0] ?? '')));
+  const named = Map.groupBy(leaves, ({ keys }) => keys.slice(0, NAME_PARTS_MAX).join('.'));
+  return new Map(
+    [...named].map(([name, all]) => {
+      const values = all.map(({ keys, text }) => [keys, text, REREAD.test(name) ? '' : referencedBy(text)]);
+      return [name, hash('sha256', JSON.stringify(values))];
+    }),
+  );
+}
+
+export function changedNames(before: Written = new Map(), after: Written = new Map()): readonly string[] {
+  const names = [...new Set([...before.keys(), ...after.keys()])];
+  return names.filter((name) => before.get(name) !== after.get(name)).sort();
+}
+
+/** Whether `name` is one of the top-level settings and blocks `tops`, or is inside one. */
+export function isAmong(name: string, tops: readonly string[]): boolean {
+  return tops.map(folded).includes(folded(name.replace(/\..*/s, '')));
+}
+
+/** `before`, with the settings and blocks `tops` of `after`. */
+export function withAdopted(
+  before: Written | undefined,
+  after: Written | undefined,
+  tops: readonly string[],
+): Written {
+  return new Map([
+    ...[...(before ?? [])].filter(([name]) => !isAmong(name, tops)),
+    ...[...(after ?? [])].filter(([name]) => isAmong(name, tops)),
+  ]);
+}
+
+type Leaf = { readonly keys: readonly string[]; readonly text: string };
+
+function leavesOf(value: HclValue, keys: readonly string[]): readonly Leaf[] {
+  if (value.kind !== 'object' && value.kind !== 'list') return [{ keys, text: String(value.value) }];
+  if (value.items.length === 0) return keys.length === 0 ? [] : [{ keys, text: '' }];
+  return value.kind === 'list'
+    ? value.items.flatMap((item) => leavesOf(item, keys))
+    : value.items.flatMap((item) => leavesOf(item.value, [...keys, ...item.keys.map(({ text }) => text)]));
+}
+
+/** The environment of a process does not change, so only files count. */
+function referencedBy(text: string): string {
+  const found = resolveReference(text, {});
+  return found?.kind === 'value' ? found.bytes.toString().trim() : '';
+}
