@@ -78,7 +78,7 @@ export async function startProduction(t: Cleanup, options: ProductionOptions = {
 
 /** Whether the response is the primary's. The load balancer needs a few health checks to notice a change of roles. */
 export function isServed({ status, text }: Answer): boolean {
-  return ![307, 502, 503, 504].includes(status) && !text.includes('DR secondary mode');
+  return ![502, 503, 504].includes(status) && !text.includes('DR secondary mode');
 }
 
 export class Deployment {

@@ -122,7 +122,8 @@ export function createApiCalls(deps: {
       if (handler.elsewhere === undefined) return here();
       if (call.way.believed !== undefined) return here().then(orMisdirected);
       const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding };
-      return runRequest({ handler, forwarder, head, url, here, outgoing });
+      const hidesAddresses = rules.redacted.includes('leader_address');
+      return runRequest({ handler, forwarder, head, url, hidesAddresses, here, outgoing });
     };
     try {
       const answer = await inCluster();

@@ -310,6 +310,23 @@ test('a standby that cannot reach the cluster port of the active node sends clie
   assert.equal(told.length, 1);
 });
 
+test('a listener that redacts addresses redirects only on request, or when forwarding is off', async () => {
+  const lead: Lead = { active: undefined };
+  const settings = { redact_addresses: true };
+  await using active = await openNode(lead, material);
+  await using standby = await openNode(lead, material, { settings });
+  await using silent = await openNode(lead, material, { settings, front: { forwards: false } });
+  lead.active = active;
+  await active.cut();
+  const write = (node: Node, ...headers: string[]) =>
+    exchange(node.edge.port, 'PUT', '/v1/secret/a', { body: '{}', headers });
+  const answer = await write(standby);
+  assert.deepEqual([answer?.status, answer?.headers['location']], [503, undefined]);
+  assert.equal((await write(standby, 'X-Vault-No-Request-Forwarding: true'))?.status, 307);
+  assert.equal((await write(silent))?.status, 307);
+  assert.equal(active.edge.requests.length, 0);
+});
+
 test('a node that steps down while it has a request sends it on', async () => {
   const lead: Lead = { active: undefined };
   await using heir = await openNode(lead, material);

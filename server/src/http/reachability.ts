@@ -1,4 +1,4 @@
-/** Decides when the cluster port of the active node counts as unreachable, so that clients are redirected instead. */
+/** Decides when the cluster port of the active node counts as unreachable, so that clients are redirected or refused at once. */
 import type { Log } from '@holdfast/core/base/env';
 
 /** A node that is unreachable for so long is alive behind a firewall: a dead one is replaced sooner. */
@@ -44,7 +44,8 @@ export class Reachability {
     outage.last = now;
     if (now - outage.since < CUT_OFF_AFTER_MS || this.isCutOff(address)) return;
     outage.retryAt = now + CUT_OFF_RETRY_MS;
-    const text = 'the cluster port of the active node is unreachable: redirecting clients to its API address';
+    const text =
+      'the cluster port of the active node is unreachable: redirecting clients to its API address, unless their listener redacts addresses';
     this.#log.write('warn', text, { address, reason });
   }
 }

@@ -15,6 +15,7 @@ test('a read that a standby node declines after a long wait still goes to the ac
     forwarder: { multiplier: 1 } as Forwarder,
     head: { method: 'GET', path: 'kv/a', noForwarding: true },
     url: '/v1/kv/a',
+    hidesAddresses: true,
     here: async () => {
       skipped.ms += 6000;
       return { status: 503, headers: {}, body: new Uint8Array(0), misdirected: true };
@@ -40,8 +41,35 @@ test('a request outlasts the longer lease of a dead node under a performance_mul
     forwarder: { multiplier: 5, send, isCutOff: () => false },
     head: { method: 'GET', path: 'kv/a', noForwarding: false },
     url: '/v1/kv/a',
+    hidesAddresses: true,
     here: async () => served,
     outgoing: async () => ({}) as Outgoing,
   });
   assert.equal(answer, served);
+});
+
+test('a listener that redacts addresses answers 503 when forwarding fails, however it fails', async (t) => {
+  const skipped = skippedTime(t);
+  const to = { apiAddress: 'https://dead.test:8200', clusterAddress: 'https://dead.test:8201' };
+  const send = async () => {
+    skipped.ms += 7000;
+    return undefined;
+  };
+  for (const isCutOff of [true, false]) {
+    const run = (hidesAddresses: boolean) =>
+      runRequest({
+        handler: {
+          handle: () => assert.fail('it is a standby node'),
+          elsewhere: async () => ({ kind: 'forward', to }) as Place,
+        },
+        forwarder: { multiplier: 1, send, isCutOff: () => isCutOff },
+        head: { method: 'PUT', path: 'kv/a', noForwarding: false },
+        url: '/v1/kv/a',
+        hidesAddresses,
+        here: () => assert.fail('it is a standby node'),
+        outgoing: async () => ({}) as Outgoing,
+      });
+    await assert.rejects(run(true), { status: 503, message: /did not run/ });
+    assert.deepEqual(await run(false), redirect(to.apiAddress, '/v1/kv/a'));
+  }
 });

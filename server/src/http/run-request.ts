@@ -18,6 +18,7 @@ export type Relayed = {
 
 /** Between two tries, ms. */
 const PAUSE_MS = 50;
+const UNREACHABLE = 'this node cannot reach the active node, and the request did not run: try again';
 
 /**
  * `here` answers on this node, `outgoing` makes the request ready to be sent. Both may be called again, because a request goes
@@ -29,6 +30,8 @@ export async function runRequest(options: {
   readonly head: { readonly method: string; readonly path: string; readonly noForwarding: boolean };
   /** Path and query as they came. Undefined when the client must not be redirected. */
   readonly url: string | undefined;
+  /** The listener has `redact_addresses`, so its clients may be unable to reach a node by its own address. */
+  readonly hidesAddresses: boolean;
   readonly here: () => Promise<HttpAnswer>;
   readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
 }): Promise<HttpAnswer | Relayed> {
@@ -37,6 +40,10 @@ export async function runRequest(options: {
   let until = performance.now() + lookMsMax;
   let refused = false;
   let declined = false;
+  const unforwarded = (apiAddress: string): HttpAnswer => {
+    if (options.hidesAddresses) throw new Refusal(503, UNREACHABLE);
+    return redirect(apiAddress, options.url);
+  };
   for (;;) {
     const place = await handler.elsewhere?.({ ...head, refused, declined });
     if (place === undefined) {
@@ -56,7 +63,7 @@ export async function runRequest(options: {
           refused = true;
           continue;
         }
-        return redirect(place.to.apiAddress, options.url);
+        return unforwarded(place.to.apiAddress);
       }
       const isCurrent = async () =>
         isSame(await handler.elsewhere?.({ ...head, declined: true, sentTo: place }), place);
@@ -69,7 +76,7 @@ export async function runRequest(options: {
           isLast: relayed.headers.connection === 'close' || CLOSE_HEADER in relayed.headers,
         };
       refused = true;
-      if (performance.now() > until) return redirect(place.to.apiAddress, options.url);
+      if (performance.now() > until) return unforwarded(place.to.apiAddress);
     }
     await pause(PAUSE_MS);
   }
