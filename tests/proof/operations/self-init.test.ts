@@ -182,11 +182,6 @@ test('three Raft nodes become one cluster, and its founder waits for it with a n
     const token = (await founder.call('auth/userpass/login/admin', '', LOGIN)).auth?.client_token;
     return (await founder.call('sys/storage/raft/autopilot/state', token)).data?.failure_tolerance === 1;
   });
-  // With the next write, another node stores that the last promotion is committed.
-  await until(
-    'a later write',
-    async () => (await founder.call('auth/userpass/login/admin', '', LOGIN)).status === 200,
-  );
 
   await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
   founder.wipe();

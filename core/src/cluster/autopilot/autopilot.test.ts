@@ -391,3 +391,15 @@ test('versions are ordered as semantic versions', () => {
   assert.deepEqual(ordered.toReversed().toSorted(compareVersions), ordered);
   assert.equal(compareVersions('1.0', '1.0.0+a'), 0);
 });
+
+test('a voter adds to the failure tolerance only once it has stored who votes', async (t) => {
+  const { raft, state } = await cluster(t, THREE);
+  for (const [hasOldVoters, expected] of [
+    [true, 0],
+    [false, 1],
+  ] as const) {
+    raft.update('b', { hasOldVoters });
+    const { healthy, failure_tolerance, optimistic_failure_tolerance } = await state();
+    assert.deepEqual([healthy, failure_tolerance, optimistic_failure_tolerance], [true, expected, expected]);
+  }
+});

@@ -105,7 +105,8 @@ export function isDead({ silentMs }: ServerHealth, settings: Settings): boolean 
 /** How many more voters may fail before the quorum is lost. As in Vault, a sealed voter counts as failed. */
 export function failureTolerance(servers: readonly ServerHealth[]): number {
   const voters = servers.filter(({ voter }) => voter);
-  return Math.max(0, voters.filter(isHealthy).length - (Math.floor(voters.length / 2) + 1));
+  const able = voters.filter((voter) => isHealthy(voter) && !voter.hasOldVoters);
+  return Math.max(0, able.length - (Math.floor(voters.length / 2) + 1));
 }
 
 /** The same, if the failures come one by one and autopilot promotes a spare after each. */

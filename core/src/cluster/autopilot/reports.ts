@@ -74,5 +74,12 @@ export function raftCheck(servers: readonly ServerHealth[] | undefined): Check {
   if (problems.length > 0)
     return warn('storage', 'raft', reason, `${inspect}, then repair or remove the node.`);
   if (tolerance > 0 || servers.length === 1) return go('storage', 'raft', reason);
+  if (servers.some(({ voter, hasOldVoters }) => voter && hasOldVoters))
+    return warn(
+      'storage',
+      'raft',
+      reason,
+      'Wait until every voter has stored the last change of the voters.',
+    );
   return warn('storage', 'raft', reason, 'Run at least three voters.');
 }

@@ -29,6 +29,8 @@ export type RaftServer = RaftCandidate & {
   readonly voter: boolean;
   /** Whether it is meant to: it is promoted when it has caught up. */
   readonly wantsVote: boolean;
+  /** It is not known to have stored who votes now, so after a crash it may be unable to help elect a leader. */
+  readonly hasOldVoters?: boolean | undefined;
   /** False while it waits for etcd's learner slot, as a client of the other members. */
   readonly hasMember: boolean;
   /** The state of its etcd member. Undefined if it has none yet, or that did not answer just now. */

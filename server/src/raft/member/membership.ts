@@ -22,6 +22,7 @@ import {
 import type { RegistryStore } from './registry-store.ts';
 import type { Roster } from './roster.ts';
 import type { Report } from './status.ts';
+import { StoredVoters } from './stored-voters.ts';
 
 /** How long `remove` waits for the reconciler, which finishes the removal in any case. */
 const REMOVAL_MS_MAX = 5000;
@@ -29,6 +30,9 @@ const REMOVAL_POLL_MS = 25;
 /** How long a change waits for the other voters to apply a swap, which a restore does not wait for. */
 const STORES_MS_MAX = 3000;
 const STORES_POLL_MS = 100;
+/** How long the first list of servers waits for the voters to store a change of the voters. */
+const VOTERS_MS_MAX = 1000;
+const VOTERS_POLL_MS = 50;
 /** How long a node that was admitted and has not answered yet counts as running, ms. */
 const STARTING_MS = 15_000;
 
@@ -47,10 +51,15 @@ export class Membership implements RaftCluster {
   readonly #parts: Parts;
   /** When this node began to admit each of them, by pin. */
   readonly #admittedAt = new Map<string, number>();
+  readonly #voters: StoredVoters;
+  #wait = { key: '', until: 0 };
 
   constructor(parts: Parts) {
-    this.nodeId = parts.options.self.id;
+    const { options, roster } = parts;
+    this.nodeId = options.self.id;
     this.#parts = parts;
+    this.#voters = new StoredVoters(roster.registry, options.performanceMultiplier ?? 1);
+    roster.onChange(() => this.#voters.follow(roster.registry, options.env.clock.monotonic()));
   }
 
   lastRecovery(): number {
@@ -67,9 +76,8 @@ export class Membership implements RaftCluster {
 
   /** Works without a quorum: the exchange with the other nodes also brings the newest registry. */
   async servers(): Promise<readonly RaftServer[]> {
-    const { roster, peers, report, logCheck } = this.#parts;
-    const [own] = await Promise.all([report(), peers.refresh()]);
-    const reports = new Map(peers.reports).set(roster.pin, own);
+    const { roster, logCheck } = this.#parts;
+    const reports = await this.#settledReports();
     const hasStores = this.#parts.stores() !== undefined;
     return roster.registry.nodes
       .filter(({ leaving }) => !leaving)
@@ -78,6 +86,7 @@ export class Membership implements RaftCluster {
         return {
           ...server,
           voter: votes(node),
+          hasOldVoters: !this.#voters.areOn(pin),
           hasMember: member !== undefined,
           raft: reports.get(pin)?.raft,
           store: hasStores ? (reports.get(pin)?.store ?? 'unknown') : undefined,
@@ -141,6 +150,24 @@ export class Membership implements RaftCluster {
     const isLeaving = () => roster.registry.nodes.some((node) => node.id === id && node.leaving);
     for (let waited = 0; waited < REMOVAL_MS_MAX * multiplier && isLeaving(); waited += REMOVAL_POLL_MS)
       await options.env.timers.sleep(REMOVAL_POLL_MS);
+  }
+
+  /** By pin. The short wait keeps the failure tolerance from dipping after each promotion and takeover. */
+  async #settledReports(): Promise<ReadonlyMap<string, Report>> {
+    const { options, roster, peers, report } = this.#parts;
+    const { clock, timers } = options.env;
+    for (;;) {
+      const { key } = this.#voters;
+      if (key !== this.#wait.key) this.#wait = { key, until: clock.monotonic() + VOTERS_MS_MAX };
+      const [own] = await Promise.all([report(), peers.refresh()]);
+      const reports = new Map(peers.reports).set(roster.pin, own);
+      this.#voters.observe(key, reports, clock.monotonic());
+      const isPending = roster.registry.nodes.some(
+        (node) => votes(node) && reports.get(node.pin)?.raft !== undefined && !this.#voters.areOn(node.pin),
+      );
+      if (!isPending || (key === this.#voters.key && clock.monotonic() >= this.#wait.until)) return reports;
+      await timers.sleep(VOTERS_POLL_MS);
+    }
   }
 
   /** Gets the reports that decide whether the cluster can do without the node `id`. */

@@ -78,6 +78,12 @@ export function isNewer(one: Edition, other: Edition): boolean {
   return (one.generation - other.generation || one.version - other.version) > 0;
 }
 
+/** Equal for registries with the same voting members. A recovery may shorten the log, so it counts as a change. */
+export function votersKey({ generation, nodes }: Registry): string {
+  const names = nodes.flatMap((node) => (node.member?.voter ? memberName(node, node.member.serial) : []));
+  return [generation, ...names.sort()].join(' ');
+}
+
 /** What a removed node gets instead of the registry: it learns of its removal, and nothing else. */
 export function removalNotice(registry: Registry, pin: string): Registry {
   return { ...registry, nodes: [], removed: [pin] };

@@ -44,6 +44,11 @@ export class Roster {
     return this.#state.registry;
   }
 
+  /** The one that a crash would leave. */
+  get savedRegistry(): Registry {
+    return this.#saved.registry;
+  }
+
   /** Undefined once this node has been removed. */
   get self(): NodeRecord | undefined {
     return nodeWithPin(this.registry, this.pin);

@@ -29,7 +29,7 @@ import { isSettled, progressOf, successor, type View } from './plan.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MOVE_LEADER_MS_MAX, reconcile } from './reconciler.ts';
 import { Recovery, type RecoveryRequest } from './recovery.ts';
-import { keepsVote, quorumOf, type Stores, votes } from './registry.ts';
+import { keepsVote, quorumOf, type Stores, votersKey, votes } from './registry.ts';
 import { RegistryStore } from './registry-store.ts';
 import { Roster } from './roster.ts';
 import { canTakeWrites, type Report, within } from './status.ts';
@@ -395,6 +395,7 @@ export class RunningMember implements RaftMember {
       raft,
       revision: status?.header?.revision,
       hasLeader: hasLeader(status),
+      savedVoters: votersKey(this.roster.savedRegistry),
       store: this.replicaPeers.status,
       recovery: this.#recovery?.report,
     };

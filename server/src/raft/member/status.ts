@@ -22,6 +22,8 @@ export type Report = {
   /** That of its etcd's keys. */
   readonly revision?: number | undefined;
   readonly hasLeader: boolean;
+  /** `votersKey` of the registry on its disk. Version 0.4.0 and earlier send none. */
+  readonly savedVoters?: string | undefined;
   /** Undefined until its store has been compared with the log. Version 0.2.0 has none. */
   readonly store?: StoreStatus | undefined;
   /** Set while it recovers with `peers.json`. A node whose data is in etcd has no `holdings`. */

@@ -1,0 +1,57 @@
+/**
+ * Which nodes would know the present voters after a crash. Only those can elect a leader without the others.
+ *
+ * A node needs the voters twice. It trusts only the nodes in its saved registry, which it gets from the status exchange and
+ * saves later. And etcd does not sync that an entry is committed until it syncs a later entry. The registry's record of a
+ * promotion is such an entry, so a member that has applied it has the promotion for good.
+ */
+import { type Registry, votersKey } from './registry.ts';
+import type { Report } from './status.ts';
+
+/** Version 0.4.0 and earlier do not report what they saved. They save at least once a second, so this has to do, ms. */
+const UNREPORTED_SAVE_MS = 3000;
+
+export class StoredVoters {
+  readonly #multiplier: number;
+  #key: string;
+  #changedAt = Number.NEGATIVE_INFINITY;
+  /** An index of etcd's log at or after the record of these voters. */
+  #index: number | undefined;
+  /** By pin. A node that misses one exchange has not lost them. */
+  readonly #holders = new Set<string>();
+
+  constructor(registry: Registry, multiplier: number) {
+    this.#multiplier = multiplier;
+    this.#key = votersKey(registry);
+  }
+
+  get key(): string {
+    return this.#key;
+  }
+
+  follow(registry: Registry, now: number): void {
+    if (votersKey(registry) === this.#key) return;
+    [this.#key, this.#changedAt, this.#index] = [votersKey(registry), now, undefined];
+    this.#holders.clear();
+  }
+
+  /** `reports`, by pin, were asked for while the voters were `key`. The node that recorded them has applied that entry. */
+  observe(
+    key: string,
+    reports: ReadonlyMap<string, Pick<Report, 'raft' | 'savedVoters'>>,
+    now: number,
+  ): void {
+    const applied = [...reports.values()].flatMap(({ raft }) => raft?.appliedIndex ?? []);
+    if (key !== this.#key || applied.length === 0) return;
+    this.#index ??= Math.max(...applied);
+    const isOld = now - this.#changedAt >= UNREPORTED_SAVE_MS * this.#multiplier;
+    for (const [pin, { raft, savedVoters }] of reports) {
+      const isSaved = savedVoters === undefined ? isOld : savedVoters === key;
+      if (isSaved && raft !== undefined && raft.appliedIndex >= this.#index) this.#holders.add(pin);
+    }
+  }
+
+  areOn(pin: string): boolean {
+    return this.#holders.has(pin);
+  }
+}
