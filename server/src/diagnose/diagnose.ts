@@ -9,6 +9,7 @@ import { type Environment, withGivenNames, withOwnNames } from '../config/assemb
 import { loadConfig } from '../config/load.ts';
 import { ConfigError } from '../config/place.ts';
 import type { ServerConfig } from '../config/server-config.ts';
+import { bcrypt } from '../crypto/password.ts';
 import { hookEdge } from '../hooks/edge.ts';
 import { tlsFileErrors } from '../http/tls.ts';
 import { commandEnv } from '../process/command-env.ts';
@@ -130,6 +131,7 @@ async function checkFiles(
     for (const problem of error.problems)
       if (!ofListeners.some(({ text }) => problem.endsWith(text))) check.fail(problem);
   }
+  await bcrypt();
   hookEdge({ ...env, log: check.log }, config);
   if (config.log.file !== undefined) await mustBeWritable(logFileAt(config.log.file), 'file');
   return atStart;

@@ -1,6 +1,6 @@
 /** Whether a Raft node would return to its cluster, and whether the cluster keeps its quorum meanwhile. */
 
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
@@ -25,6 +25,7 @@ import { findEtcd } from '../raft/member/find-etcd.ts';
 import { newInstance, ownPin } from '../raft/member/identity.ts';
 import { listedNodes } from '../raft/member/recovery.ts';
 import { mustKeepId, type NodeRecord, nodeWithPin, votes } from '../raft/member/registry.ts';
+import { createSocketFolder } from '../raft/member/sockets.ts';
 import { unsafePatchWarning, versionProblem } from '../raft/member/versions.ts';
 import { NodeId } from '../raft/node-id.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
@@ -60,6 +61,10 @@ export async function checkRaft(
     if (problem !== undefined) check.fail(problem);
     const warning = unsafePatchWarning(version);
     if (warning !== undefined) check.warn(warning);
+    await rm(await createSocketFolder(state === undefined ? storage.path : folder), {
+      recursive: true,
+      force: true,
+    });
   });
   await parent.child('Check Raft Membership', async (check) => {
     // A start generates the ID of a new node.

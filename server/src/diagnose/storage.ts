@@ -17,6 +17,7 @@ import {
   UNKNOWN_MEMBER,
 } from '@holdfast/core/cluster/raft/first-state';
 import { DamagedData, type StorageEngine } from '@holdfast/core/storage/engine/engine';
+import type { Volume } from '@holdfast/core/storage/engine/volume';
 import { HEAD } from '@holdfast/core/storage/ledger/folder/frame';
 import { GENERATIONS_FOLDER, GenerationStore } from '@holdfast/core/storage/ledger/folder/generation-store';
 import { hasFormatMarker, rootRow } from '@holdfast/core/storage/ledger/folder/root-rows';
@@ -33,7 +34,7 @@ import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { hasMember } from '../raft/member/directory.ts';
 import { openStore } from '../raft/open.ts';
 import { openDiskVolume } from '../storage/disk-volume.ts';
-import { DATABASE_FOLDER, openLoneStore } from '../storage/embedded.ts';
+import { DATABASE_FOLDER, isSwapUnfinished, openLoneStore } from '../storage/embedded.ts';
 import { ALARMS } from '../storage/etcd/api.ts';
 import { openExternal } from '../storage/etcd/external.ts';
 import { openLevelView } from '../storage/level-view.ts';
@@ -168,10 +169,14 @@ function lostRoot(path: string): string | undefined {
 }
 
 async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntries | undefined> {
-  const lost = lostRoot(path);
-  if (lost !== undefined) throw new Fault(lost);
-  if (!existsSync(join(path, DATABASE_FOLDER))) return undefined;
-  await using database = await openLevelView(join(path, DATABASE_FOLDER));
+  const folder = join(path, DATABASE_FOLDER);
+  const isSwapping = isSwapUnfinished(folder);
+  if (!isSwapping) {
+    const lost = lostRoot(path);
+    if (lost !== undefined) throw new Fault(lost);
+    if (!existsSync(folder)) return undefined;
+  }
+  await using database = await openLevelView(isSwapping ? `${folder}.next` : folder);
   if (!(await hasFormatMarker(database, sha256))) return await readRows(database);
   const root: Rows = { get: (key) => database.get(rootRow(key)) };
   const ofMember = await savedSealEntries(root);
@@ -185,11 +190,18 @@ async function readFolder(path: string, type: 'raft' | 'file'): Promise<SealEntr
   if (generation === undefined) return ofMember;
   if (hasMemberFiles && ofMember === undefined && !(await hasUncommittedMember(root)))
     throw new Fault(UNKNOWN_MEMBER);
-  return (await readGeneration(path, generation)) ?? ofMember;
+  const volume = await openDiskVolume(path, new Spare(path));
+  // A member starts with a damaged WAL, and copies the data from another node.
+  if (ofMember === undefined) await GenerationStore.checkWal(volume, generation);
+  return (await readGeneration(path, volume, generation)) ?? ofMember;
 }
 
-async function readGeneration(path: string, generation: number): Promise<SealEntries | undefined> {
-  const recent = await GenerationStore.peek(await openDiskVolume(path, new Spare(path)), generation);
+async function readGeneration(
+  path: string,
+  volume: Volume,
+  generation: number,
+): Promise<SealEntries | undefined> {
+  const recent = await GenerationStore.peek(volume, generation);
   await readHead({ get: async () => recent.get(HEAD) }, new RowKeys(generation), sha256);
   const folder = join(path, GENERATIONS_FOLDER, String(generation));
   await using data = await openLevelView(join(folder, 'data'));

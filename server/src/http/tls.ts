@@ -1,7 +1,7 @@
 /** Certificates of a listener: read, checked, and made into options for node's TLS. */
 import { type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import type { SecureContextOptions } from 'node:tls';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { certificatesPem, hasDamagedBlock, isCertificate, pem, pemBlocks, pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { type Place, placeText } from '../config/place.ts';
@@ -67,7 +67,7 @@ export function loadTls(config: TlsConfig, now: number): LoadedTls {
     warnings.push(`certificate ${config.certFile} expires at ${leaf.validToDate.toISOString()}`);
   }
   const tls13 = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
-  return {
+  const loaded = {
     options: {
       cert,
       key,
@@ -86,6 +86,13 @@ export function loadTls(config: TlsConfig, now: number): LoadedTls {
     ends,
     warnings,
   };
+  try {
+    createSecureContext(loaded.options);
+  } catch (error) {
+    const problem = `cannot serve TLS with certificate ${config.certFile}: ${messageOf(error)}`;
+    throw new TlsFileError(config, 'tls_cert_file', problem);
+  }
+  return loaded;
 }
 
 /** Every mistake in the files of `config`. */

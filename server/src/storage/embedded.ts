@@ -33,7 +33,7 @@ export async function openEmbeddedStore(path: string, options: EmbeddedOptions):
   const env = { log: options.log, crypto: nodeCrypto(), clock: systemClock() };
   const folder = join(path, DATABASE_FOLDER);
   const [next, old] = [`${folder}.next`, `${folder}.old`];
-  if (existsSync(next) && existsSync(old)) await finishSwap(next, folder);
+  if (isSwapUnfinished(folder)) await finishSwap(next, folder);
   const spare = new Spare(folder);
   let root = await openLevelEngine(folder, { ...options, spare });
   try {
@@ -83,12 +83,25 @@ export async function openUnconverted(path: string, type: string): Promise<Stora
   }
 }
 
-/** A server of an earlier version that starts between the two renames finds no root, and makes an empty one. */
-async function finishSwap(next: string, folder: string): Promise<void> {
+/**
+ * Whether a conversion stopped between its two renames of the root `folder`. Throws Fault if a server of an earlier version
+ * has started since, found no root, and created an empty one.
+ */
+export function isSwapUnfinished(folder: string): boolean {
+  if (!existsSync(`${folder}.next`) || !existsSync(`${folder}.old`)) return false;
+  mustBeVacant(folder);
+  return true;
+}
+
+function mustBeVacant(folder: string): void {
   if (existsSync(folder))
     throw new Fault(
       `an earlier version created ${folder} while the conversion of the storage was interrupted: move it away, and start again`,
     );
+}
+
+async function finishSwap(next: string, folder: string): Promise<void> {
+  mustBeVacant(folder);
   await rename(next, folder);
   await syncPath(dirname(folder));
 }

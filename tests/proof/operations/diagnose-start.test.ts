@@ -1,6 +1,16 @@
 /** One table of faulty set-ups, given to `operator diagnose` and then to a start. Both must agree, and name the same cause. */
 import assert from 'node:assert/strict';
-import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ServerProcess, serverHome } from '../../../server/src/testing/server-process.ts';
@@ -14,6 +24,8 @@ type SetUp = {
   readonly config?: string;
   readonly damage?: (at: (pattern: string) => string) => void;
   readonly refusal?: RegExp;
+  /** It is tried again in a store that is too large to copy. */
+  readonly alsoLarge?: true;
 };
 
 const initialize = (path: string, value = '1') =>
@@ -49,6 +61,15 @@ const SET_UPS: Readonly<Record<string, SetUp>> = {
     damage: (at) => symlinkSync(at('none/log'), at('log')),
     refusal: /ENOENT/,
   },
+  'a TLS key of 1,024 bits': {
+    config:
+      'listener "tcp" { address = "127.0.0.2:PORT", tls_cert_file = "DATA/c", tls_key_file = "DATA/k" }',
+    damage(at) {
+      const request = 'req -x509 -newkey rsa:1024 -nodes -subj /CN=a -days 400'.split(' ');
+      execFileSync('openssl', [...request, '-keyout', at('k'), '-out', at('c')], { stdio: 'ignore' });
+    },
+    refusal: /key too small/,
+  },
   'an unreadable node ID': { damage: (at) => mkdirSync(at('node-id')), refusal: /cannot read .*node-id/ },
   'a root beside an interrupted conversion': {
     data,
@@ -56,6 +77,7 @@ const SET_UPS: Readonly<Record<string, SetUp>> = {
       for (const name of ['db.next', 'db.old']) mkdirSync(at(name));
     },
     refusal: /conversion of the storage was interrupted/,
+    alsoLarge: true,
   },
   'an interrupted conversion': {
     data,
@@ -63,9 +85,23 @@ const SET_UPS: Readonly<Record<string, SetUp>> = {
       renameSync(at('db'), at('db.next'));
       mkdirSync(at('db.old'));
     },
+    alsoLarge: true,
   },
   'a lost checkpoint': { data, damage: (at) => rmSync(at('*/*/state')) },
   'a lost table': { data, damage: (at) => rmSync(at('*/*/own/CURRENT')), refusal: /own\/CURRENT is missing/ },
+  'a lost table of replicated entries': {
+    data,
+    damage: (at) => rmSync(at('*/*/data/CURRENT')),
+    refusal: /data\/CURRENT/,
+    alsoLarge: true,
+  },
+  'a lost WAL file': { data, damage: (at) => rmSync(at('*/*/wal-*')), refusal: /wal-/, alsoLarge: true },
+  'an emptied WAL file': {
+    data,
+    damage: (at) => truncateSync(at('*/*/wal-*')),
+    refusal: /wal-/,
+    alsoLarge: true,
+  },
   'an emptied root': {
     data,
     damage(at) {
@@ -75,6 +111,20 @@ const SET_UPS: Readonly<Record<string, SetUp>> = {
     refusal: /is missing/,
   },
 };
+
+const LARGE_SET_UPS = Object.entries(SET_UPS)
+  .filter(([, { alsoLarge }]) => alsoLarge)
+  .map(([name, setUp]): [string, SetUp] => [
+    `${name}, in a large store`,
+    {
+      ...setUp,
+      damage(at) {
+        setUp.damage?.(at);
+        writeFileSync(at('generations/sparse'), '');
+        truncateSync(at('generations/sparse'), 256 * 1024 * 1024);
+      },
+    },
+  ]);
 
 test('diagnose fails where a start refuses, and passes where it goes on', async (t) => {
   using home = serverHome();
@@ -93,7 +143,10 @@ test('diagnose fails where a start refuses, and passes where it goes on', async 
   await start(flagFor('initialized', initialize('cubbyhole/a')));
   await start(flagFor('unfinished', initialize('none/a')), /request "a.b": status 404/);
 
-  for (const [index, [name, { data, config, damage, refusal }]] of Object.entries(SET_UPS).entries()) {
+  for (const [index, [name, { data, config, damage, refusal }]] of [
+    ...Object.entries(SET_UPS),
+    ...LARGE_SET_UPS,
+  ].entries()) {
     await t.test(name, async () => {
       const folder = join(home.path, String(index));
       if (data) cpSync(join(home.path, data), folder, { recursive: true });

@@ -182,6 +182,23 @@ export class GenerationStore implements GenerationFolder {
     return rows;
   }
 
+  /**
+   * Throws for a WAL with which a single node would not open the generation. It changes no file. A write or a checkpoint of
+   * another process can look like damage, but not twice in the same place.
+   */
+  static async checkWal(volume: Volume, generation: number): Promise<void> {
+    const path = pathOf(generation);
+    const check = async () => {
+      const state = await readChecked<State>(volume, `${path}/state`);
+      if (state !== undefined) await Segments.check(volume, path, state.position);
+    };
+    await check().catch((first: unknown) =>
+      check().catch((second: unknown) => {
+        if (String(second) === String(first)) throw second;
+      }),
+    );
+  }
+
   static async #over(home: StoreHome, generation: number, state: State, create: boolean) {
     const [{ volume }, path] = [home, pathOf(generation)];
     const data = await volume.table(`${path}/data`, { create, isSmall: false });

@@ -66,11 +66,7 @@ export class Segments {
     segments.#mark = mark;
     // A crash may have kept the removal of a later segment, and lost that of an earlier one.
     for (const stray of numbers) if (stray < oldest) await volume.remove(segments.#pathOf(stray));
-    for await (const frame of segments.#frames(from)) {
-      if (frame.payload.length > 0) await redo(frame);
-      segments.#end = behind(frame);
-    }
-    if (numbers.some((number) => number > segments.#end.segment)) throw segments.#damaged(segments.#end);
+    await segments.#readToEnd(numbers, redo);
     if (mark?.position && isBefore(segments.#end, mark.position)) throw segments.#damaged(segments.#end);
     // The last process may have only written the frame that ends a segment.
     if (segments.#end.offset === 0 && segments.#end.segment > from.segment)
@@ -116,6 +112,14 @@ export class Segments {
   static async *peek(volume: Volume, folder: string, from: WalPosition): AsyncGenerator<StoredFrame> {
     for await (const frame of new Segments(volume, folder, from.segment, from).#frames(from))
       if (frame.payload.length > 0) yield frame;
+  }
+
+  /** Throws where `open` would. It changes no file. */
+  static async check(volume: Volume, folder: string, from: WalPosition): Promise<void> {
+    const segments = new Segments(volume, folder, from.segment, from);
+    await segments.#readToEnd(await numbersIn(volume, folder), async () => undefined);
+    const file = await volume.open(segments.#pathOf(segments.#end.segment));
+    await segments.#checkEnd(file).finally(() => file?.close());
   }
 
   /** Of a last frame that was not whole at the start. */
@@ -302,27 +306,41 @@ export class Segments {
     await file?.sync().finally(() => file.close());
   }
 
+  /** `numbers` are the segments that exist. */
+  async #readToEnd(numbers: readonly number[], redo: (frame: StoredFrame) => Promise<void>): Promise<void> {
+    for await (const frame of this.#frames(this.#end)) {
+      if (frame.payload.length > 0) await redo(frame);
+      this.#end = behind(frame);
+    }
+    if (numbers.some((number) => number > this.#end.segment)) throw this.#damaged(this.#end);
+  }
+
+  /** Throws unless at most a torn frame follows the end. `file` is its segment. */
+  async #checkEnd(file: VolumeFile | undefined): Promise<void> {
+    const { segment, offset } = this.#end;
+    if (file === undefined && offset === 0) return;
+    if (file === undefined) throw new LostFile(`the storage file ${this.#pathOf(segment)} is missing`);
+    const size = await file.size();
+    if (size < offset) throw this.#damaged(this.#end);
+    if (this.#mark?.position !== undefined) return;
+    const rest = await file.read(offset, size - offset);
+    this.#droppedBytes = rest.findLastIndex((byte) => byte !== 0) + 1;
+    // Without its mark, a member cannot tell whether the tables have that commit.
+    if (this.#mark !== undefined && this.#droppedBytes > 0) throw this.#damaged(this.#end);
+    // No header is all zeros.
+    for (let at = this.#droppedBytes - 1; at > 0; at--) {
+      if (uint32At(rest, at) <= rest.length && this.#payloadAt(rest, at, offset + at))
+        throw this.#damaged(this.#end);
+    }
+  }
+
   /** Also syncs the last frame, which the last process may have only written. */
   async #cutTornFrame(): Promise<void> {
-    const { segment, offset } = this.#end;
-    const file = await this.#volume.open(this.#pathOf(segment));
-    if (file === undefined && offset === 0) return;
+    const file = await this.#volume.open(this.#pathOf(this.#end.segment));
     this.#file = file;
     try {
-      if (file === undefined) throw new LostFile(`the storage file ${this.#pathOf(segment)} is missing`);
-      const size = await file.size();
-      if (size < offset) throw this.#damaged(this.#end);
-      if (this.#mark?.position !== undefined) return await this.#cut(file);
-      const rest = await file.read(offset, size - offset);
-      this.#droppedBytes = rest.findLastIndex((byte) => byte !== 0) + 1;
-      // Without its mark, a member cannot tell whether the tables have that commit.
-      if (this.#mark !== undefined && this.#droppedBytes > 0) throw this.#damaged(this.#end);
-      // No header is all zeros.
-      for (let at = this.#droppedBytes - 1; at > 0; at--) {
-        if (uint32At(rest, at) <= rest.length && this.#payloadAt(rest, at, offset + at))
-          throw this.#damaged(this.#end);
-      }
-      await this.#cut(file);
+      await this.#checkEnd(file);
+      if (file !== undefined) await this.#cut(file);
     } catch (error) {
       await this.close();
       throw error;
