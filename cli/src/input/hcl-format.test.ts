@@ -103,3 +103,7 @@ for (const [name, text] of [
 ] as const) {
   test(`${name} is refused`, () => assert.throws(() => formatHcl(text), HclSyntaxError));
 }
+
+test('an invisible character that breaks the syntax is named', () => {
+  assert.throws(() => formatHcl('path "a" {\n  \u200b capabilities = []\n}'), /At 2:1: .*U\+200B/);
+});

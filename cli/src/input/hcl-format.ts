@@ -3,6 +3,7 @@
  * equals signs and comments of neighbouring attributes in one column. Comments stay with what they stand beside; text in quotes
  * and here-documents is never touched.
  */
+import { firstInvisible } from '@holdfast/api/invisible';
 
 /** Brackets or quotes do not match. */
 export class HclSyntaxError extends Error {}
@@ -134,7 +135,11 @@ class Reader {
     if (assigned) this.#take();
     // What is no HCL, JSON for example, stays as it is.
     const sound = inList || (assigned ? keys.length === 1 : keys.length > 0 && this.#next.text === '{');
-    if (!sound) throw new HclSyntaxError(`At ${line}:1: expected a name, then "=" or a block`);
+    if (!sound) {
+      const invisible = firstInvisible(keys.join(''));
+      const found = invisible === undefined ? '' : ` (invisible character ${invisible})`;
+      throw new HclSyntaxError(`At ${line}:1: expected a name, then "=" or a block${found}`);
+    }
     const body = this.#value();
     const { lastLine } = this.#tokens[this.#at - 1] as Token;
     const behind = this.#next.kind === 'comment' && this.#next.line === lastLine;

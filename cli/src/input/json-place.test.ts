@@ -15,6 +15,7 @@ test('the first letter that cannot stand there is found', () => {
     ['{"a" "b"}', 'line 1, column 6'],
     ['{1: 2}', 'line 1, column 2'],
     ['[,]', 'line 1, column 2'],
+    ['{\u00a0"a": 1}', 'line 1, column 2 (invisible character U+00A0)'],
     ['a: b', 'line 1, column 1'],
     ['{"a": 1', undefined],
     ['{"a": [', undefined],

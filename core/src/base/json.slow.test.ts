@@ -212,6 +212,7 @@ test('numbers that a double cannot print back are kept as they were written', ()
 
 test('errors never repeat the text', () => {
   refused('{"password": hunter2}', 400, /^failed to parse JSON input: malformed at line 1, column 14$/);
+  refused('{"password":\u00a0hunter2}', 400, /column 13 \(invisible character U\+00A0\)$/);
 });
 
 test('only the strings in a top-level list of entity IDs pass the limit on values', () => {

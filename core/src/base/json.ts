@@ -11,6 +11,7 @@
  * (above 2^53, `1.0`, `1e400`) is kept as it was written, as JSON.rawJSON, which JSON.stringify writes back
  * letter by letter. Vault keeps stored numbers in the same way (json.Number).
  */
+import { placeWithInvisible } from '@holdfast/api/invisible';
 import { NOTHING_PASSED, NotText, passedAfter, textOf, textsOf } from '@holdfast/api/text';
 import type { Bytes } from './bytes.ts';
 import {
@@ -225,7 +226,9 @@ class Reader {
 
   #malformed(): Refusal {
     const where =
-      this.#at >= this.#source.length ? 'unexpected end' : `malformed at ${this.#place(this.#at)}`;
+      this.#at >= this.#source.length
+        ? 'unexpected end'
+        : `malformed at ${placeWithInvisible(this.#place(this.#at), this.#source, this.#at)}`;
     return badRequest(`failed to parse JSON input: ${where}`);
   }
 

@@ -386,3 +386,7 @@ test('a mistake in the environment names the variable', () => {
     'VAULT_LOG_FORMAT must be one of standard, json, not "xml"',
   ]);
 });
+
+test('an invisible character in a quoted value is named', () => {
+  assert.match(problems(`ui = "true\u200b"\n${BASE}`).join(), /not "true<U\+200B>"/);
+});

@@ -1,4 +1,5 @@
 /** Where a setting stands, and the mistakes found there. */
+import { withInvisibleNamed } from '@holdfast/api/invisible';
 import type { HclPosition } from '@holdfast/core/base/hcl/ast';
 
 export type Place = { readonly file: string; readonly line: number; readonly column: number };
@@ -20,8 +21,8 @@ export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly problems: readonly string[];
   constructor(problems: readonly string[]) {
-    super(problems.join('\n'));
-    this.problems = problems;
+    super(withInvisibleNamed(problems.join('\n')));
+    this.problems = problems.map(withInvisibleNamed);
   }
 }
 
@@ -79,7 +80,7 @@ export class Findings {
   }
 
   get unobeyed(): readonly string[] {
-    return this.#unobeyed;
+    return this.#unobeyed.map(withInvisibleNamed);
   }
 
   /** Whether there is any problem so far. */
@@ -88,7 +89,7 @@ export class Findings {
   }
 
   get warnings(): readonly string[] {
-    return this.#warnings;
+    return this.#warnings.map(withInvisibleNamed);
   }
 
   /** Throws ConfigError when there was any problem; they stand as in the files, file by file. */

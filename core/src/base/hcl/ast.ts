@@ -1,4 +1,5 @@
 /** The part of HCL 1 that Vault's configuration and policies use, with a position on every node. */
+import { withInvisibleNamed } from '@holdfast/api/invisible';
 
 export type HclPosition = { readonly line: number; readonly column: number };
 
@@ -30,7 +31,7 @@ export class HclError extends Error {
   override readonly name = 'HclError';
   readonly position: HclPosition;
   constructor(message: string, position: HclPosition) {
-    super(message);
+    super(withInvisibleNamed(message));
     this.position = position;
   }
 }

@@ -195,3 +195,8 @@ test('blocks refuses other shapes, onlyKeys names the stranger, member finds the
   assert.equal(member(parseHcl('a {}\na { x = 1 }'), 'a')?.value.position.line, 2);
   assert.equal(hclErrorText(new HclError('no', { line: 3, column: 7 })), 'At 3:7: no');
 });
+
+test('an invisible character is named, in HCL and in JSON', () => {
+  fails('a {\n\u00a0b = 1\n}', '2:1', /unexpected character "<U\+00A0>"/);
+  fails('{\u200b"a": 1}', '1:2', /found "<U\+200B>"/);
+});

@@ -1,4 +1,5 @@
 /** Reads the text of an ACL policy, HCL or JSON, by the rules of Vault's policy documentation. */
+import { withInvisibleNamed } from '@holdfast/api/invisible';
 import { completeTime } from '@holdfast/api/typed-time';
 import { HclError, type HclObject, type HclValue } from '../../base/hcl/ast.ts';
 import {
@@ -132,7 +133,8 @@ export function* readPolicy(
     return { rules, warnings, hasNewSyntax };
   } catch (error) {
     if (error instanceof HclError) throw badRequest(`failed to parse policy: ${hclErrorText(error)}`);
-    if (error instanceof PolicyError) throw badRequest(`failed to parse policy: ${error.message}`);
+    if (error instanceof PolicyError)
+      throw badRequest(`failed to parse policy: ${withInvisibleNamed(error.message)}`);
     throw error;
   }
 }

@@ -28,6 +28,8 @@ test('each mistake in the file is named', () => {
   const a = '{"id":"a","address":"a:1"}';
   for (const [text, message] of [
     [`[${a},]`, /not valid JSON/],
+    [`[\n\u00a0${a}]`, /not valid JSON.*line 2 has the invisible character U\+00A0/],
+    ['[{"id":"a\u200b","address":"a:1"}]', /does not list this node.*U\+200B/],
     [a, /expected a list/],
     ['["a:1"]', /needs an "id" and an "address"/],
     ['[{"id":"a","address":"a"}]', /host and port/],

@@ -1,4 +1,6 @@
 /** Vault's `raft/peers.json`: the nodes that the cluster consists of after a recovery, and what that means for the registry. */
+import { firstInvisible } from '@holdfast/api/invisible';
+import { withoutMark } from '@holdfast/api/text';
 import { isObject, parseBool } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { keepsVote, type NodeRecord, quorumOf, type Registry, votes, withoutNodes } from './registry.ts';
@@ -19,21 +21,14 @@ const FIELDS: readonly string[] = ['id', 'address', 'non_voter', 'accept_loss_af
 
 /** Throws a Fault that names the mistake. */
 export function parsePeers(text: string, ownId: string): readonly Listed[] {
-  let document: unknown;
   try {
-    document = JSON.parse(text.trim());
-  } catch {
-    throw new Fault(`it is not valid JSON; expected ${EXAMPLE}`);
+    return readPeers(text, ownId);
+  } catch (error) {
+    const lines = withoutMark(text).split('\n').map(firstInvisible);
+    const at = lines.findIndex(Boolean);
+    if (at < 0 || !(error instanceof Fault)) throw error;
+    throw new Fault(`${error.message}; line ${at + 1} has the invisible character ${lines[at]}`);
   }
-  if (!Array.isArray(document)) throw new Fault(`expected a list such as ${EXAMPLE}`);
-  const listed = document.map(parseEntry);
-  for (const [at, { id, address }] of listed.entries()) {
-    const twin = listed.slice(0, at).find((other) => other.id === id || other.address === address);
-    if (twin !== undefined) throw new Fault(`${twin.id === id ? `"${id}"` : address} is listed twice`);
-  }
-  if (!listed.some(({ id }) => id === ownId)) throw new Fault(`it does not list this node, "${ownId}"`);
-  if (listed.every(({ nonVoter }) => nonVoter)) throw new Fault('it lists no voter');
-  return listed;
 }
 
 export function entryOf(listed: readonly Listed[], node: Pick<NodeRecord, 'id' | 'pin'>): Listed | undefined {
@@ -104,6 +99,24 @@ export function withOnlyMember(registry: Registry, pin: string, generation: numb
       : { ...node, serial: node.serial + 1, member: undefined },
   );
   return { ...registry, generation, forced: generation, nodes };
+}
+
+function readPeers(text: string, ownId: string): readonly Listed[] {
+  let document: unknown;
+  try {
+    document = JSON.parse(text.trim());
+  } catch {
+    throw new Fault(`it is not valid JSON; expected ${EXAMPLE}`);
+  }
+  if (!Array.isArray(document)) throw new Fault(`expected a list such as ${EXAMPLE}`);
+  const listed = document.map(parseEntry);
+  for (const [at, { id, address }] of listed.entries()) {
+    const twin = listed.slice(0, at).find((other) => other.id === id || other.address === address);
+    if (twin !== undefined) throw new Fault(`${twin.id === id ? `"${id}"` : address} is listed twice`);
+  }
+  if (!listed.some(({ id }) => id === ownId)) throw new Fault(`it does not list this node, "${ownId}"`);
+  if (listed.every(({ nonVoter }) => nonVoter)) throw new Fault('it lists no voter');
+  return listed;
 }
 
 function parseEntry(entry: unknown): Listed {

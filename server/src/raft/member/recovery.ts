@@ -11,6 +11,7 @@
  */
 import { readFile, rm } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { withInvisibleNamed } from '@holdfast/api/invisible';
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -106,7 +107,7 @@ export async function listedNodes(
   // Beside a node with a new ID, another new ID is no typo: the recovery waits for that node.
   if (unknown !== undefined && !isRenamed) {
     throw new Fault(
-      `"${unknown.id}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join once the quorum is rebuilt. If it is a survivor with a new node_id, start it first`,
+      `"${withInvisibleNamed(unknown.id)}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join once the quorum is rebuilt. If it is a survivor with a new node_id, start it first`,
     );
   }
   return listed;

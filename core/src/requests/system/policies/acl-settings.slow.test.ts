@@ -199,3 +199,13 @@ test('a wildcard with patch alone changes no policy, unless it was written for O
     }
   }
 });
+
+test('an invisible character in a path is a warning that changes no status', async () => {
+  const { a } = await Sites.pair();
+  const warned = await a.write(P, { policy: rule('x/\u200ba', 'deny') });
+  assert.equal(warned.status, 204);
+  assert.match(JSON.stringify(warned), /x\/<U\+200B>a.* has an invisible character/);
+  const plain = await a.write(P, { policy: `#\u00a0note\n${rule('x/a', 'deny')}` });
+  assert.doesNotMatch(JSON.stringify(plain), /invisible/);
+  await assert.rejects(a.write(P, { policy: rule('x/a', 'deny\u200b') }), /deny<U\+200B>/);
+});

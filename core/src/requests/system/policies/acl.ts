@@ -3,11 +3,12 @@
 import { sysPoliciesAcl, sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { textOf, withoutMark } from '@holdfast/api/text';
 import { fromBase64Lines } from '../../../base/bytes.ts';
-import { paceOf } from '../../../base/pace.ts';
+import { inTurns, paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { stopwatch } from '../../../base/stopwatch.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { invisiblePathWarnings } from '../../../model/policy/invisible-paths.ts';
 import {
   deletePolicy,
   getPolicy,
@@ -82,7 +83,13 @@ export async function writePolicy(
   const settings = givenSettings(fields, before, now);
   const warnings = await storeVersion(call, before, text, settings);
   const renamed = fields.name === name ? [] : [`policy name was converted to ${name}`];
-  return warnedWith200([...renamed, ...remarks, ...warnings], resetWarnings(fields, before, settings));
+  return warnedWith200(
+    [...renamed, ...remarks, ...warnings],
+    [
+      ...resetWarnings(fields, before, settings),
+      ...(await inTurns(invisiblePathWarnings(text), paceOf(env))),
+    ],
+  );
 }
 
 /** The statuses are OpenBao's. */
@@ -94,7 +101,8 @@ async function patchPolicy(call: PolicyCall): Promise<Response> {
   checkVersion({ ...fields, cas_required: false }, before);
   const text = fields.policy === undefined ? before.text : policyText(fields.policy);
   const warnings = await storeVersion(call, before, text, patchedSettings(fields, before, now));
-  return { status: 200, data: null, warnings };
+  const invisible = await inTurns(invisiblePathWarnings(text), paceOf(env));
+  return { status: 200, data: null, warnings: [...warnings, ...invisible] };
 }
 
 /** Gives the warnings about the text. */
