@@ -46,7 +46,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-member-refuses-its-torn-end',
     file: 'storage/ledger/folder/segments.ts',
-    find: 'if (this.#mark?.position !== undefined) return await this.#cut(file);',
+    find: 'if (this.#mark?.position !== undefined) return;',
     replace: '',
     breaks: 'a power loss makes an intact store count as damaged',
     profile: 'raft-repair',
