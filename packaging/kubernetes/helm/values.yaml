@@ -10,21 +10,16 @@ server:
   # The chart's hook waits 5 s before SIGTERM, and the server drains requests for up to 10 s.
   terminationGracePeriodSeconds: 30
 
+  # The production size of docs/performance.md.
   resources:
-    requests: { cpu: 500m, memory: 1Gi }
+    requests: { cpu: 2, memory: 4Gi }
+  dataStorage:
+    size: 20Gi
 
-  # The other site connects to ports 8200 and 8201 of the service vault-active. Without these annotations a cloud gives the load
-  # balancers public addresses, where anyone could initialize the new cluster.
   service:
-    type: LoadBalancer
-    # Keeps HAProxy's address, from which alone the servers accept the PROXY protocol.
-    externalTrafficPolicy: Local
-    # A pod is not ready before it is initialized.
-    publishNotReadyAddresses: true
-    annotations:
-      service.beta.kubernetes.io/aws-load-balancer-internal: "true"
-      service.beta.kubernetes.io/azure-load-balancer-internal: "true"
-      networking.gke.io/load-balancer-type: Internal
+    # The manifest in helm/services/ defines vault-active. The chart could make it a load balancer only together with the service vault.
+    active:
+      enabled: false
     standby:
       enabled: false
 

@@ -39,6 +39,7 @@ export const LAYOUT = {
   alerts: 'prometheus/alerts.yml',
   policy: (name: 'admin' | 'on-call' | 'on-call-failover') => `policies/${name}.hcl`,
   helm: (site: string) => `helm/${site}.yaml`,
+  helmService: (site: string) => `helm/services/${site}.yaml`,
   request: (host: string) => `requests/${host}.csr`,
   signed: (host: string) => `signed/${host}.pem`,
   node: (host: string) => `nodes/${host}`,

@@ -247,8 +247,7 @@ test('the Helm values give a site a Raft cluster that finds its pods and has its
   });
   const { server } = parse(read('helm/b.yaml'));
   assert.deepEqual(server.image, { repository: 'registry.test:5000/holdfast', tag: '1.10' });
-  assert.equal(server.service.annotations['service.beta.kubernetes.io/aws-load-balancer-internal'], 'true');
-  assert.deepEqual(server.auditStorage, { enabled: true, mountPath: '/var/log/holdfast' });
+  assert.deepEqual(server.auditStorage, { enabled: true, mountPath: '/var/log/holdfast', size: '20Gi' });
   assert.doesNotMatch(server.ha.raft.config, /\{\{/);
   const text = server.ha.raft.config.replaceAll(
     server.volumeMounts[1].mountPath,
@@ -289,6 +288,7 @@ test('the examples of the manual are accepted', async (t) => {
   write('witness-ca.pem', (await certify('CN=witness')).pem);
   const [settings = '', seal = '', more = ''] = examplesIn('deploy-reference.md');
   const [second = ''] = examplesIn('kubernetes.md');
-  for (const given of [examplesIn('deploy.md').join(''), { more: settings }, { seal, more }, { second }])
+  for (const given of [examplesIn('deploy.md').join(''), { more: settings }, { seal, more }])
     assert.deepEqual((await plan(given)).notes, []);
+  assert.match((await plan({ second })).notes.join('\n'), /^Site "dublin" gets its load balancer .*$/);
 });

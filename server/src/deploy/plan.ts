@@ -18,7 +18,7 @@ import { type Change, changesOf, replacement } from './changes.ts';
 import { type Description, directoryOf, type Site } from './description.ts';
 import { checksum, Draft } from './draft.ts';
 import { haproxyConfig } from './haproxy.ts';
-import { helmValues } from './helm.ts';
+import { draftHelmFiles } from './helm.ts';
 import { hostFiles } from './host-files.ts';
 import { withoutCredential } from './inline-secrets.ts';
 import { GENERATED_NOTICE, isSecret, LAYOUT, NODE_FILES } from './layout.ts';
@@ -118,7 +118,7 @@ function draftSite(
         `The nodes of site "${site.name}" need ${lacking.join(', ')} in their configuration directory. Add them to "files", or install them yourself.`,
       );
     if (site.kubernetes) {
-      draft.want(LAYOUT.helm(site.name), helmValues(description, site, host, site.kubernetes.image, config));
+      draftHelmFiles(description, site, site.kubernetes, host, config, draft);
       continue;
     }
     const files = {
