@@ -196,6 +196,7 @@ test('the container image is built from its recipe and used like that of Vault',
   const image = buildImage(RELEASE, BARE, folderOf('images'));
   const { root, user } = image;
   checkManual(`${root}/opt/holdfast-${version}`, AS_IN_REPOSITORY);
+  assert.match(readFileSync(`${root}/etc/ssl/certs/ca-certificates.crt`, 'utf8'), /BEGIN CERTIFICATE/);
   const as = ['chroot', `--userspec=${user.uid}:${user.gid}`, root];
   const installed = { command: [...as, ...image.entrypoint, 'vault'], root, folder: '/vault/file', user };
   await failOver(installed);
