@@ -84,7 +84,8 @@ function compile(name) {
   const cachedData = code === undefined ? undefined : read(code, part.code);
   // The build writes ASCII only, which V8 keeps as it is.
   return new Script(read(text, part.text).toString('latin1'), {
-    filename: TEXT,
+    // Code that the build compiles keeps this name, which must not depend on the builder's directory.
+    filename: cachedData === undefined ? 'program.js' : TEXT,
     lineOffset: part.line,
     cachedData,
   });

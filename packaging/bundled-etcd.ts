@@ -4,6 +4,8 @@ import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../tools/layers.ts';
 
+export type GoModule = { readonly name: string; readonly version: string };
+
 const MODULE = join(ROOT, 'packaging', 'etcd');
 
 /** The versions of etcd and of Go that go.mod asks for. */
@@ -25,6 +27,17 @@ export function layEtcd(installation: string): void {
   mkdirSync(folder);
   buildEtcd(join(folder, 'etcd'));
   writeFileSync(join(folder, 'LICENCES.txt'), etcdLicences());
+}
+
+/** The modules that Go has recorded in the executable, and its standard library under the name that advisories use. */
+export function modulesIn(executable: string): readonly GoModule[] {
+  type Module = { readonly Path: string; readonly Version: string; readonly Replace?: Module };
+  const info: { GoVersion: string; Deps: Module[] } = JSON.parse(go('version', '-m', '-json', executable));
+  const modules = info.Deps.map((module) => module.Replace ?? module);
+  return [
+    { name: 'stdlib', version: info.GoVersion.replace(/^go(\S+).*/, 'v$1') },
+    ...modules.map(({ Path, Version }) => ({ name: Path, version: Version })),
+  ];
 }
 
 /** Name, version and licence texts of every module in the executable. */

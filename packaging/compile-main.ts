@@ -1,22 +1,20 @@
 /**
  * Keeps what V8 makes of the built program beside it, in a file named after the release of Node.js: the start is then
  * short for any user, also where nothing can be written. Started by the build with fixed seeds, so that the same program
- * gives the same bytes.
+ * gives the same bytes. V8 numbers functions in the order in which it meets them, so nothing here may wait for a timer or for I/O.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 import { compiledFile } from '@holdfast/server/threads/programs';
-import { type Main, rehearse } from './rehearsal.ts';
 
 type Launcher = {
   readonly PARTS: string;
   readonly compile: (name: string) => Script;
   readonly COMPILED: string;
-  readonly load: (name: './main.js') => { readonly main: Main };
+  readonly load: (name: string) => unknown;
   readonly loaded: ReadonlyMap<string, { readonly script: Script }>;
 };
 
@@ -24,16 +22,15 @@ const { PARTS, COMPILED, compile, load, loaded } = createRequire(import.meta.url
   '../bin/holdfast.cjs',
 ) as Launcher;
 
-// Reading compiled code costs time too. So a part that every start loads keeps only the functions that a start calls.
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-'));
-process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-// In this home the command finds no token and no settings of the builder.
-process.env['HOME'] = folder;
-await rehearse(load('./main.js').main, folder);
+/** The parts that nearly every start loads, with those that they need. */
+const AT_START = /^\.\/(?:main|commands|server|server-src-raft-open-ts|.*handlers.*)\.js$/;
+
+const parts: Record<string, object> = JSON.parse(readFileSync(PARTS, 'utf8'));
+// Reading compiled code costs time too. So these keep only the functions that loading them calls.
+for (const name of Object.keys(parts)) if (AT_START.test(name)) load(name);
 
 // The other parts keep all their functions.
 setFlagsFromString('--no-lazy');
-const parts: Record<string, object> = JSON.parse(readFileSync(PARTS, 'utf8'));
 const scripts = Object.keys(parts).map((name) => ({
   name,
   script: loaded.get(name)?.script ?? compile(name),

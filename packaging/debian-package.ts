@@ -25,6 +25,8 @@ const SOURCES = join(ROOT, 'packaging', 'debian');
 /** Debian's names of processors. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 
+const SCRIPTS = ['postinst', 'prerm', 'postrm'];
+
 type Facts = Readonly<Record<string, string>>;
 
 /** Writes both packages into `out`; `work` is an empty folder. */
@@ -103,10 +105,7 @@ function build(root: string, name: string, facts: Facts, { buildDate }: Origin, 
   put(root, 'DEBIAN/control', filled(source(`${name}.control`), { ...facts, kibibytes }));
   if (name === 'holdfast') {
     put(root, 'DEBIAN/conffiles', source('conffiles'));
-    for (const script of ['postinst', 'prerm', 'postrm']) {
-      put(root, `DEBIAN/${script}`, source(script));
-      chmodSync(join(root, 'DEBIAN', script), 0o755);
-    }
+    for (const script of SCRIPTS) put(root, `DEBIAN/${script}`, source(script));
   }
   const sums = execFileSync(
     'sh',
@@ -116,6 +115,8 @@ function build(root: string, name: string, facts: Facts, { buildDate }: Origin, 
     },
   );
   put(root, 'DEBIAN/md5sums', sums);
+  readableByAll(join(root, 'DEBIAN'));
+  if (name === 'holdfast') for (const script of SCRIPTS) chmodSync(join(root, 'DEBIAN', script), 0o755);
   const seconds = Date.parse(buildDate) / 1000;
   for (const entry of readdirSync(root, { recursive: true, withFileTypes: true })) {
     if (entry.isFile()) utimesSync(join(entry.parentPath, entry.name), seconds, seconds);

@@ -1,13 +1,18 @@
-/** Packages of others: those that a package of ours takes along as they are, and the licences of all. */
+/** Packages of others: those that a package of ours takes along as they are, the list of all, and their licences. */
 import { cpSync, existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../tools/layers.ts';
 
 const PLATFORM = `${process.platform}-${process.arch}`;
 
+export const NODE_PACKAGE: string = `node-${PLATFORM}`;
+
+/** The build lists here the source files whose code is in the program and its threads. */
+export const PROGRAM_MODULES: string = join(ROOT, 'dist', 'program-modules.json');
+
 /** The files that run, of packages that the built program does not contain. */
 const TAKEN_ALONG: Readonly<Record<string, readonly string[]>> = {
-  [`node-${PLATFORM}`]: ['bin/node'],
+  [NODE_PACKAGE]: ['bin/node'],
   [`@node-rs/bcrypt-${PLATFORM}-gnu`]: ['*.node'],
   'classic-level': ['binding.js', `prebuilds/${PLATFORM}/classic-level.node`],
   'node-gyp-build': ['index.js', 'node-gyp-build.js'],
@@ -31,11 +36,16 @@ export function takeAlong(nodeModules: string): void {
   }
 }
 
-type Manifest = {
-  readonly version: string;
-  readonly license?: string;
-  readonly dependencies?: Readonly<Record<string, string>>;
-};
+export type NpmPackage = { readonly name: string; readonly version: string; readonly license?: string };
+
+type Manifest = NpmPackage & { readonly dependencies?: Readonly<Record<string, string>> };
+
+/** The packages that are taken along, those in the manual, and those to which the bundled source files `modules` belong. */
+export function shippedPackages(modules: readonly string[]): readonly NpmPackage[] {
+  const bundled = modules.flatMap((path) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
+  const whole = [...Object.keys(TAKEN_ALONG), ...IN_MANUAL].map(folderOf);
+  return [...new Set([...whole, ...bundled])].map(manifest);
+}
 
 /** Name, version and licence text of every package whose code may be in the program, the Web UI or the manual. */
 export function licences(): string {

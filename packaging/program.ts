@@ -5,14 +5,13 @@
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative } from 'node:path';
 import { ASSETS } from '@holdfast/server/deploy/assets';
 import { HARDENING_FLAGS } from '@holdfast/server/process/hardening';
 import { V8_FLAGS } from '@holdfast/server/process/v8-flags';
 import { type OutputChunk, rolldown } from 'rolldown';
 import { ROOT } from '../tools/layers.ts';
-import { licences } from './dependencies.ts';
+import { licences, PROGRAM_MODULES } from './dependencies.ts';
 import type { Origin } from './origin.ts';
 import { type Module, partsOf } from './parts.ts';
 import { bundleThreads } from './threads.ts';
@@ -85,10 +84,14 @@ export async function buildProgram(origin: Origin): Promise<void> {
   const threads = await bundleThreads(PACKAGES);
   for (const { fileName, code } of threads) writeFileSync(join(folder, fileName), asFunction(code));
   writeFileSync(join(folder, 'LICENCES.txt'), licences());
+  writeFileSync(
+    PROGRAM_MODULES,
+    JSON.stringify([...chunks, ...threads].flatMap(({ moduleIds }) => moduleIds)),
+  );
   const flags = [...HARDENING_FLAGS, ...V8_FLAGS, '--hash-seed=1', '--random-seed=1'];
   execFileSync(process.execPath, [...flags, join(ROOT, 'packaging', 'compile-main.ts')], {
-    // The variables of the builder's shell must not reach the server that the build starts.
-    env: { TMPDIR: tmpdir() },
+    // The variables of the builder's shell must not reach the code that the build loads.
+    env: {},
     stdio: 'pipe',
     encoding: 'utf8',
   });

@@ -1,18 +1,32 @@
 /**
- * `npm run release`: builds once and makes every form of the program in `release/`, with SHA256SUMS. The same commit gives
- * the same files.
+ * `npm run release [-- --sign-key FILE]`: builds once and makes every form of the program in `release/`, with an SBOM and
+ * SHA256SUMS. The same commit gives the same files.
  */
-import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { messageOf } from '@holdfast/api/values';
 import { ROOT } from '../tools/layers.ts';
 import { run } from '../tools/run.ts';
-import { layEtcd } from './bundled-etcd.ts';
+import { layEtcd, modulesIn } from './bundled-etcd.ts';
+import { type Signer, signerOf, writeChecksums } from './checksums.ts';
 import { filled, makeDebianPackages } from './debian-package.ts';
+import { PROGRAM_MODULES, shippedPackages } from './dependencies.ts';
 import { origin } from './origin.ts';
+import { sbom } from './sbom.ts';
 import { layTree, readableByAll } from './tree.ts';
+import { webModules } from './web-modules.ts';
 
 const OUT = join(ROOT, 'release');
+
+let signer: Signer | undefined;
+try {
+  const keyFile = parseArgs({ options: { 'sign-key': { type: 'string' } } }).values['sign-key'];
+  if (keyFile !== undefined) signer = signerOf(keyFile);
+} catch (error) {
+  console.error(`${messageOf(error)}\nUsage: npm run release -- [--sign-key FILE]`);
+  process.exit(2);
+}
 
 await run('build', 'node', ['tools/build.ts']);
 const built = origin();
@@ -21,6 +35,7 @@ rmSync(OUT, { recursive: true, force: true });
 mkdirSync(OUT);
 
 const name = `holdfast-${version}`;
+const archive = `${name}-${process.platform}-${process.arch}`;
 const work = join(ROOT, 'dist', 'work');
 layTree(join(work, name));
 await run('npm package', 'npm', ['pack', '--silent', '--pack-destination', OUT, join(work, name)]);
@@ -35,7 +50,7 @@ await run('folder for /opt', 'tar', [
   '--group=0',
   '--numeric-owner',
   '--use-compress-program=gzip --no-name -6',
-  `--file=${join(OUT, `${name}-${process.platform}-${process.arch}.tar.gz`)}`,
+  `--file=${join(OUT, `${archive}.tar.gz`)}`,
   `--directory=${work}`,
   name,
 ]);
@@ -47,15 +62,12 @@ for (const file of ['Containerfile', 'Dockerfile']) {
 
 console.error('== Debian packages');
 await makeDebianPackages(OUT, work, built);
+
+console.error('== SBOM');
+const bundled: string[] = JSON.parse(readFileSync(PROGRAM_MODULES, 'utf8'));
+const packages = shippedPackages([...bundled, ...(await webModules())]);
+const goModules = modulesIn(join(work, name, 'libexec', 'etcd'));
+writeFileSync(join(OUT, `${archive}.cdx.json`), sbom(built, packages, goModules));
 rmSync(work, { recursive: true });
 
-const sums = readdirSync(OUT)
-  .sort()
-  .map(
-    (file) =>
-      `${createHash('sha256')
-        .update(readFileSync(join(OUT, file)))
-        .digest('hex')}  ${file}\n`,
-  );
-writeFileSync(join(OUT, 'SHA256SUMS'), sums.join(''));
-console.error(sums.join(''));
+console.error(writeChecksums(OUT, signer));

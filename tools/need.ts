@@ -29,6 +29,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   curl: 'curl',
   go: 'golang-go',
   ssh: 'openssh-client',
+  'ssh-keygen': 'openssh-client',
   ZXingReader: 'zxing-cpp-tools',
   haproxy: 'haproxy',
   'softhsm2-util': 'softhsm2',
@@ -187,6 +188,11 @@ export function needOpenBao(): string {
 /** The folder for PYTHONPATH that has pkilint, the linter of certificates. */
 export function needPkilint(): string {
   return pythonPackage('pkilint', 'pkilint', '0.13.3');
+}
+
+/** The folder for PYTHONPATH that has the CycloneDX project's library, with its validator of JSON. */
+export function needCycloneDx(): string {
+  return pythonPackage('cyclonedx', 'cyclonedx-python-lib[json-validation]', '11.12.0');
 }
 
 /** The folder for PYTHONPATH that has hvac, the client library. */

@@ -12,6 +12,7 @@ const SCRIPT = 'a script of this repository';
 const DEMOS = 'tools/demo/demo.system.test.ts';
 const INSTALLATION = 'installs a package';
 const PACKAGES = 'packaging/proof/packages.system.test.ts';
+const RELEASE = 'packaging/proof/release.system.test.ts';
 const FROM_GIT = 'packaging/proof/from-git.system.test.ts';
 
 /** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
@@ -99,6 +100,13 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^npm run proof/, why: SCRIPT, runBy: [WORKFLOW, 'npm run proof'] },
   { pattern: /^npm run build$/, why: SCRIPT, runBy: ['tools/suite.ts', "import('./build.ts')"] },
   { pattern: /^npm run release$/, why: SCRIPT, runBy: [PACKAGES, "'release-main.ts'"] },
+  { pattern: /^npm run release -- --sign-key /, why: SCRIPT, runBy: [RELEASE, '--sign-key='] },
+  {
+    pattern: /^(ssh-keygen -Y verify|sha256sum --check) /,
+    why: 'needs a signed release',
+    runBy: ['packaging/checksums.system.test.ts', '## Verify a release'],
+  },
+  { pattern: /^jq .*\.cdx\.json$/, why: 'needs a release', runBy: [RELEASE, '/^jq .*/m'] },
   { pattern: /^npm run (bench|stalls)/, why: 'a benchmark' },
   { pattern: /^npm run /, why: SCRIPT },
   { pattern: /^npm install -g \S+\.tgz$/, why: INSTALLATION, runBy: [PACKAGES, "['install', '--global'"] },
@@ -115,7 +123,8 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^(journalctl -u holdfast |grep -v \^\{)/, why: 'needs the journal of systemd' },
   { pattern: /^(for host in |ls nodes$|do$|done$|ssh root@|scp )/, why: 'needs the hosts of a deployment' },
   {
-    pattern: /^(helm (repo add|install)|kubectl create secret|watch kubectl label) /,
+    pattern:
+      /^(helm (repo add|install)|kubectl (create secret|apply -f|delete statefulset|annotate service)|watch kubectl label) /,
     why: 'needs a Kubernetes cluster',
   },
   { pattern: /^etcdctl alarm (list|disarm)$/, why: 'needs an etcd cluster with a corrupt member' },
