@@ -159,6 +159,7 @@ const FILES: Table<(world: World) => Promise<string>> = [
   [/^activation.txt/, drActivation],
   [/^key.txt/, (world) => world.once(unlockKey)],
   [/^role-id /, 'role-id'],
+  [/^(releaser.pub|SHA256SUMS) /, 'part of a release'],
   [/^(password|password.txt|secret-id) /, PASSWORD],
   [/^client-secret/, CLIENT.secret],
   [/^issuer.pem/, async (world) => (await world.once(issuer)).pem],
