@@ -307,6 +307,13 @@ groups:
         annotations:
           summary: "An audit device of {{ $labels.instance }} is missing entries: the log names it"
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastauditdevicefailing"
+      - alert: HoldfastAuditDiskFilling
+        expr: vault_audit_disk_free_bytes < 5e9 and vault_audit_disk_free_bytes / vault_audit_disk_size_bytes < 0.15
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "The disk of the audit log of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastauditdiskfilling"
       - alert: HoldfastManyLeases
         expr: vault_expire_num_leases > 100000
         for: 10m

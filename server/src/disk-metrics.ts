@@ -1,4 +1,4 @@
-/** The disk of the storage directory as gauges. They are measured apart from scrapes, which a hung disk must not block. */
+/** Disks as gauges. They are measured apart from scrapes, which a hung disk must not block. */
 import { statfs } from 'node:fs/promises';
 import type { Metrics } from '@holdfast/core/base/env';
 import { roomOf } from './raft/member/disk-room.ts';
@@ -6,19 +6,46 @@ import { sizesFor } from './storage/room.ts';
 
 const MEASURE_MS = 1000;
 
-/** Returns the function that stops it. */
-export function reportDisk(metrics: Metrics, path: string, isRaftMember: () => boolean): () => void {
+/** Each of these functions returns the one that stops it. `take` gets undefined while the file system reports no size. */
+export function watchDisk(
+  path: string,
+  take: (disk: { readonly free: number; readonly size: number } | undefined) => void,
+): () => void {
   const timer = setTimeout(measure, MEASURE_MS).unref();
+  let isStopped = false;
   async function measure(): Promise<void> {
     const facts = await statfs(path).catch(() => undefined);
+    if (isStopped) return;
     timer.refresh();
-    if (facts === undefined || facts.blocks === 0) return metrics.withdraw(/^vault\.storage\.disk\./);
-    const [free, size] = [facts.bavail * facts.bsize, facts.blocks * facts.bsize];
+    take(facts?.blocks ? { free: facts.bavail * facts.bsize, size: facts.blocks * facts.bsize } : undefined);
+  }
+  void measure();
+  return () => {
+    isStopped = true;
+    clearTimeout(timer);
+  };
+}
+
+export function reportDisk(metrics: Metrics, path: string, isRaftMember: () => boolean): () => void {
+  return watchDisk(path, (disk) => {
+    if (disk === undefined) return metrics.withdraw(/^vault\.storage\.disk\./);
+    const { free, size } = disk;
     const isFull = isRaftMember() ? roomOf(free, size) !== 'enough' : free < sizesFor(size).reserve;
     metrics.gauge('vault.storage.disk.free_bytes', free);
     metrics.gauge('vault.storage.disk.size_bytes', size);
     metrics.gauge('vault.storage.disk.full', Number(isFull));
-  }
-  void measure();
-  return () => clearTimeout(timer);
+  });
+}
+
+/** Its end also withdraws the gauges of other directories, which return with their next measurement. */
+export function reportAuditDisk(metrics: Metrics, directory: string): () => void {
+  const stop = watchDisk(directory, (disk) => {
+    if (disk === undefined) return;
+    metrics.gauge('vault.audit.disk.free_bytes', disk.free, { directory });
+    metrics.gauge('vault.audit.disk.size_bytes', disk.size, { directory });
+  });
+  return () => {
+    stop();
+    metrics.withdraw(/^vault\.audit\.disk\./);
+  };
 }

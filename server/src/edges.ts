@@ -63,7 +63,12 @@ export function edges(env: Env, config: ServerConfig, requests?: Omit<Service, '
     : clusterPort(distinctSockets(binds), log, strangers, multiplierOf(config.storage));
   const hooks = hookEdge(env, config);
   const pathsAtStart = ownPaths(config);
-  const auditRules = { forbidden: pathsAtStart };
+  const limit = config.auditLimit;
+  const auditRules = {
+    forbidden: pathsAtStart,
+    rotation: limit && { limit, dataFolder: folder, log: env.log.named('audit') },
+    metrics: env.metrics,
+  };
   return {
     clusterPort: port,
     reloadHooks(next) {

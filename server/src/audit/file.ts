@@ -2,16 +2,30 @@
 
 import { writeFile } from 'node:fs';
 import { constants, type FileHandle, lstat, open, statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
+import type { Metrics } from '@holdfast/core/base/env';
 import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { SingleFlight } from '@holdfast/core/base/single-flight';
 import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
+import { reportAuditDisk } from '../disk-metrics.ts';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
+import { isJournal, whileJournalHasRoom } from './journal.ts';
 import { findPlace, type Rules } from './place.ts';
+import { Rotation, type RotationSettings } from './rotation.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
+
+export type FileRules = Rules & {
+  readonly rotation?: RotationSettings | undefined;
+  /** Takes the gauges of the file's disk. */
+  readonly metrics?: Metrics;
+};
+
+/** A file may have been replaced by one that is due for rotation. */
+const REOPENS_MAX = 2;
 
 /** By path. */
 const OPENS = new SingleFlight<AuditDevice>();
@@ -21,13 +35,22 @@ const OPENS = new SingleFlight<AuditDevice>();
  * taken as it is. `mode` are the permissions of a file; undefined leaves those of an existing one. Refusal 400 for a place
  * that is not allowed, Fault when the file system refuses.
  */
-export function openFileDevice(path: string, mode: number | undefined, rules: Rules): Promise<AuditDevice> {
+export function openFileDevice(
+  path: string,
+  mode: number | undefined,
+  rules: FileRules,
+): Promise<AuditDevice> {
   return OPENS.queue(path, () => openPlace(path, mode, rules));
 }
 
-async function openPlace(path: string, mode: number | undefined, rules: Rules): Promise<AuditDevice> {
+/** Where the server looks after its audit log, it also does not rely on a journal that is full. */
+export function openStream(name: 'stdout' | 'stderr', { rotation }: FileRules): AuditDevice {
+  return rotation && isJournal(name) ? whileJournalHasRoom(standardDevice(name)) : standardDevice(name);
+}
+
+async function openPlace(path: string, mode: number | undefined, rules: FileRules): Promise<AuditDevice> {
   const place = await findPlace(path, rules);
-  if (place.kind !== 'file') return standardDevice(place.kind);
+  if (place.kind !== 'file') return openStream(place.kind, rules);
   if ((await lstat(place.path).catch(() => undefined))?.isFIFO() === true) return pipeDevice(place.path);
   const device = new FileDevice(path, mode, rules);
   await device.reopen();
@@ -44,13 +67,14 @@ class FileDevice implements AuditDevice {
   readonly takesBlocks = true;
   readonly #path: string;
   readonly #mode: number | undefined;
-  readonly #rules: Rules;
+  readonly #rules: FileRules;
   #file: OpenFile | undefined;
   #waiting: Waiting[] = [];
+  #stopGauges: (() => void) | undefined;
   /** What is done to the file, one after the other. */
   readonly #work = new Mutex();
 
-  constructor(path: string, mode: number | undefined, rules: Rules) {
+  constructor(path: string, mode: number | undefined, rules: FileRules) {
     this.#path = path;
     this.#mode = mode;
     this.#rules = rules;
@@ -61,6 +85,8 @@ class FileDevice implements AuditDevice {
   }
 
   write(line: string): Promise<void> {
+    // Not when it is opened, as a probe does for a moment.
+    this.#stopGauges ??= this.#rules.metrics && reportAuditDisk(this.#rules.metrics, dirname(this.#path));
     if (this.#waiting.length >= AUDIT_LINES_WAITING_MAX) {
       return Promise.reject(new Congested('audit file is too slow'));
     }
@@ -80,12 +106,12 @@ class FileDevice implements AuditDevice {
 
   reopen(): Promise<void> {
     return this.#work.run(async () => {
-      await this.#drop();
-      this.#file = await openAppending(this.#path, this.#mode, this.#rules);
+      await this.#open();
     });
   }
 
   close(): Promise<void> {
+    this.#stopGauges?.();
     return this.#work.run(() => this.#drop());
   }
 
@@ -111,15 +137,17 @@ class FileDevice implements AuditDevice {
     try {
       await this.#appendOnce(block);
     } catch {
-      this.#file = await openAppending(this.#path, this.#mode, this.#rules);
+      await this.#open();
       await this.#appendOnce(block);
     }
   }
 
   async #appendOnce(block: string): Promise<void> {
-    const file = this.#file;
-    if (file === undefined) throw new Fault('audit file is closed');
+    if (this.#file === undefined) throw new Fault('audit file is closed');
     try {
+      const file = this.#file.rotation
+        ? await this.#withRoom(this.#file, Buffer.byteLength(block))
+        : this.#file;
       await writeWhole(file.handle.fd, file.torn ? `\n${block}` : block);
       file.torn = false;
     } catch (error) {
@@ -127,6 +155,21 @@ class FileDevice implements AuditDevice {
       await this.#drop();
       throw error;
     }
+  }
+
+  /** `file`, or the one that has taken its place. */
+  async #withRoom(file: OpenFile, bytes: number, reopens = REOPENS_MAX): Promise<OpenFile> {
+    const { rotation, handle } = file;
+    if (!rotation || rotation.take(bytes) || (await rotation.makeRoom(await handle.stat(), bytes)))
+      return file;
+    if (reopens === 0) throw new Fault(`${this.#path} is replaced whenever it is opened`);
+    return this.#withRoom(await this.#open(), bytes, reopens - 1);
+  }
+
+  async #open(): Promise<OpenFile> {
+    await this.#drop();
+    this.#file = await openAppending(this.#path, this.#mode, this.#rules);
+    return this.#file;
   }
 
   async #drop(): Promise<void> {
@@ -151,11 +194,12 @@ async function writeWhole(fd: number, text: string): Promise<void> {
 type OpenFile = {
   readonly handle: FileHandle;
   readonly place: string;
+  readonly rotation: Rotation | undefined;
   /** A part of a line stands at the end, from a disk that was full or a process that died: it needs its line break. */
   torn: boolean;
 };
 
-async function openAppending(path: string, mode: number | undefined, rules: Rules): Promise<OpenFile> {
+async function openAppending(path: string, mode: number | undefined, rules: FileRules): Promise<OpenFile> {
   const found = await findPlace(path, rules);
   if (found.kind !== 'file')
     throw badRequest('audit file has become a stream; disable and enable the device');
@@ -175,7 +219,13 @@ async function openAppending(path: string, mode: number | undefined, rules: Rule
     if ((facts.mode & 0o111) !== 0 && !isNull) throw badRequest('audit file has executable permissions');
     if (facts.nlink > 1) throw badRequest('audit file has a second name (hard link)');
     if (mode !== undefined && facts.isFile()) await handle.chmod(mode);
-    return { handle, place, torn: facts.size > 0 && (await lastByte(place, facts.size)) !== LINE_BREAK };
+    const rotation = rules.rotation && !isNull ? new Rotation(place, rules.rotation) : undefined;
+    return {
+      handle,
+      place,
+      rotation,
+      torn: facts.size > 0 && (await lastByte(place, facts.size)) !== LINE_BREAK,
+    };
   } catch (error) {
     await handle.close();
     throw error;

@@ -2,12 +2,11 @@
 
 import { badRequest } from '@holdfast/core/base/refusal';
 import type { OpenDevice } from '@holdfast/core/model/audit/device';
-import { openFileDevice } from './file.ts';
-import type { Rules } from './place.ts';
-import { discardDevice, standardDevice } from './streams.ts';
+import { type FileRules, openFileDevice, openStream } from './file.ts';
+import { discardDevice } from './streams.ts';
 
 /** The types of this server. Refusal 400 for an unknown one and for options that cannot be. */
-export function auditDevices(rules: Rules): OpenDevice {
+export function auditDevices(rules: FileRules): OpenDevice {
   return async (type, options) => {
     if (type === 'socket') return (await import('./sockets/socket.ts')).openSocketDevice(options, rules);
     if (type === 'syslog') return (await import('./sockets/syslog.ts')).openSyslogDevice(options, rules);
@@ -17,7 +16,7 @@ export function auditDevices(rules: Rules): OpenDevice {
     switch (path.toLowerCase()) {
       case 'stdout':
       case 'stderr':
-        return standardDevice(path.toLowerCase() === 'stdout' ? 'stdout' : 'stderr');
+        return openStream(path.toLowerCase() === 'stdout' ? 'stdout' : 'stderr', rules);
       case 'discard':
         return discardDevice();
       default:

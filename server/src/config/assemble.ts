@@ -21,6 +21,7 @@ import { sanitizedState } from './sanitized.ts';
 import { sealsOf } from './seal-stanza.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
 import { REQUEST_WORKERS_MAX, type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
+import { AUDIT_LIMIT, auditLimitOf } from './size-limit.ts';
 import type { StorageConfig, StorageStanza } from './storage-stanza.ts';
 import { TELEMETRY_DEFAULTS } from './telemetry-stanza.ts';
 import { checkIndependence } from './witness-stanza.ts';
@@ -92,6 +93,7 @@ export function assemble(
   const plugins = pluginsOf(settings, findings);
   checkInitialize(initialize, seals, findings);
   checkVariables(environment, findings);
+  const auditLimit = auditLimitOf(settings.auditLogMaxSize, environment[AUDIT_LIMIT.variable], findings);
   findings.stopOnProblems();
   if (storage === undefined) throw new Error('a storage stanza without findings gave no storage');
   const config: Omit<ServerConfig, 'sanitized'> = {
@@ -112,6 +114,7 @@ export function assemble(
     defaultMaxRequestMs: settings.defaultMaxRequestMs?.value || REQUEST_MS_MAX,
     ...(requestWorkers > 0 && { requestWorkers }),
     log,
+    ...(auditLimit && { auditLimit }),
     pidFile: settings.pidFile?.value || undefined,
     disableClustering,
     performanceStandby:

@@ -10,6 +10,7 @@ import type { PluginConfig } from './plugin-settings.ts';
 import type { RegistrationConfig } from './registration-stanza.ts';
 import type { ReplicationConfig } from './replication-stanza.ts';
 import type { SealsConfig } from './seal-stanza.ts';
+import type { SizeLimit } from './size-limit.ts';
 import type { StorageConfig } from './storage-stanza.ts';
 import type { TelemetryConfig } from './telemetry-stanza.ts';
 import type { WitnessConfig } from './witness-stanza.ts';
@@ -58,6 +59,7 @@ export type ServerConfig = {
   /** Absent for the default, which follows the machine. */
   readonly requestWorkers?: number;
   readonly log: LogConfig;
+  readonly auditLimit?: SizeLimit;
   readonly pidFile: string | undefined;
   readonly disableClustering: boolean;
   readonly rawStorageEndpoint: boolean;

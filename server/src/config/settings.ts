@@ -56,6 +56,7 @@ export type Settings = {
   readonly logRotateBytes?: Placed<number> | undefined;
   readonly logRotateMs?: Placed<number> | undefined;
   readonly logRotateMaxFiles?: Placed<number> | undefined;
+  readonly auditLogMaxSize?: Placed<string> | undefined;
   readonly pidFile?: Placed<string> | undefined;
   readonly disableMlock?: Placed<boolean> | undefined;
   readonly disableClustering?: Placed<boolean> | undefined;
@@ -164,6 +165,7 @@ export function readSettings(
     logRotateBytes: reader.int('log_rotate_bytes', 0),
     logRotateMs: reader.duration('log_rotate_duration'),
     logRotateMaxFiles: reader.int('log_rotate_max_files', -1),
+    auditLogMaxSize: reader.string('audit_log_max_size'),
     pidFile: reader.string('pid_file'),
     disableMlock: reader.bool('disable_mlock'),
     disableClustering: reader.bool('disable_clustering'),

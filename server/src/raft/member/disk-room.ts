@@ -10,10 +10,14 @@ const WAL_FILE_BYTES = 64_000_000;
 /** `reserve` is enough for urgent writes only. */
 export type Room = 'enough' | 'reserve' | 'none';
 
+/** What has to be free for ordinary writes. */
+export function enoughBytes(diskBytes: number): number {
+  return WAL_FILE_BYTES + sizesFor(diskBytes).reserve;
+}
+
 export function roomOf(freeBytes: number, diskBytes: number): Room {
-  const { reserve } = sizesFor(diskBytes);
-  if (freeBytes >= WAL_FILE_BYTES + reserve) return 'enough';
-  return freeBytes >= reserve / 4 ? 'reserve' : 'none';
+  if (freeBytes >= enoughBytes(diskBytes)) return 'enough';
+  return freeBytes >= sizesFor(diskBytes).reserve / 4 ? 'reserve' : 'none';
 }
 
 export type Disk = { readonly room: Room; readonly freeBytes: number };
