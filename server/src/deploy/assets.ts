@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 export const ASSETS = {
   alerts: 'docs/alerts.yml',
   unit: 'packaging/debian/holdfast.service',
+  waitForDisk: 'packaging/hosts/wait-for-disk',
   logrotate: 'packaging/debian/logrotate',
   helm: 'packaging/kubernetes/helm/values.yaml',
 } as const;

@@ -11,12 +11,25 @@ export type Change = { readonly path: string; readonly reason: string; readonly 
   | { readonly action: 'remove' | 'protect' }
 );
 
+/** Git for Windows would check these out with CRLF, which the shell and HAProxy do not read. */
+const LINE_END_RULES = [
+  'nodes/**',
+  'haproxy/**',
+  'prometheus/**',
+  'policies/**',
+  'helm/**',
+  'requests/**',
+  LAYOUT.ca,
+  LAYOUT.lock,
+].map((pattern) => `/${pattern} -text`);
+
 /** In the order in which they are safe to apply: keys come before what depends on them. */
 export function changesOf(draft: Draft, generated: Lock['files'], overwrites: boolean): readonly Change[] {
   const paths = [...new Set([...draft.files.keys(), ...Object.keys(generated)])];
   const rank = (path: string) => (draft.files.get(path)?.kind === 'key' ? 0 : isSecret(path) ? 1 : 2);
   return [
-    ...ignoreSecrets(draft),
+    ...withRules(draft, LAYOUT.gitignore, [`/${LAYOUT.secrets}/`], `ignores /${LAYOUT.secrets}/`),
+    ...withRules(draft, LAYOUT.gitattributes, LINE_END_RULES, 'keeps the line ends of generated files'),
     ...protectSecrets(draft),
     ...paths
       .sort()
@@ -49,6 +62,8 @@ function changesAt(
   const isReadable = wanted !== undefined && !isSecret(path) && !/\.(?:pem|csr)$/.test(path);
   if (checksum(found) === generated)
     return [isReadable ? { ...change, diff: changedLines(found, wanted.content) } : change];
+  if (checksum(withUnixLineEnds(found)) === generated)
+    return [{ ...change, reason: change.reason || 'it had CRLF line ends' }];
   if (overwrites)
     return [...replacement(draft, LAYOUT.replaced(path, checksum(found)), found, 'the edited file'), change];
   if (isReadable && checksum(wanted.content) === generated) {
@@ -63,6 +78,10 @@ function changesAt(
   return [];
 }
 
+function withUnixLineEnds(content: Buffer): Buffer {
+  return Buffer.from(content.toString('latin1').replaceAll('\r\n', '\n'), 'latin1');
+}
+
 function changedLines(before: Buffer, after: Buffer): readonly string[] {
   return diffLines(String(before), String(after))
     .filter(({ kind }) => kind !== 'kept')
@@ -70,16 +89,11 @@ function changedLines(before: Buffer, after: Buffer): readonly string[] {
 }
 
 /** The directory may be a repository with rules of its own. */
-function ignoreSecrets(draft: Draft): readonly Change[] {
-  const rule = `/${LAYOUT.secrets}/`;
-  const rules = String(draft.read(LAYOUT.gitignore) ?? '');
-  if (rules.split(/\r?\n/).includes(rule)) return [];
-  return replacement(
-    draft,
-    LAYOUT.gitignore,
-    Buffer.from(`${rules.replace(/(?<=.)$/, '\n')}${rule}\n`),
-    `ignores ${rule}`,
-  );
+function withRules(draft: Draft, path: string, rules: readonly string[], reason: string): readonly Change[] {
+  const before = String(draft.read(path) ?? '');
+  const added = rules.filter((rule) => !before.split(/\r?\n/).includes(rule)).map((rule) => `${rule}\n`);
+  if (added.length === 0) return [];
+  return replacement(draft, path, Buffer.from(before.replace(/(?<=.)$/, '\n') + added.join('')), reason);
 }
 
 /** A restored copy of the secrets often has wider modes. */

@@ -5,20 +5,26 @@ import { hostPortText, isLoopback } from '../config/address.ts';
 import { type Description, publicHost } from './description.ts';
 import { GENERATED_NOTICE, LAYOUT } from './layout.ts';
 
-/** The addresses of a cloud's load balancer change. */
-const RESOLVERS = '\nresolvers system\n  parse-resolv-conf\n';
+/** HAProxy's own resolver does not read /etc/hosts, and disables a server whose name has stopped resolving. So it cannot be the only one. */
+const RESOLVERS = `
+# Each name is two servers. One keeps the address that it had at the start, and "dns-" follows DNS, which may come late or change.
+resolvers system
+  parse-resolv-conf
+`;
 
-/** A site of three nodes passes five checks a second, so this is about 30 s: longer than an election at the newer primary. */
+/** Three servers pass five checks a second, so this is about 30 s: longer than an election at the newer primary. */
 const CHECKS_PER_EPOCH = 150;
 
 /** `proc.newest` is the highest epoch seen times this, plus the checks that it still counts for. Threads share it, so it is one variable. */
 const EPOCH_SCALE = 1000;
 
 /**
- * Forgets the highest epoch once it has not been seen for `CHECKS_PER_EPOCH` checks, because a cluster that was rebuilt or restored from an
+ * Forgets the highest epoch once it has not been seen for so many checks, because a cluster that was rebuilt or restored from an
  * old backup has a lower one. The variable stops at 0: in HAProxy 2.6, subtracting from a negative number gives the largest integer.
  */
-const COUNT_DOWN = `  # The highest epoch is forgotten when it has not passed for ${CHECKS_PER_EPOCH} checks.
+const countDown = (
+  checks: number,
+) => `  # The highest epoch is forgotten when it has not passed for ${checks} checks.
   http-check expect rstring '\\}\\s*$'
   http-check set-var(check.newest) var(proc.newest)
   http-check set-var(check.counts) var(check.newest),mod(${EPOCH_SCALE}),bool
@@ -28,9 +34,9 @@ const COUNT_DOWN = `  # The highest epoch is forgotten when it has not passed fo
  * A former primary that cannot reach its successor still passes the health check. `iflt` takes a maximum. A node without an epoch, such as
  * one that is starting, raises nothing.
  */
-const NEWEST_EPOCH_ONLY = `  # Until then, a primary with a lower epoch fails the check.
+const newestEpochOnly = (checks: number) => `  # Until then, a primary with a lower epoch fails the check.
   http-check set-var(check.epoch) var(proc.newest)
-  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${EPOCH_SCALE}),add(${CHECKS_PER_EPOCH})
+  http-check set-var(check.epoch) res.body,json_query('$.replication_dr_epoch.counter','int'),mul(${EPOCH_SCALE}),add(${checks})
   http-check set-var(proc.newest,iflt) var(check.epoch)
   http-check set-var(check.refused) var(check.epoch),div(proc.newest),bool,iif(none,primary)
   http-check expect on-error "a newer primary exists" ! string-lf '"replication_dr_mode":"%[var(check.refused)]"'`;
@@ -46,19 +52,25 @@ export function haproxyConfig(description: Description): string {
   // Any other public address may be a virtual one, which only one load balancer has at a time.
   const bound = isIP(name) && isLoopback(name) ? name : isIP(name) === 6 ? '::' : '0.0.0.0';
   const servers = sites.flatMap((site) =>
-    site.hosts.map((host) => {
+    site.hosts.flatMap((host) => {
       // HAProxy compares DNS names and the common name, but not the IP addresses of a certificate.
       const verified = isIP(host) && !isIP(name) ? name : host;
       const address = hostPortText({ host, port: site.ports.api });
-      return `  server ${host} ${address} verifyhost ${verified}${site.kubernetes ? ' resolvers system' : ''}`;
+      const line = (label: string, lookup = '') =>
+        `  server ${label} ${address} verifyhost ${verified}${lookup}`;
+      return isIP(host)
+        ? [line(host)]
+        : [line(host), line(`dns-${host}`, ' init-addr none resolvers system')];
     }),
   );
+  const hasNames = sites.some(({ hosts }) => hosts.some((host) => !isIP(host)));
+  const checks = CHECKS_PER_EPOCH * (hasNames ? 2 : 1);
   const backend = (label: string, query: string, condition: string) => `backend ${label}
   option httpchk
   http-check send meth GET uri /v1/sys/health${query} hdr X-Vault-Request true
   http-check expect status 200
-${COUNT_DOWN}${condition}
-${NEWEST_EPOCH_ONLY}
+${countDown(checks)}${condition}
+${newestEpochOnly(checks)}
 ${servers.join('\n')}`;
   return `${GENERATED_NOTICE}# For HAProxy 2.6 or newer.
 global
@@ -73,7 +85,7 @@ global
   user haproxy
   group haproxy
 .endif
-${sites.some(({ kubernetes }) => kubernetes) ? RESOLVERS : ''}
+${hasNames ? RESOLVERS : ''}
 defaults
   mode tcp
   log global

@@ -1,21 +1,35 @@
-/** The systemd unit, log rotation and installation script of a host. The first two are the Debian package's, with this host's paths. */
+/** The systemd unit, log settings and installation script of a host. The unit and the logrotate file derive from the Debian package's. */
 import { dirname } from 'node:path';
+import { AUDIT_LIMIT } from '../config/size-limit.ts';
 import { asset } from './assets.ts';
-import { type Description, directoryOf, passwordFileOf } from './description.ts';
+import { type Description, directoryOf, passwordFileOf, type Site } from './description.ts';
+import { isNamed } from './hcl-items.ts';
 import { GENERATED_NOTICE, NODE_FILES } from './layout.ts';
+
+/** Of the file system, which may also have the data and the journal. */
+const AUDIT_PERCENT = 25;
+
+/** An audit entry has a request of up to 32 MiB, whose hashed values can be longer than they were. */
+const JOURNALD = `# journald splits a longer line, and so an audit entry, into several records.
+[Journal]
+LineMax=512M
+`;
+const JOURNALD_PATH = '/etc/systemd/journald.conf.d/holdfast.conf';
 
 /** `installed` names the files that the server reads from its configuration directory. */
 export function hostFiles(
   description: Description,
+  site: Site,
   host: string,
   installed: readonly string[],
 ): Readonly<Record<string, string>> {
   const { directories, auditFiles, backup } = description;
   const config = directoryOf(description, 'config', host);
+  const data = directoryOf(description, 'data', host);
   const audited = auditFiles.filter((path) => path !== 'stdout');
   const writable = [
     ...new Set([
-      directoryOf(description, 'data', host),
+      data,
       directories.log,
       ...audited.map(dirname),
       ...(backup.settings.storage_type === 'local' ? [backup.settings.path_prefix] : []),
@@ -26,10 +40,23 @@ export function hostFiles(
     ...audited.filter((path) => dirname(path) !== directories.log || !path.endsWith('.log')),
   ];
   const passwords = installed.find((name) => `${config}/${name}` === passwordFileOf(description));
-  // The system's CA directories still apply. NODE_EXTRA_CA_CERTS would cause a warning at each start.
+  const variables = [
+    // The system's CA directories still apply. NODE_EXTRA_CA_CERTS would cause a warning at each start.
+    `SSL_CERT_FILE=${config}/${NODE_FILES.ca}`,
+    // Not in the configuration, which an earlier release would refuse. A unit doubles a percent sign.
+    ...(site.config.some((item) => isNamed(item, AUDIT_LIMIT.setting))
+      ? []
+      : [`${AUDIT_LIMIT.variable}=${AUDIT_PERCENT}%%`]),
+  ];
   const unit = asset('unit')
     .replaceAll('/etc/holdfast', config)
-    .replace(/^(?=EnvironmentFile=)/m, `Environment=SSL_CERT_FILE=${config}/${NODE_FILES.ca}\n`)
+    // These would require the mounts, and a unit whose requirement has failed is never started again.
+    .replace(/^(?:State|Logs)Directory.*\n/gm, '')
+    .replace(
+      /^(?=ExecStart=)/m,
+      `ExecStartPre=+/bin/sh ${config}/${NODE_FILES.waitForDisk} ${data} ${directories.log}\n`,
+    )
+    .replace(/^(?=EnvironmentFile=)/m, variables.map((line) => `Environment=${line}\n`).join(''))
     .replace(
       /(?:^#.*\n)*^ReadWritePaths=.*/m,
       `ReadWritePaths=${writable.map((path) => `-${path}`).join(' ')}`,
@@ -37,6 +64,8 @@ export function hostFiles(
   return {
     [NODE_FILES.unit]: GENERATED_NOTICE + unit,
     [NODE_FILES.logrotate]: GENERATED_NOTICE + asset('logrotate').replace(/^[^{]*/, `${rotated.join(' ')} `),
+    [NODE_FILES.waitForDisk]: GENERATED_NOTICE + asset('waitForDisk'),
+    [NODE_FILES.journald]: GENERATED_NOTICE + JOURNALD,
     [NODE_FILES.install]: `#!/bin/sh
 ${GENERATED_NOTICE}# Run it as root on ${host} after each copy to ${config}. It does not start or restart the server.
 set -eu
@@ -55,10 +84,17 @@ ${directories.plugins ? `\n# Only root installs plugins.\ninstall -d -o root -g 
 chown root:holdfast . ${installed.join(' ')}
 chmod 0750 .
 chmod 0640 ${installed.join(' ')}
+# Root runs it at each start.
+chown root:root ${NODE_FILES.waitForDisk}
+chmod 0644 ${NODE_FILES.waitForDisk}
 ${passwords ? `chown holdfast ${passwords}\nchmod 0400 ${passwords}\n` : ''}
 install -D -m 0644 ${NODE_FILES.unit} /etc/systemd/system/holdfast.service
 install -D -m 0644 ${NODE_FILES.logrotate} /etc/logrotate.d/holdfast
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
+if ! cmp -s ${NODE_FILES.journald} ${JOURNALD_PATH}; then
+  install -D -m 0644 ${NODE_FILES.journald} ${JOURNALD_PATH}
+  if [ -d /run/systemd/system ]; then systemctl restart systemd-journald; fi
+fi
 `,
   };
 }

@@ -14,6 +14,8 @@ export const NODE_FILES = {
   sealKey: (id: string) => `seal-${id}.key`,
   unit: 'holdfast.service',
   logrotate: 'holdfast.logrotate',
+  waitForDisk: 'wait-for-disk',
+  journald: 'holdfast.journald',
   install: 'install.sh',
 } as const;
 
@@ -30,6 +32,7 @@ export const GENERATED_NOTICE =
 export const LAYOUT = {
   lock: 'deployment.lock.json',
   gitignore: '.gitignore',
+  gitattributes: '.gitattributes',
   ca: 'ca.pem',
   haproxy: 'haproxy/haproxy.cfg',
   haproxyCa: 'haproxy/holdfast-ca.pem',

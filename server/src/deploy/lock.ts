@@ -101,7 +101,7 @@ export function checkChanges(
       const names = lock.sites.map(({ name }) => `"${name}"`).join(' and ');
       findings.problem(
         site.place,
-        `the sites of this deployment are ${names}, in this order, also after a failover; to replace a site, keep its name and change its hosts`,
+        `the sites of this deployment are ${names}, in this order, also after a failover; primary = "${lock.sites[0]?.name}" gives that order. To replace a site, keep its name and change its hosts`,
       );
       continue;
     }

@@ -159,7 +159,7 @@ test('an existing deployment never gets a new seal key or CA', async (t) => {
 });
 
 test('an interrupted first run is completed with its keys, and a concurrent one replaces none', async (t) => {
-  for (const count of [2, 6, 40]) {
+  for (const count of [3, 7, 40]) {
     const { plan, folder } = workspace(t);
     const [first, concurrent] = [await plan(), await plan()];
     await applyChanges(folder, first.changes.slice(0, count));
@@ -291,4 +291,35 @@ test('the examples of the manual are accepted', async (t) => {
   for (const given of [examplesIn('deploy.md').join(''), { more: settings }, { seal, more }])
     assert.deepEqual((await plan(given)).notes, []);
   assert.match((await plan({ second })).notes.join('\n'), /^Site "dublin" gets its load balancer .*$/);
+});
+
+test('files that git has checked out with CRLF are repaired, and it is told to leave them', async (t) => {
+  const { generate, read, write } = workspace(t);
+  write('.gitattributes', '* text=auto');
+  const { changes } = await generate();
+  assert.match(read('.gitattributes'), /^\* text=auto\n\/nodes\/\*\* -text\n/);
+  const texts = changes
+    .filter(({ path }) => !/^(?:secrets\/|\.git)/.test(path))
+    .map(({ path }) => [path, read(path)] as const);
+  for (const [path, text] of texts) write(path, text.replaceAll('\n', '\r\n'));
+  await generate();
+  for (const [path, text] of texts) assert.equal(read(path), text, path);
+});
+
+test('a setting chooses the primary, whatever the order of the sites', async (t) => {
+  const { generate, read } = workspace(t);
+  await assert.rejects(generate({ more: 'primary = "c"' }), /"primary" must be "a" or "b", not "c"/);
+  await generate({ more: 'primary = "b"' });
+  assert.equal(JSON.parse(read('deployment.lock.json')).sites[0].name, 'b');
+  await assert.rejects(generate(), /primary = "b" gives that order/);
+});
+
+test('the unit limits the audit log, unless the description does', async (t) => {
+  const { generate, read } = workspace(t);
+  const unit = () => read('nodes/a1.test/holdfast.service');
+  await generate();
+  assert.match(unit(), /^Environment=VAULT_AUDIT_LOG_MAX_SIZE=25%%$/m);
+  await generate({ more: 'config { audit_log_max_size = "9GiB" }' });
+  assert.doesNotMatch(unit(), /AUDIT_LOG/);
+  assert.match(read(CONFIG), /audit_log_max_size += "9GiB"/);
 });

@@ -123,7 +123,7 @@ function draftSite(
     }
     const files = {
       [NODE_FILES.config]: GENERATED_NOTICE + config,
-      ...hostFiles(description, host, installed),
+      ...hostFiles(description, site, host, installed),
     };
     for (const [name, text] of Object.entries(files)) draft.want(`${LAYOUT.node(host)}/${name}`, text);
   }

@@ -112,9 +112,22 @@ function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {
     administrators: several(top, 'administrators', names.USER, 1) ?? ['admin'],
     tls: inBlock(top, 'tls', readTls),
   };
+  const primary = top.string('primary');
   top.finish('refuse');
   if (!publicAddr || !first || !second || !backup) return undefined;
-  return { file, publicAddr, sites: [first, second], backup, directories, ...rest };
+  if (primary && primary.value !== first.name && primary.value !== second.name)
+    findings.problem(
+      primary.place,
+      `"primary" must be "${first.name}" or "${second.name}", not "${primary.value}"`,
+    );
+  return {
+    file,
+    publicAddr,
+    sites: primary?.value === second.name ? [second, first] : [first, second],
+    backup,
+    directories,
+    ...rest,
+  };
 }
 
 function readSite(reader: BlockReader, name: string, place: Place, inherited: Shared): Site {

@@ -36,7 +36,9 @@ export function ship(root: string, folders: readonly string[]): void {
 
 /** The variables that a systemd unit sets. */
 export function environmentOf(unit: string): Record<string, string> {
-  return Object.fromEntries([...unit.matchAll(/^Environment=(\w+)=(.*)$/gm)].map((match) => match.slice(1)));
+  return Object.fromEntries(
+    [...unit.replaceAll('%%', '%').matchAll(/^Environment=(\w+)=(.*)$/gm)].map((match) => match.slice(1)),
+  );
 }
 
 /** Creates `folder` if it is missing. */

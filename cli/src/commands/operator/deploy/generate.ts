@@ -44,6 +44,7 @@ Usage: {program} operator deploy generate [options] FILE
     const { description, folder } = await givenDeployment(args, given.out);
     const { planFiles } = await import('@holdfast/server/deploy/plan');
     const { applyChanges } = await import('@holdfast/server/deploy/apply');
+    const primary = description.sites[0].name;
     const isDry = given['dry-run'];
     const options = {
       now: Date.now(),
@@ -58,12 +59,19 @@ Usage: {program} operator deploy generate [options] FILE
       printTree(terminal, {
         dry_run: isDry,
         new: plan.isNew,
+        first_primary: primary,
         changes,
         notes: plan.notes,
         unsigned: plan.unsigned,
       });
     } else {
-      const paragraphs = [changeLines(plan).join('\n'), plan.notes.join('\n'), conclusion(plan, isDry)];
+      const paragraphs = [
+        changeLines(plan).join('\n'),
+        plan.notes.join('\n'),
+        plan.isNew &&
+          `${primary} starts as the primary. The setting "primary" chooses the site; by default it is the first one.`,
+        conclusion(plan, isDry),
+      ];
       terminal.output(paragraphs.filter(Boolean).join('\n\n'));
     }
     return plan.unsigned.length > 0 ? 2 : 0;
