@@ -200,6 +200,23 @@ specify the destination by its fields and set force.`,
       default: false,
       description: OVERRIDES.keepKeys,
     },
+    root_token: {
+      type: 'string',
+      sensitive: true,
+      description:
+        'With force, for the backup of another cluster: adds this root token, of 24 to 128 letters and digits, to the restored data. It needs key_shares or static_keys.',
+    },
+    key_shares: {
+      type: 'list',
+      sensitive: true,
+      description: 'For root_token: a quorum of the key shares of the restored time.',
+    },
+    static_keys: {
+      type: 'list',
+      sensitive: true,
+      description:
+        'For root_token: keys of static seals in hex, of which one has wrapped the root key of the backup.',
+    },
     dry_run: {
       type: 'bool',
       default: false,

@@ -66,6 +66,12 @@ the shares are recovery keys. Unless they are strict, a threshold of them can de
       description:
         'Marks the cluster as a generated deployment, whose operators keep their access in an import.',
     },
+    awaiting_data: {
+      type: 'bool',
+      default: false,
+      description:
+        'The health check fails until the cluster has restored the backup of another one, or has become a DR secondary.',
+    },
     prepared_shares: {
       type: 'list',
       sensitive: true,

@@ -28,6 +28,7 @@ import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.
 import { accessCheck, NO_BACKUP, scheduleCheck } from './doctor-checks.ts';
 import { indexOf, lineageOf } from './file-name.ts';
 import { fill } from './fill.ts';
+import { givenKeysOf } from './given-keys.ts';
 import { healFromBackup } from './heal.ts';
 import { deletionsMeant, type LoadPlan, NOT_BACKED_UP, planBefore } from './loaded/before-deletion.ts';
 import { LoadedSnapshots } from './loaded/snapshots.ts';
@@ -301,6 +302,7 @@ export class Backups {
     const { force, dry_run, keep_keys: keepsKeys } = order;
     mustChooseKeys(force, keepsKeys);
     const deps = this.#deps;
+    const givenKeys = givenKeysOf(deps, order);
     const settings = this.#settingsOf(order, caller);
     const archiver = this.#archiverOf(settings);
     if (order.time) await this.#catchUp(archiver, archiver?.looked === undefined);
@@ -342,7 +344,7 @@ export class Backups {
       await this.#catchUp(archiver, true);
       return read;
     };
-    const restored = await deps.replication.restore({ file, force, keepsKeys, seal });
+    const restored = await deps.replication.restore({ file, force, keepsKeys, givenKeys, seal });
     const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
     if (sealed || replaced)

@@ -63,6 +63,8 @@ export interface BackupEdge {
   ): Promise<{ readonly engine: StorageEngine; discard(): Promise<void> }>;
   /** An empty file for `bytes` of data. Refusal 507 without room for them. */
   scratchFile(bytes: number): Promise<ScratchFile>;
+  /** As a static seal with `key` does. Undefined if that is the wrong key. */
+  unwrapStatic?(key: Bytes, ciphertext: Bytes): Bytes | undefined;
   /** Reads the question as a listener would, had it come from the client of `from`. Throws Refusal. */
   readRequest(question: CopyQuestion, from: Request | undefined): Promise<Request>;
 }

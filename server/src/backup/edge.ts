@@ -8,6 +8,7 @@ import { badRequest } from '@holdfast/core/base/refusal';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { readTarget } from '../http/path.ts';
 import { API_PREFIX, readRequest } from '../http/read-request.ts';
+import { unwrapStatic } from '../seal/static/client.ts';
 import { archiveFile } from '../snapshot/open.ts';
 import { packSnapshot } from '../snapshot/pack.ts';
 import { scratchFile } from '../snapshot/scratch-file.ts';
@@ -33,6 +34,7 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
     },
     pack: (archive) => packSnapshot(archive, storage.kind === 'embedded' ? storage.path : undefined),
     unpack: archiveFile,
+    unwrapStatic,
     scratchFile: (bytes) => scratchFile(storage.kind === 'embedded' ? storage.path : undefined, bytes),
     scratch: scratchStorages(storage, env.log),
     async readRequest({ method, target, headers, body }, from) {

@@ -24,6 +24,7 @@ import { release } from '../../../server/src/release.ts';
 import { type RunningServer, startServer } from '../../../server/src/start-server.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { ClusterNode } from '../../../tools/cluster/node.ts';
+import { freePort } from '../../../tools/cluster/ports.ts';
 
 /** Whether the run dies before the server gets this request, or before its response arrives. */
 export type Dies = (request: NodeRequest, moment: 'before' | 'after') => boolean;
@@ -70,7 +71,9 @@ ${seal === 'static' ? `seal "static" { current_key_id = "1", current_key = "${na
       }),
     );
   const [a, b] = [await start('a'), await start('b')];
-  for (const name of ['policies', 'log']) mkdirSync(join(folder, name));
+  for (const name of ['policies', 'log', 'secrets/seals'])
+    mkdirSync(join(folder, name), { recursive: true, mode: 0o700 });
+  if (seal === 'static') for (const name of 'ab') write(LAYOUT.sealKey(name), name.repeat(64));
   write(LAYOUT.policy('admin'), ADMIN_POLICY);
   write(LAYOUT.policy('on-call'), ON_CALL_POLICY);
   write(
@@ -91,7 +94,11 @@ backup { to = "${folder}/backups" }`,
     voters: 1,
     ports: { ...site.ports, api: apiPort, cluster: clusterPort },
   });
-  const description: Description = { ...full, sites: [shrunk(full.sites[0], a), shrunk(full.sites[1], b)] };
+  const description: Description = {
+    ...full,
+    publicAddr: `https://127.0.0.1:${await freePort()}`,
+    sites: [shrunk(full.sites[0], a), shrunk(full.sites[1], b)],
+  };
   const env = {
     VAULT_ADDR: b.address,
     VAULT_TOKEN: 'other',

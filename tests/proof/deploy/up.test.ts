@@ -61,8 +61,8 @@ async function assertComplete(pair: Pair, rootTokens: ReadonlySet<string>): Prom
     (await node.call('GET', path, undefined, { token })).json.data;
   assert.deepEqual(Object.keys(await read('sys/audit')).sort(), ['file-2/', 'file/']);
   assert.equal((await read('sys/import/journal/none')).setup, 'generated');
-  assert.equal((await read('identity/oidc/config')).issuer, 'https://vault.test:8200');
-  assert.match((await read('identity/oidc/provider/default')).issuer, /^https:\/\/vault.test:8200/);
+  assert.equal((await read('identity/oidc/config')).issuer, pair.description.publicAddr);
+  assert.ok((await read('identity/oidc/provider/default')).issuer.startsWith(pair.description.publicAddr));
   assert.deepEqual((await read(`${DR}/status`)).known_secondaries, ['b']);
   assert.equal((await read(`${DR}/backup/status`)).backups[0].proof.passed, true);
   assert.equal((await read(`${DR}/drill/status`, b, onCall)).drills[0].passed, true);

@@ -1,6 +1,8 @@
 import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { toBase64, toHex, wipe } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
+import { firstUseOf } from '../../replication/link/first-use.ts';
+import { checkPreparedToken } from '../../storage/seal/initialize.ts';
 import { SHARES_MAX } from '../../storage/seal/shamir/split.ts';
 import { decodeShare } from '../../storage/seal/share-text.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
@@ -12,8 +14,6 @@ const RECOVERY_FIELDS = [
   'recovery_pgp_keys',
   'recovery_strict',
 ] as const;
-
-const PREPARED_ROOT_TOKEN = /^[A-Za-z0-9]{24,128}$/;
 
 const read: SystemHandler<typeof sysInit> = async ({ core }) => {
   const { initialized } = await core.seal.status();
@@ -35,8 +35,7 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
   if (isAuto && pgpKeys.length > 0 && pgpKeys.length !== fields.recovery_shares)
     throw badRequest('incorrect number of PGP keys for recovery');
   const preparedRootToken = fields.prepared_root_token;
-  if (preparedRootToken !== undefined && !PREPARED_ROOT_TOKEN.test(preparedRootToken))
-    throw badRequest('prepared_root_token must be 24 to 128 letters and digits');
+  checkPreparedToken('prepared_root_token', preparedRootToken);
   if ((fields.prepared_shares?.length ?? 0) > SHARES_MAX)
     throw badRequest(`prepared_shares must have at most ${SHARES_MAX} shares`);
   const { shares, rootToken, strict } = await core.seal.initialize({
@@ -48,6 +47,7 @@ const update: SystemHandler<typeof sysInit> = async ({ core, fields }) => {
     preparedShares: fields.prepared_shares?.map(decodeShare),
     preparedRootToken,
     isGenerated: fields.generated_deployment,
+    awaitsData: fields.awaiting_data ? firstUseOf(core) : undefined,
   });
   const [hex, base64] = [shares.map(toHex), shares.map(toBase64)];
   shares.forEach(wipe);

@@ -16,6 +16,7 @@ export type Feature =
   | 'lease-count-quotas'
   | 'local-assumed-renewals'
   | 'local-auto-failover'
+  | 'local-awaiting-data'
   | 'local-ended-items'
   | 'local-imported-tokens'
   | 'local-ip-bound-tokens'
@@ -48,6 +49,7 @@ export const FEATURES: readonly Feature[] = [
   'lease-count-quotas',
   'local-assumed-renewals',
   'local-auto-failover',
+  'local-awaiting-data',
   'local-ended-items',
   'local-imported-tokens',
   'local-ip-bound-tokens',

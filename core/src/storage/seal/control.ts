@@ -65,6 +65,8 @@ export type InitOptions = ShareOptions & {
   readonly selfInitBy?: SelfInitRun;
   /** The cluster belongs to a generated deployment. */
   readonly isGenerated?: boolean;
+  /** Present if it is initialized only to receive data. */
+  readonly awaitsData?: Omit<SelfInitRun, 'processId'> | undefined;
 };
 
 export type InitResult = {

@@ -12,6 +12,7 @@ import {
   WRAPPED_ROOT_KEY,
 } from '../barrier/barrier.ts';
 import { putJson } from '../barrier/json-entry.ts';
+import { markAwaitingData } from './awaiting-data.ts';
 import type { InitOptions, InitResult, SealHooks } from './control.ts';
 import { markUnfinished } from './self-init-marker.ts';
 import { putSetup } from './setup.ts';
@@ -23,6 +24,12 @@ export type FirstKeys = { readonly rootKey: Bytes; readonly wrappedRootKey: Byte
 /** Vault's command line does not say so, and its users expect otherwise. */
 const CAN_DECRYPT =
   'a quorum of the recovery keys can decrypt the data without the key service: protect them like unseal keys';
+
+/** For a root token that the caller has generated. `field` names it in the Refusal. */
+export function checkPreparedToken(field: string, token: string | undefined): void {
+  if (token !== undefined && !/^[A-Za-z0-9]{24,128}$/.test(token))
+    throw badRequest(`${field} must be 24 to 128 letters and digits`);
+}
 
 /** Leaves the barrier sealed. */
 export async function initialize(
@@ -44,6 +51,7 @@ export async function initialize(
     putJson(tx, SEAL_CONFIG_KEY, { ...set.config, ...(selfInitBy && { unissued: true }) });
     if (selfInitBy) markUnfinished(tx, selfInitBy);
     if (selfInitBy || options.isGenerated) putSetup(tx, selfInitBy ? 'self-initialized' : 'generated');
+    if (options.awaitsData) markAwaitingData(tx, options.awaitsData);
     tx.put(SEALED_ROOT_KEY, set.sealedRootKey);
     if (wrappedRootKey !== undefined) tx.put(WRAPPED_ROOT_KEY, wrappedRootKey);
     await hooks.prepare(tx);

@@ -29,7 +29,7 @@ export function staticKeys(current: StaticKey, previous: StaticKey | undefined):
           `the value was wrapped with the static key "${keyId}", which is not configured: set it as previous_key and previous_key_id`,
         );
       }
-      const plaintext = decrypt(key, ciphertext);
+      const plaintext = unwrapStatic(key, ciphertext);
       if (plaintext !== undefined) return plaintext;
       throw new SealError(
         'wrong-key',
@@ -39,7 +39,7 @@ export function staticKeys(current: StaticKey, previous: StaticKey | undefined):
   };
 }
 
-function decrypt(key: Buffer, sealed: Bytes): Bytes | undefined {
+export function unwrapStatic(key: Bytes, sealed: Bytes): Bytes | undefined {
   try {
     const nonce = sealed.subarray(0, NONCE_BYTES);
     const cipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });

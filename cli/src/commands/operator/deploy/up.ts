@@ -1,8 +1,10 @@
 /** `operator deploy up`: turns the started servers of a deployment into a protected DR pair. */
+
 import { command } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { httpFlags } from '../../../flags/standard-flags.ts';
+import { timeField, timeFlag } from '../dr/backup/client.ts';
 import { pgpKeys } from '../pgp.ts';
 import { givenDeployment, outFlag } from './given.ts';
 
@@ -22,9 +24,15 @@ Usage: {program} operator deploy up [options] DESCRIPTION
   further run only shows the state of each node, and adds the policy and the
   token role "on-call-failover" to a deployment of 0.4.0.
 
+  With -rebuild it turns empty hosts into the pair again: single hosts from
+  their site, a site from the primary, and both sites from the backup. It never
+  empties a node that holds data. See docs/rebuild.md.
+
+      $ {program} operator deploy up -rebuild -time=2026-03-01T03:12:00Z deployment.hcl
+
   The addresses come from the description, and the CA from "ca.pem". The HTTP
-  options do not apply, and VAULT_ADDR, VAULT_TOKEN, VAULT_NAMESPACE and
-  VAULT_SKIP_VERIFY are ignored.
+  options do not apply, and VAULT_ADDR, VAULT_NAMESPACE and VAULT_SKIP_VERIFY
+  are ignored. Only a rebuild beside a serving primary uses VAULT_TOKEN.
 `,
   flags: flags({
     ...outFlag,
@@ -41,6 +49,14 @@ Usage: {program} operator deploy up [options] DESCRIPTION
       usage:
         'Comma-separated files with public PGP keys, one for each key share. Each share is written encrypted to its key.',
     },
+    rebuild: { kind: 'bool', usage: 'Rebuild the hosts or sites that are empty.' },
+    time: { ...timeFlag.time, usage: `With -rebuild of both sites. ${timeFlag.time.usage}` },
+    lineage: {
+      kind: 'string',
+      nonEmpty: true,
+      usage:
+        'With -rebuild of both sites: the cluster to restore, if the destination has backups of several.',
+    },
     timeout: { kind: 'duration', default: 180_000, usage: 'How long each step waits for the servers.' },
   }),
   async run(call) {
@@ -51,6 +67,11 @@ Usage: {program} operator deploy up [options] DESCRIPTION
         `-${unused} does not apply: the description and its directory say how to reach the servers`,
       );
     if (call.flags.timeout <= 0) throw new Failure(1, '-timeout must be greater than 0');
+    const { rebuild, lineage } = call.flags;
+    const misplaced = (rebuild ? ['pgp-keys'] : ['time', 'lineage']).find((name) => call.given.has(name));
+    if (misplaced !== undefined)
+      throw new Failure(1, `-${misplaced} ${rebuild ? 'does not apply to' : 'needs'} -rebuild`);
+    const time = timeField(call.flags.time);
     const holder = call.flags['on-call-holder'];
     if (!/^(?:[a-z\d][\w.@-]{0,63})?$/i.test(holder))
       throw new Failure(1, '-on-call-holder can have up to 64 letters, digits, ".", "_", "@" and "-"');
@@ -66,6 +87,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
       pgpKeys: pgpKeys('pgp-keys', call.flags['pgp-keys']),
       onCallHolder: holder || undefined,
       isDryRun: call.flags['dry-run'],
+      ...{ rebuilds: rebuild, time, lineage, isNonInteractive: call.given.has('non-interactive') },
       timeoutMs: call.flags.timeout,
     });
   },

@@ -65,8 +65,17 @@ export type RestoreOptions = {
   readonly force: boolean;
   /** Takes a snapshot of this cluster from before a rekey, and keeps the present key shares. */
   readonly keepsKeys?: boolean;
+  readonly givenKeys?: GivenKeys | undefined;
   /** Seals the node and runs `behind` before it can be unsealed again. */
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
+};
+
+/** Keys with which the caller proves that it may open the snapshot of another cluster. */
+export type GivenKeys = {
+  /** Undefined for strict recovery keys, which only authorize. Refusal 400 for wrong keys. */
+  rootKeyOf(staged: Ledger, wrappedRootKeys: readonly Bytes[]): Promise<Bytes | undefined>;
+  /** Writes to the restored data. */
+  prepare(restored: BarrierControl): Promise<void>;
 };
 
 export type Restored = {
@@ -218,6 +227,7 @@ async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restor
     await restoreAsCopy(dr, staged, options);
     return 'of-another-cluster';
   }
+  if (options.givenKeys) throw badRequest('root_token is only for the backup of another cluster');
   const rootKey = await barrier.rootKeyOf(staged.ledger);
   if (rootKey === undefined) throw badRequest(OTHER_KEYS);
   const beside = barrier.over(staged.ledger);
@@ -413,7 +423,7 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
   );
   await putOwn(staged.ledger, [restoreNote(staged.ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
   if (staged.ledger.features().length > 0) await putOwn(staged.ledger, [COPY_NOTE]);
-  await stageSeal(dr, staged);
+  await stageSeal(dr, staged, options.givenKeys);
   mustAllow(dr.state.role(), 'restore');
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {
     entries,
@@ -429,16 +439,23 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
  * Puts the snapshot's root key under this server's seal. Without it key holders have to unseal: with -recover, with -migrate
  * for the snapshot of a Shamir seal, or as usual on a server with a Shamir seal. Refusal 400 when they could not.
  */
-async function stageSeal({ deps, state }: Dr, staged: Staged): Promise<void> {
+async function stageSeal(
+  { deps, state }: Dr,
+  staged: Staged,
+  givenKeys: GivenKeys | undefined,
+): Promise<void> {
   const { barrier, seal } = deps;
   const { ledger, read } = staged;
   const signal = state.signal();
-  const unwrapped =
-    seal !== undefined && hasAutoSeal(seal)
-      ? await unwrapArchived(seal, ledger, read.wrappedRootKeys, signal)
-      : ({ kind: 'failed', reason: 'it has a Shamir seal' } as const);
-  if (unwrapped.kind === 'failed') {
-    if ((await readSealConfig(ledger))?.strict) throw badRequest(STRICT(unwrapped.reason));
+  const isStrict = (await readSealConfig(ledger))?.strict === true;
+  const ownSeal = hasAutoSeal(seal) ? seal : undefined;
+  if (isStrict && ownSeal === undefined) throw badRequest(STRICT('it has a Shamir seal'));
+  const rootKey = await givenKeys?.rootKeyOf(ledger, read.wrappedRootKeys);
+  const unwrapped = rootKey
+    ? ({ kind: 'unwrapped', rootKey } as const)
+    : ownSeal && (await unwrapArchived(ownSeal, ledger, read.wrappedRootKeys, signal));
+  if (unwrapped?.kind !== 'unwrapped') {
+    if (isStrict && unwrapped) throw badRequest(STRICT(unwrapped.reason));
     return;
   }
   const beside = barrier.over(ledger);
@@ -446,6 +463,7 @@ async function stageSeal({ deps, state }: Dr, staged: Staged): Promise<void> {
     await beside.unseal(unwrapped.rootKey);
     mustBeSealedBy(beside, staged);
     await putOwn(ledger, await sealRowsFor(seal, unwrapped.rootKey, signal));
+    await givenKeys?.prepare(beside);
   } finally {
     beside.seal();
     wipe(unwrapped.rootKey);

@@ -45,7 +45,8 @@ export async function createAdministrators(primary: Cluster): Promise<void> {
 export async function createOnCallToken(primary: Cluster): Promise<void> {
   const token = onCallToken(primary.run);
   if (token !== '' && (await primary.send('auth/token/lookup', { token }).catch(allowing(400, 403)))) return;
-  await primary.send(`auth/token/roles/${ON_CALL}`, ON_CALL_ROLE);
+  const role = `auth/token/roles/${ON_CALL}`;
+  if (!(await primary.read(role).catch(allowing(404)))) await primary.send(role, ON_CALL_ROLE);
   const { auth, warnings } = await primary.send<Login>(`auth/token/create/${ON_CALL}`, {
     ttl: ON_CALL_TTL,
     display_name: `${ON_CALL}-${onCallHolder(primary.run)}`,
@@ -71,8 +72,8 @@ export async function revokeRootToken(primary: Cluster): Promise<void> {
     throw new Pending('the root token is still valid');
 }
 
-export function onCallToken({ options }: Run): string {
-  return readOptional(options.folder, LAYOUT.onCallToken)?.trim() ?? '';
+export function onCallToken({ options, tokens }: Run): string {
+  return tokens?.onCall ?? readOptional(options.folder, LAYOUT.onCallToken)?.trim() ?? '';
 }
 
 function onCallHolder({ options }: Run): string {
@@ -83,15 +84,19 @@ export function passwordOf({ options }: Run, name: string): string {
   return readOptional(options.folder, LAYOUT.administrator(name))?.replace(/\r?\n$/, '') ?? '';
 }
 
+/** Undefined for a wrong password, and for a login that needs a second factor. */
+export async function logIn(primary: Cluster, name: string, password: string): Promise<string | undefined> {
+  if (password === '') return undefined;
+  const login = await primary
+    .send<Login>(`auth/userpass/login/${name}`, { password }, '')
+    .catch(allowing(400, 403));
+  return login?.auth.client_token || undefined;
+}
+
 /** Without the root token, only an administrator who may write policies can repair a mistake in them. */
 async function checkLogin(primary: Cluster, name: string): Promise<void> {
   const { run } = primary;
-  const password = passwordOf(run, name);
-  const login =
-    password === ''
-      ? undefined
-      : await primary.send<Login>(`auth/userpass/login/${name}`, { password }, '').catch(allowing(400, 403));
-  const token = login?.auth.client_token;
+  const token = await logIn(primary, name, passwordOf(run, name));
   if (!token)
     throw new Failure(
       2,

@@ -1,4 +1,5 @@
 /** Checks the deployment, shows the plan, and performs its steps, each as early as it can run. */
+import assert from 'node:assert/strict';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import type { ExitCode } from '../../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../../failure.ts';
@@ -7,19 +8,26 @@ import { checkDeployment } from './checks.ts';
 import { Cluster } from './cluster.ts';
 import { lockDeployment, readGenerated } from './files.ts';
 import { checkPgpKeys } from './key-shares.ts';
-import { planOf, type Step } from './plan.ts';
-import { nextSteps, reportFinished } from './report.ts';
+import { planOf } from './plan.ts';
+import { authorize } from './rebuild/credentials.ts';
+import { rebuildPlanOf } from './rebuild/plan.ts';
+import { survey } from './rebuild/survey.ts';
+import { nextSteps, rebuilt, reportFinished } from './report.ts';
 import { Run, type UpOptions } from './run.ts';
 import { readState } from './state.ts';
+import type { Step } from './steps.ts';
+
+const CHECKING = 'Error checking the nodes';
 
 export async function bringUp(options: UpOptions): Promise<ExitCode> {
   const { folder, description, pgpKeys, isDryRun } = options;
-  const { terminal } = options.call;
   readGenerated(folder, LAYOUT.ca);
-  const isReadOnly = isDryRun || readState(folder, description).phase === 'finished';
+  const isReadOnly = isDryRun || (readState(folder, description).phase === 'finished' && !options.rebuilds);
   using _lock = isReadOnly ? undefined : lockDeployment(folder);
   const run = new Run(options, readState(folder, description));
   const { state } = run;
+  if (options.rebuilds || state.rebuild)
+    return rebuild(state.rebuild ? run : new Run(options, await orFail(CHECKING, survey(run))));
   if (pgpKeys.length > 0 && pgpKeys.join() !== state.pgpKeys.join()) {
     if (state.phase === 'finished')
       throw new Failure(
@@ -32,7 +40,40 @@ export async function bringUp(options: UpOptions): Promise<ExitCode> {
   if (state.phase === 'finished') return reportFinished(run);
   const clusters = [new Cluster(run, 0), new Cluster(run, 1)] as const;
   const steps = await orRefused(() => planOf(...clusters));
-  await orFail('Error checking the nodes', checkDeployment(run, clusters));
+  await orFail(CHECKING, checkDeployment(run, clusters));
+  return carryOut(run, steps, nextSteps);
+}
+
+async function rebuild(run: Run): Promise<ExitCode> {
+  const plan = run.state.rebuild ?? assert.fail();
+  const [primary, secondary] = [new Cluster(run, plan.primary), new Cluster(run, plan.primary === 0 ? 1 : 0)];
+  await orFail(CHECKING, checkDeployment(run, [primary, secondary]));
+  const logOut = primary.holdsData
+    ? await orFail(
+        'Error logging in',
+        run.until(() => authorize(primary)),
+      )
+    : undefined;
+  try {
+    const steps = await orFail(
+      CHECKING,
+      orRefused(() => rebuildPlanOf(primary, secondary, plan)),
+    );
+    return await carryOut(run, steps, () => rebuilt(run, plan));
+  } finally {
+    await logOut?.();
+  }
+}
+
+async function carryOut(
+  run: Run,
+  steps: readonly Step[],
+  conclusion: (run: Run) => string,
+): Promise<ExitCode> {
+  const {
+    call: { terminal },
+    isDryRun,
+  } = run.options;
   terminal.output('Plan:');
   for (const [at, step] of steps.entries())
     terminal.output(
@@ -48,7 +89,7 @@ export async function bringUp(options: UpOptions): Promise<ExitCode> {
     );
   await Promise.all(started.values());
   run.failed.signal.throwIfAborted();
-  terminal.output(nextSteps(run));
+  terminal.output(conclusion(run));
   return 0;
 }
 

@@ -1,5 +1,7 @@
 /** What must hold before a run changes anything, and before the second site gives up its data. */
+
 import { existsSync } from 'node:fs';
+import type { Site } from '@holdfast/server/deploy/description';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { Failure, RequestError } from '../../../../failure.ts';
 import type { Cluster } from './cluster.ts';
@@ -34,18 +36,25 @@ const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'identity/oidc/assignment/': ['allow_all'],
 };
 
-/** Changes nothing. */
-export async function checkDeployment(run: Run, clusters: readonly Cluster[]): Promise<void> {
+/** Every node answers, and has the described storage and seal. */
+export async function checkNodes(run: Run): Promise<void> {
   const problems = await allOf(
-    clusters.flatMap((cluster) => addressesOf(cluster.site).map((address) => problemsAt(cluster, address))),
+    run.options.description.sites.flatMap((site) =>
+      addressesOf(site).map((address) => problemsAt(run, site, address)),
+    ),
   );
   if (problems.flat().length > 0)
     throw new Failure(
       2,
       ['Nothing was changed, because not all nodes are ready:', ...problems.flat()].join('\n  '),
     );
+}
+
+/** Changes nothing. */
+export async function checkDeployment(run: Run, clusters: readonly Cluster[]): Promise<void> {
+  await checkNodes(run);
   await allOf(clusters.map((cluster) => run.until(() => checkState(cluster))));
-  if (run.state.sites[0].clusterId !== undefined) return;
+  if (run.state.rebuild || run.state.sites[0].clusterId !== undefined) return;
   const { keyShares } = run.options.description;
   const names = [
     ...Array.from({ length: keyShares }, (_, at) => LAYOUT.keyShare(at + 1)),
@@ -55,7 +64,7 @@ export async function checkDeployment(run: Run, clusters: readonly Cluster[]): P
   if (earlier !== undefined)
     throw new Failure(
       1,
-      `${earlier} belongs to an earlier cluster, whose backups may need its keys. Move the key shares and the on-call token elsewhere first.`,
+      `${earlier} belongs to an earlier cluster, whose backups may need its keys. To restore it from its backup, add -rebuild (docs/rebuild.md). For a new, empty cluster, move the key shares and the on-call token elsewhere first.`,
     );
 }
 
@@ -86,7 +95,7 @@ export async function checkEmpty(cluster: Cluster): Promise<void> {
     );
 }
 
-async function problemsAt({ run, site }: Cluster, address: string): Promise<readonly string[]> {
+async function problemsAt(run: Run, site: Site, address: string): Promise<readonly string[]> {
   const { send, timeoutMs } = run.options;
   try {
     const status = await run.until(

@@ -13,13 +13,17 @@ export class Cluster {
   readonly run: Run;
   readonly site: Site;
   readonly state: SiteState;
-  readonly isFirst: boolean;
+  readonly isPrimary: boolean;
+  /** From before this rebuild, so the run has no keys of it. */
+  readonly holdsData: boolean;
 
   constructor(run: Run, index: 0 | 1) {
     this.run = run;
     this.site = run.options.description.sites[index];
     this.state = run.state.sites[index];
-    this.isFirst = index === 0;
+    const { kind, primary = 0 } = run.state.rebuild ?? {};
+    this.isPrimary = index === primary;
+    this.holdsData = kind === 'hosts' || (kind === 'site' && this.isPrimary);
   }
 
   get keys(): SiteKeys {
@@ -27,7 +31,11 @@ export class Cluster {
   }
 
   /** A request to the active node. */
-  async send<T>(path: string, body?: Tree, token = this.keys.rootToken): Promise<T> {
+  async send<T>(
+    path: string,
+    body?: Tree,
+    token = this.holdsData ? (this.run.tokens?.primary ?? '') : this.keys.rootToken,
+  ): Promise<T> {
     const address = this.run.active.get(this.site.name) ?? (await this.activeNode()).address;
     return this.run.options.send<T>({ address, path, body, token });
   }
@@ -42,7 +50,7 @@ export class Cluster {
     const { keys, clusterId } = this.state;
     for (const node of nodes.filter(({ initialized }) => initialized)) {
       const isOther = clusterId !== undefined && node.cluster_id && node.cluster_id !== clusterId;
-      if (keys === undefined || isOther) throw this.foreign(node.address);
+      if ((keys === undefined && !this.holdsData) || isOther) throw this.foreign(node.address);
       this.#checkRole(node);
     }
     return nodes;
@@ -95,32 +103,39 @@ export class Cluster {
       return undefined;
     }
     let refusal: string | undefined;
-    const ofPrimary = this.#mayFollow() ? this.run.state.sites[0].keys : undefined;
-    for (const { shares, threshold } of ofPrimary ? [ofPrimary, this.keys] : [this.keys]) {
+    for (const shares of this.#quorums()) {
       try {
         // A share that is rejected at once does not disturb the key holders of another cluster.
-        for (const key of shares.slice(0, threshold)) await submit({ key, reject_wrong_key: true });
+        for (const key of shares) await submit({ key, reject_wrong_key: true });
         return undefined;
       } catch (error) {
         if (!hasStatus(error, 400)) throw error;
-        if (initialized && this.state.clusterId === undefined) throw this.foreign(address);
         refusal = reasonOf(error);
       }
     }
+    if (refusal && initialized && this.state.clusterId === undefined) throw this.foreign(address);
     return refusal;
   }
 
+  /** That of the data which it may have received, and its own. */
+  #quorums(): readonly (readonly string[])[] {
+    const { state, keyShares } = this.run;
+    const quorumOf = ({ keys }: SiteState) => keys?.shares.slice(0, keys.threshold);
+    const ofData = state.rebuild ? keyShares : this.#mayFollow() ? quorumOf(state.sites[0]) : undefined;
+    return [ofData, quorumOf(this.state)].filter((shares) => shares !== undefined);
+  }
+
   #mayFollow(): boolean {
-    return !this.isFirst && this.run.state.activationToken !== undefined;
+    return !this.isPrimary && (this.holdsData || this.run.state.activationToken !== undefined);
   }
 
   #checkRole({ replication_dr_mode: mode }: NodeHealth): void {
     if (mode === 'unknown' || mode === 'disabled') return;
-    if (mode === 'primary' ? this.isFirst : this.#mayFollow()) return;
-    const [first] = this.run.state.sites;
+    if (mode === 'primary' ? this.isPrimary : this.#mayFollow()) return;
+    const { sites, rebuild } = this.run.state;
     throw new Failure(
       2,
-      `${this.site.name} has become a DR ${mode === 'primary' ? mode : 'secondary'}, and this command never reverses a role change. To continue, make ${first.name} the primary again. Until then the root token stays in ${this.run.pathOf(LAYOUT.upState)}.`,
+      `${this.site.name} has become a DR ${mode === 'primary' ? mode : 'secondary'}, and this command never reverses a role change. To continue, make ${sites[rebuild?.primary ?? 0].name} the primary again. Until then the root token stays in ${this.run.pathOf(LAYOUT.upState)}.`,
     );
   }
 }

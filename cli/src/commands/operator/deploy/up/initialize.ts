@@ -1,6 +1,9 @@
 /** From empty nodes to a Raft cluster. */
+
 import assert from 'node:assert/strict';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { prepareKeys } from '@holdfast/server/seal/prepared-keys';
+import { Failure } from '../../../../failure.ts';
 import type { Cluster } from './cluster.ts';
 import { addressesOf } from './nodes.ts';
 import { allowing, hasStatus, Pending } from './requests.ts';
@@ -11,28 +14,38 @@ type InitResponse = {
   readonly root_token: string;
 };
 
-type Autopilot = {
-  readonly servers: Readonly<Record<string, { healthy: boolean; status: string; problem?: string }>>;
-};
+type Peers = Readonly<Record<string, { healthy: boolean; status: string; problem?: string }>>;
 
 /** The keys are generated and stored here before the server gets them, so a lost response loses nothing. */
 export async function initialize(cluster: Cluster): Promise<void> {
   const { run, site, state } = cluster;
   if (!(await cluster.nodes()).some(({ initialized }) => initialized)) await sendInit(cluster);
   state.clusterId = await run.until(async () => {
-    const { address, cluster_id } = await cluster.activeNode();
+    const { address, cluster_id, awaiting_data } = await cluster.activeNode();
     if (!cluster_id) throw new Pending(`${site.name} has no cluster ID yet`);
     if (!(await cluster.read('auth/token/lookup-self').catch(allowing(403)))) throw cluster.foreign(address);
+    if (run.state.rebuild?.kind === 'restore' && cluster.isPrimary && !awaiting_data)
+      throw new Failure(
+        2,
+        `A rebuild from a backup needs servers of 0.5.0 or later. Upgrade those of ${site.name}, empty their data directories, and move ${run.pathOf(LAYOUT.upState)} elsewhere.`,
+      );
     return cluster_id;
   });
 }
 
-export async function awaitVoters(cluster: Cluster, token?: string): Promise<void> {
+export async function peersOf(cluster: Cluster, token?: string): Promise<Peers> {
+  return (await cluster.read<{ servers: Peers }>('sys/storage/raft/autopilot/state', token)).servers;
+}
+
+/** The peers `former` do not count. */
+export async function awaitVoters(
+  cluster: Cluster,
+  token?: string,
+  former: readonly string[] = [],
+): Promise<void> {
   const { name, voters } = cluster.site;
   await cluster.unseal(await cluster.nodes());
-  const servers = Object.entries(
-    (await cluster.read<Autopilot>('sys/storage/raft/autopilot/state', token)).servers,
-  );
+  const servers = Object.entries(await peersOf(cluster, token)).filter(([id]) => !former.includes(id));
   const count = servers.filter(
     ([, { healthy, status }]) => healthy && ['leader', 'voter'].includes(status),
   ).length;
@@ -57,6 +70,7 @@ async function sendInit({ run, site, state }: Cluster): Promise<void> {
     prepared_shares: keys.shares,
     prepared_root_token: keys.rootToken,
     generated_deployment: true,
+    ...(run.state.rebuild && { awaiting_data: true }),
   };
   try {
     const made = await run.options.send<InitResponse>({ address: keys.address, path: 'sys/init', body });

@@ -14,6 +14,7 @@ export type NodeHealth = {
   readonly standby: boolean;
   readonly cluster_id?: string;
   readonly seal_reason?: string;
+  readonly awaiting_data?: true;
   readonly replication_dr_mode: DrMode | 'unknown';
   readonly replication_dr_set_id?: string;
   readonly replication_performance_mode: string;

@@ -1,32 +1,17 @@
-/** The steps of `up`, and what each waits for. A step may be interrupted anywhere, and then starts again. */
+/** The steps of a first run of `up`, and what each waits for. */
 import { ADMIN, ON_CALL, ON_CALL_FAILOVER, ON_CALL_FAILOVER_ROLE } from '@holdfast/api/operator-policies';
 import { backupFields } from '@holdfast/server/deploy/backup-block';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
-import { createAdministrators, createOnCallToken, enableAudit, revokeRootToken } from './access.ts';
+import { createAdministrators, createOnCallToken, enableAudit } from './access.ts';
 import type { Cluster } from './cluster.ts';
 import { FAILOVER_ROLE_PATH, failoverPolicy } from './failover-role.ts';
 import { readGenerated } from './files.ts';
+import { finish } from './finish.ts';
 import { awaitVoters, initialize } from './initialize.ts';
 import { writeKeyShares } from './key-shares.ts';
-import { BACKUP_NAME, checkSharedBackup, runDrill, verifyBackup } from './rehearsals.ts';
-import {
-  awaitReplication,
-  awaitSecondary,
-  checkReadiness,
-  enablePrimary,
-  enableSecondary,
-  observeWitness,
-} from './replication.ts';
-import { DR } from './requests.ts';
-import { fingerprint, finished, writeState } from './state.ts';
-
-export type Step = {
-  readonly title: string;
-  readonly after: readonly Step[];
-  /** Recorded when the step is done. It runs again if its input changes. A step without this is part of every run. */
-  readonly once: { readonly name: string; readonly fingerprint: string } | undefined;
-  perform(): Promise<unknown>;
-};
+import { checkSharedBackup, runDrill, scheduleBackup } from './rehearsals.ts';
+import { awaitSecondary, checkReadiness, enablePrimary, enableSecondary, useWitness } from './replication.ts';
+import { type Step, Steps } from './steps.ts';
 
 /** Reads all inputs, so that a missing one stops the run before its first change. Throws Failure or ConfigError. */
 export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
@@ -34,24 +19,15 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   const { description, folder, call } = run.options;
   const { publicAddr: issuer, auditFiles, administrators, backup } = description;
   const [a, b] = [primary.site.name, secondary.site.name];
-  const steps: Step[] = [];
-  const step = (
-    title: string,
-    after: readonly Step[],
-    perform: Step['perform'],
-    once?: readonly [name: string, input?: unknown],
-  ) => {
-    const added = { title, after, perform, once: once && { name: once[0], fingerprint: fingerprint(once) } };
-    steps.push(added);
-    return added;
-  };
+  const steps = new Steps();
+  const step = steps.add.bind(steps);
   const writeShares = (after: readonly Step[]) =>
     step(`Write ${description.keyShares} key shares`, after, () => writeKeyShares(primary, 'all'), [
       'shares',
       run.state.pgpKeys,
     ]);
   const last = () =>
-    step('Revoke the root token, and delete its copy', [...steps], () => finish(primary, secondary));
+    step('Revoke the root token, and delete its copy', steps.all(), () => finish(primary, secondary));
   if (run.state.phase === 'revoking') return [writeShares([]), last()];
 
   const caPem = readGenerated(folder, LAYOUT.ca);
@@ -68,10 +44,6 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   const setIssuer = async () => {
     for (const path of ['config', 'provider/default'])
       await primary.send(`identity/oidc/${path}`, { issuer });
-  };
-  const backUp = async () => {
-    await primary.send(`${DR}/backup/config/${BACKUP_NAME}`, backupBody);
-    await verifyBackup(primary);
   };
   const voters = ({ site }: Cluster) => `Unseal ${site.name}, and wait for its ${site.voters} voters`;
 
@@ -110,31 +82,19 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   const synced = step(`Wait until ${b} has the data, and all its nodes are unsealed`, [follows], () =>
     awaitSecondary(primary, secondary),
   );
-  const backedUp = step('Schedule backups, and verify the first one', [leads], backUp, [
-    'backup',
-    backup.fields,
-  ]);
+  const backedUp = step(
+    'Schedule backups, and verify the first one',
+    [leads],
+    () => scheduleBackup(primary, backupBody),
+    ['backup', backup.fields],
+  );
   step('Check that every node finds the backup', [backedUp, synced], () =>
     checkSharedBackup(primary, secondary),
   );
   if (description.witness)
-    step('Set automatic failover to "observe"', [synced], () => observeWitness(primary, secondary), [
-      'witness',
-    ]);
+    step('Set automatic failover to "observe"', [synced], () => useWitness(primary, secondary), ['witness']);
   step(`Run a drill on ${b}`, [synced], () => runDrill(secondary), ['drill']);
-  step(`Check the readiness of ${b}`, [...steps], () => checkReadiness(primary, secondary));
+  step(`Check the readiness of ${b}`, steps.all(), () => checkReadiness(primary, secondary));
   last();
-  return steps;
-}
-
-async function finish(primary: Cluster, secondary: Cluster): Promise<void> {
-  const { run } = primary;
-  run.state.phase = 'revoking';
-  run.save();
-  await revokeRootToken(primary);
-  // A failover must not revive the token.
-  await awaitReplication(primary, secondary);
-  // The state is about to forget the shares, so it first replaces any file that was lost meanwhile.
-  await writeKeyShares(primary, 'missing');
-  writeState(run.options.folder, finished(run.state));
+  return steps.all();
 }

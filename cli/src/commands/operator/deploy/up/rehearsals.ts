@@ -1,25 +1,36 @@
 /** The first restore test and the first drill. */
+
 import { type BackupRow, type BackupStatus, NODE_ACCESS_TEXT } from '@holdfast/api/backup';
 import { DRILL_INTERRUPTED, type DrillStatus, type SignedDrill } from '@holdfast/api/drill';
+import type { Backup } from '@holdfast/server/deploy/description';
 import { Failure } from '../../../../failure.ts';
 import { recordText } from '../../dr/drill/print.ts';
 import { onCallToken, passwordOf } from './access.ts';
 import type { Cluster } from './cluster.ts';
 import { allowing, DR, Pending } from './requests.ts';
 
-export const BACKUP_NAME = 'main';
+const BACKUP_NAME = 'main';
 
-export async function verifyBackup(primary: Cluster): Promise<void> {
+/** Restored data may have other schedules in its place, which stay. */
+export async function scheduleBackup(primary: Cluster, fields: Backup['fields']): Promise<void> {
+  const { backups } = await primary.read<BackupStatus>(`${DR}/backup/status`);
+  const names = backups.map(({ name }) => name);
+  const name = names.includes(BACKUP_NAME) ? BACKUP_NAME : (names[0] ?? BACKUP_NAME);
+  if (name === BACKUP_NAME) await primary.send(`${DR}/backup/config/${name}`, fields);
+  await verifyBackup(primary, name);
+}
+
+async function verifyBackup(primary: Cluster, name: string): Promise<void> {
   const after = async (task: 'run' | 'verify') => {
-    await primary.send(`${DR}/backup/${task}/${BACKUP_NAME}`, {});
+    await primary.send(`${DR}/backup/${task}/${name}`, {});
     return primary.run.until(async () => {
-      const row = await backupOf(primary);
+      const row = await backupOf(primary, name);
       if (row.running)
         throw new Pending(`the backup task "${row.running.task}" is at ${row.running.percent}%`);
       return row;
     });
   };
-  const earlier = (await backupOf(primary)).proof?.time;
+  const earlier = (await backupOf(primary, name)).proof?.time;
   const taken = await after('run');
   if (taken.last_error !== '') throw new Failure(2, `The backup failed: ${taken.last_error}`);
   // The server may have verified its first backup by itself.
@@ -33,12 +44,12 @@ export async function checkSharedBackup(primary: Cluster, secondary: Cluster): P
   const { run } = primary;
   // A sealed node reports nothing, and mounting the directory may take a restart.
   for (const cluster of [primary, secondary]) await cluster.unseal(await cluster.nodes());
-  const { url, recovery_window: own } = await backupOf(primary);
+  const { url, recovery_window: own } = await backupOf(primary, BACKUP_NAME);
   if (own === undefined) {
     run.options.call.terminal.warn(`WARNING: Servers before 0.4.0 do not report whether they share ${url}.`);
     return;
   }
-  const { recovery_window: other } = await backupOf(secondary, onCallToken(run));
+  const { recovery_window: other } = await backupOf(secondary, BACKUP_NAME, onCallToken(run));
   const lacking = [
     ...own.nodes,
     ...(other?.nodes ?? [{ node: secondary.site.name, access: 'unknown' } as const]),
@@ -73,9 +84,9 @@ export async function runDrill(secondary: Cluster): Promise<void> {
   if (!signed.record.passed) throw new Failure(2, recordText(signed.record));
 }
 
-async function backupOf(cluster: Cluster, token?: string): Promise<BackupRow> {
+async function backupOf(cluster: Cluster, name: string, token?: string): Promise<BackupRow> {
   const { backups } = await cluster.read<BackupStatus>(`${DR}/backup/status`, token);
-  const row = backups.find(({ name }) => name === BACKUP_NAME);
-  if (row === undefined) throw new Pending(`the backup "${BACKUP_NAME}" is not scheduled`);
+  const row = backups.find((one) => one.name === name);
+  if (row === undefined) throw new Pending(`the backup "${name}" is not scheduled`);
   return row;
 }

@@ -1,4 +1,5 @@
 /** Makes the two clusters a DR pair. Each function can be repeated. */
+
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import { clusterAddr } from '@holdfast/server/deploy/description';
@@ -9,6 +10,7 @@ import { checkEmpty } from './checks.ts';
 import type { Cluster } from './cluster.ts';
 import { awaitVoters } from './initialize.ts';
 import { allowing, DR, hasStatus, Pending, reasonOf } from './requests.ts';
+import type { Rebuild } from './state.ts';
 
 /** Of the primary's cluster port, as during an election. */
 const CONNECTION_FAILED = 'code = Unavailable';
@@ -85,21 +87,29 @@ export async function awaitSecondary(primary: Cluster, secondary: Cluster): Prom
   });
 }
 
-/** A mode that somebody has set meanwhile stays. */
-export async function observeWitness(primary: Cluster, secondary: Cluster): Promise<void> {
+/** A mode that somebody has set stays, and by default it observes. `former` is what a rebuild has turned off. */
+export async function useWitness(
+  primary: Cluster,
+  secondary: Cluster,
+  former?: Rebuild['failover'],
+): Promise<void> {
   const path = `${DR}/auto-failover`;
-  if ((await primary.read<AutoFailoverStatus>(path)).mode === 'off')
-    await primary.send(path, { mode: 'observe', secondary: secondary.site.name }).catch((error: unknown) => {
+  const { mode } = await primary.read<AutoFailoverStatus>(path);
+  const settings = mode === 'off' ? { mode: 'observe', ...former } : primary.run.state.rebuild && { mode };
+  if (settings)
+    await primary.send(path, { ...settings, secondary: secondary.site.name }).catch((error: unknown) => {
       // The server also refuses while the secondary reconnects, and after one failed call to the witness.
       throw hasStatus(error, 400) ? new Pending(reasonOf(error)) : error;
     });
-  const { witness } = await primary.read<AutoFailoverStatus>(path);
+  const { witness, armed, paused, reason } = await primary.read<AutoFailoverStatus>(path);
   if (witness?.state !== 'reachable')
     throw new Pending(
       `${primary.site.name} has not reached the witness: ${witness?.error || 'no response yet'}`,
     );
   if (witness.secondary_error)
     throw new Pending(`${secondary.site.name} cannot use the witness: ${witness.secondary_error}`);
+  if (settings?.mode === 'on' && !armed && !paused)
+    throw new Pending(`automatic failover is not armed: ${reason}`);
 }
 
 export async function checkReadiness(primary: Cluster, secondary: Cluster): Promise<void> {

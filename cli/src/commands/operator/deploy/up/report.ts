@@ -1,4 +1,5 @@
 /** What `up` says at its end, and when it runs again afterwards. */
+
 import { dirname, resolve } from 'node:path';
 import { ON_CALL_FAILOVER } from '@holdfast/api/operator-policies';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -10,6 +11,7 @@ import { addFailoverRole } from './failover-role.ts';
 import { addressesOf, healthAt, type NodeHealth } from './nodes.ts';
 import { allOf, reasonOf } from './requests.ts';
 import type { Run } from './run.ts';
+import type { Rebuild } from './state.ts';
 
 const PRIMARY = 'DR primary';
 const SECONDARY = 'DR secondary';
@@ -36,6 +38,26 @@ export function nextSteps(run: Run): string {
     '  The audit log names its holder, so create a token of their own for everybody else.',
     `  With it, "${call.program} operator dr doctor" checks the whole deployment.`,
     witness && '\nAutomatic failover only observes until you set its mode to "on".',
+  ];
+  return lines.filter(Boolean).join('\n');
+}
+
+export function rebuilt(run: Run, { kind, primary, restoredTo, failover }: Rebuild): string {
+  const { description, call } = run.options;
+  const [a, b] = (primary === 0 ? description.sites : description.sites.toReversed()).map(({ name }) => name);
+  const lines = [
+    `\nSuccess! ${a} is the primary, ${b} is its DR secondary, and every described host is a voter.`,
+    ...(kind === 'restore'
+      ? [
+          `\nThe data is as of ${restoredTo ?? 'the backup'}. So are its key shares, passwords and tokens: what was revoked`,
+          'later is valid again. See docs/rebuild.md#after-a-restore.',
+          `\nOn-call token: ${run.pathOf(LAYOUT.onCallToken)}`,
+          description.witness &&
+            failover?.mode !== 'on' &&
+            '\nAutomatic failover only observes until you set its mode to "on".',
+        ]
+      : []),
+    `\n"${call.program} operator dr doctor" checks the whole deployment.`,
   ];
   return lines.filter(Boolean).join('\n');
 }
@@ -75,7 +97,13 @@ export async function reportFinished(run: Run): Promise<ExitCode> {
     });
   const sets = new Set(nodes.map(({ health }) => health?.replication_dr_set_id));
   if (hasSite(PRIMARY) && hasSite(SECONDARY) && sets.size === 1) return 0;
-  throw new Failure(2, 'Not all nodes are known to be working members of the DR pair that this run created.');
+  const advice = nodes.some(({ health }) => health?.initialized === false)
+    ? ' To rebuild the empty hosts, add -rebuild: see docs/rebuild.md.'
+    : '';
+  throw new Failure(
+    2,
+    `Not all nodes are known to be working members of the DR pair that this run created.${advice}`,
+  );
 }
 
 function roleOf(node: NodeHealth, clusterId: string | undefined): string {

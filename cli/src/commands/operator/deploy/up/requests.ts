@@ -21,6 +21,7 @@ export type NodeRequest = {
   readonly path: string;
   readonly token?: string;
   readonly body?: Tree | undefined;
+  readonly timeoutMs?: number;
 };
 
 /** Gives the JSON of the response. Throws RequestError. */
@@ -55,10 +56,15 @@ export function sender(
     // Behind a service, only a new connection reaches another pod.
     ...(sites.every(({ kubernetes }) => kubernetes === undefined) && { keepsAlive: true }),
   };
-  const brief = { ...transport, timeoutMs: HEALTH_MS_MAX };
-  return async ({ address, path, token = '', body }) => {
+  return async ({
+    address,
+    path,
+    token = '',
+    body,
+    timeoutMs = path === HEALTH ? HEALTH_MS_MAX : REQUEST_MS_MAX,
+  }) => {
     const client = new Client({
-      ...{ address: parseAddress(address), transport: path === HEALTH ? brief : transport, token, program },
+      ...{ address: parseAddress(address), transport: { ...transport, timeoutMs }, token, program },
       ...{ headers: [], wrapTtl: '', generate: undefined, followRedirects: false },
     });
     const answer = await (body === undefined

@@ -17,6 +17,11 @@ export type UpOptions = {
   /** By default the first administrator. */
   readonly onCallHolder?: string | undefined;
   readonly isDryRun: boolean;
+  readonly rebuilds?: boolean;
+  /** Both choose what a rebuild restores. `time` is RFC 3339. */
+  readonly time?: string;
+  readonly lineage?: string;
+  readonly isNonInteractive?: boolean;
   readonly timeoutMs: number;
 };
 
@@ -32,6 +37,11 @@ export class Run {
   readonly active = new Map<string, string>();
   /** The first step that fails ends the waits of the others. */
   readonly failed = new AbortController();
+
+  /** In a rebuild: those of the data. */
+  keyShares: readonly string[] | undefined;
+  /** In a rebuild whose primary holds data. */
+  tokens: { readonly primary: string; readonly onCall: string } | undefined;
 
   constructor(options: UpOptions, state: State) {
     this.options = options;

@@ -2,8 +2,11 @@
  * What a run leaves for the next one. A secret is stored here before any server depends on it, so no interruption loses one.
  * The finished state holds no secret.
  */
+
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { Reported } from '@holdfast/api/dr-status';
 import type { Description } from '@holdfast/server/deploy/description';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import type { PreparedKeys } from '@holdfast/server/seal/prepared-keys';
@@ -20,6 +23,23 @@ export type SiteState = {
   clusterId?: string;
 };
 
+/** A rebuild of `hosts` is never stored: each run derives it from the nodes. */
+export type Rebuild = {
+  readonly kind: 'restore' | 'site' | 'hosts';
+  /** Of `sites`. */
+  readonly primary: 0 | 1;
+  /** Of the last restore that was requested; '' for the latest backup. */
+  time: string;
+  restoredTo?: string;
+  /** The settings of automatic failover that the rebuild has turned off. */
+  failover?: Reported<
+    Pick<
+      AutoFailoverStatus,
+      'mode' | 'delay' | 'max_loss' | 'ttl' | 'cooldown' | 'stop_reads' | 'lossless_renewals'
+    >
+  >;
+};
+
 export type State = {
   readonly sites: readonly [SiteState, SiteState];
   /** From `revoking` on, the root token may be invalid. */
@@ -31,9 +51,11 @@ export type State = {
   activationToken?: string;
   /** A run has installed the smaller on-call policy and its role, or has left that to an administrator. */
   hasFailoverRole?: true;
+  readonly rebuild?: Rebuild;
 };
 
-const VERSION = 1;
+/** An earlier release would take an unfinished rebuild for a first run. */
+const versionOf = (state: State | undefined) => (state?.rebuild ? 2 : 1);
 
 export function readState(folder: string, { sites: [first, second] }: Description): State {
   const text = readOptional(folder, LAYOUT.upState);
@@ -64,7 +86,7 @@ export function writeState(folder: string, state: State): void {
   writeSecret(
     folder,
     LAYOUT.upState,
-    JSON.stringify({ version: VERSION, checksum: fingerprint(state), state }, undefined, 2),
+    JSON.stringify({ version: versionOf(state), checksum: fingerprint(state), state }, undefined, 2),
   );
 }
 
@@ -86,7 +108,7 @@ export function fingerprint(value: unknown): string {
 function parseState(text: string): State | undefined {
   try {
     const { version, checksum, state } = JSON.parse(text);
-    return version === VERSION && checksum === fingerprint(state) ? state : undefined;
+    return version === versionOf(state) && checksum === fingerprint(state) ? state : undefined;
   } catch {
     // The parser's message would quote the secrets.
     return undefined;

@@ -1,0 +1,94 @@
+/** What a rebuild needs of the people who run the deployment. It stores none of it. */
+import { existsSync, readdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { ON_CALL } from '@holdfast/api/operator-policies';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { variable } from '../../../../../environment.ts';
+import { Failure, RequestError } from '../../../../../failure.ts';
+import { askHidden, askKeyShare } from '../../../../../input/hidden.ts';
+import { logIn, onCallToken, passwordOf } from '../access.ts';
+import type { Cluster } from '../cluster.ts';
+import { readOptional } from '../files.ts';
+import { allowing, DR } from '../requests.ts';
+import type { Run } from '../run.ts';
+
+/** A longer file is a PGP message. */
+const SHARE_LETTERS_MAX = 100;
+/** Of the on-call token with which this run reads the status of the DR secondary. */
+const TOKEN_TTL = '8h';
+
+/** From the directory, and from the key holders if it has too few. */
+export async function collectKeyShares(run: Run): Promise<void> {
+  const { folder, description, call } = run.options;
+  const directory = dirname(LAYOUT.keyShare(1));
+  const shares = (existsSync(run.pathOf(directory)) ? readdirSync(run.pathOf(directory)) : [])
+    .filter((name) => !name.startsWith('.'))
+    .map((name) => readOptional(folder, `${directory}/${name}`)?.trim() ?? '')
+    .filter((text) => text !== '' && text.length <= SHARE_LETTERS_MAX);
+  if (shares.length < description.keyThreshold && mayAsk(run)) {
+    const ask = () =>
+      askKeyShare(call.host, `Key share ${shares.length + 1} (will be hidden; none to continue): `);
+    for (let share = await ask(); share !== ''; share = await ask()) shares.push(share);
+  }
+  if (shares.length === 0)
+    throw new Failure(
+      1,
+      `This rebuild needs ${description.keyThreshold} key shares. Enter them at a terminal, or put each into a file in ${run.pathOf(directory)}.`,
+    );
+  run.keyShares = shares;
+}
+
+/** Sets the tokens of the run for a primary that holds data. Returns what revokes a login that it has made. */
+export async function authorize(primary: Cluster): Promise<() => Promise<unknown>> {
+  const { run } = primary;
+  const given = variable(run.options.call.host.env, 'TOKEN')?.trim() ?? '';
+  const may = async (token: string, path: string) => {
+    const answer = await primary
+      .send<{ data: { capabilities: string[] } }>('sys/capabilities-self', { paths: [path] }, token)
+      .catch(allowing(400, 403));
+    return answer?.data.capabilities.some((one) => one === 'update' || one === 'root') === true;
+  };
+  const isAdministrator = given !== '' && (await may(given, `${DR}/primary/secondary-token`));
+  if (run.state.rebuild?.kind === 'hosts' && !isAdministrator) {
+    for (const token of [given, onCallToken(run)].filter(Boolean)) {
+      if (!(await may(token, 'sys/storage/raft/remove-peer'))) continue;
+      run.tokens = { primary: token, onCall: token };
+      return async () => undefined;
+    }
+  }
+  const token = isAdministrator ? given : await administratorsLogin(primary);
+  const { auth } = await primary.send<{ auth: { client_token: string } }>(
+    `auth/token/create/${ON_CALL}`,
+    { ttl: TOKEN_TTL, display_name: `${ON_CALL}-rebuild` },
+    token,
+  );
+  run.tokens = { primary: token, onCall: auth.client_token };
+  return async () =>
+    isAdministrator ||
+    primary.send('auth/token/revoke-self', {}).catch((error: unknown) => {
+      // The login expires by itself.
+      if (!(error instanceof RequestError || error instanceof Failure)) throw error;
+    });
+}
+
+/** Each password is tried once, which locks nobody out. */
+async function administratorsLogin(primary: Cluster): Promise<string> {
+  const { run, site } = primary;
+  const { description, call } = run.options;
+  const [first = ''] = description.administrators;
+  for (const name of description.administrators) {
+    const token = await logIn(primary, name, passwordOf(run, name));
+    if (token) return token;
+  }
+  const prompt = { text: `Password of "${first}" (will be hidden): `, to: 'stderr', optional: true } as const;
+  const token = mayAsk(run) && (await logIn(primary, first, await askHidden(call.host, prompt)));
+  if (token) return token;
+  throw new Failure(
+    2,
+    `Nothing was changed: this rebuild needs an administrator of ${site.name}. Put their token into VAULT_TOKEN, or their password into ${run.pathOf(LAYOUT.administrator(first))}.`,
+  );
+}
+
+function mayAsk({ options }: Run): boolean {
+  return options.call.host.stdin.isTerminal && !options.isNonInteractive;
+}

@@ -1,0 +1,155 @@
+/** From a cluster that awaits data to the primary that the backup was taken from. Each function can be repeated. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BackupRestored, BackupStatus } from '@holdfast/api/backup';
+import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { Backup } from '@holdfast/server/deploy/description';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { DR_STATUS } from '../../../../../client/dr-status.ts';
+import { Failure } from '../../../../../failure.ts';
+import { byteSize } from '../../../raft/snapshot/one-file.ts';
+import type { Cluster } from '../cluster.ts';
+import { readOptional } from '../files.ts';
+import { enablePrimary } from '../replication.ts';
+import { allowing, DR, hasStatus, Pending, reasonOf } from '../requests.ts';
+import type { Run } from '../run.ts';
+import type { Rebuild } from '../state.ts';
+import { collectKeyShares } from './credentials.ts';
+
+const RESTORE_MS_MAX = 24 * 3_600_000;
+const PROGRESS_MS = 10_000;
+/** The settings of a backup that say where its files are. */
+const OF_DESTINATION = /^(?:storage_type|path_prefix|file_prefix|aws_.*)$/;
+
+/** Of both sites, because either may have taken the backup. */
+export function staticKeysOf({ options: { folder, description } }: Run): readonly string[] {
+  return description.sites.flatMap(({ name }) => readOptional(folder, LAYOUT.sealKey(name))?.trim() || []);
+}
+
+/** The root token of this run is added to the restored data, so it is valid before and after. */
+export async function restore(
+  primary: Cluster,
+  rebuild: Rebuild,
+  backup: Backup['fields'],
+  time: string,
+): Promise<void> {
+  const { run, state, site } = primary;
+  if ((await primary.activeNode()).awaiting_data) {
+    // The restored cluster has another ID.
+    delete state.clusterId;
+    rebuild.restoredTo = (await sendRestore(primary, rebuild, backup, time)).restored_to;
+    run.save();
+  }
+  if (rebuild.time !== time)
+    throw new Failure(
+      1,
+      `${site.name} is restored already, to ${rebuild.time || 'the latest backup'}. Complete the rebuild without -time, and then use "${run.options.call.program} operator dr backup restore".`,
+    );
+  state.clusterId = await run.until(async () => {
+    const nodes = await primary.nodes();
+    await primary.unseal(nodes);
+    const { cluster_id } = await primary.activeNode();
+    if (!cluster_id || nodes.some((node) => node.awaiting_data || node.cluster_id !== cluster_id))
+      throw new Pending(`not every node of ${site.name} has the restored data`);
+    return cluster_id;
+  });
+}
+
+async function sendRestore(
+  primary: Cluster,
+  rebuild: Rebuild,
+  backup: Backup['fields'],
+  time: string,
+): Promise<BackupRestored> {
+  const { run, keys } = primary;
+  const body = {
+    ...Object.fromEntries(Object.entries(backup).filter(([name]) => OF_DESTINATION.test(name))),
+    force: true,
+    time,
+    lineage: run.options.lineage ?? '',
+    root_token: keys.rootToken,
+    static_keys: staticKeysOf(run),
+    key_shares: run.keyShares ?? [],
+  };
+  const { address } = await primary.activeNode();
+  const request = {
+    address,
+    path: `${DR}/backup/restore`,
+    token: keys.rootToken,
+    body,
+    timeoutMs: RESTORE_MS_MAX,
+  };
+  const earlier = rebuild.time;
+  rebuild.time = time;
+  run.save();
+  const done = new AbortController();
+  // The token is refused for a moment at the end, and the restore reports its own failures.
+  const progress = showProgress(primary, done.signal).catch(() => undefined);
+  try {
+    return (await run.options.send<{ data: BackupRestored }>(request)).data;
+  } catch (error) {
+    if (!hasStatus(error, 400)) throw error;
+    // The restore of an interrupted run may yet succeed.
+    rebuild.time = earlier;
+    run.save();
+    if (error.body.includes('is being restored')) throw new Pending(reasonOf(error));
+    if (!error.body.includes('do not open the backup') || run.keyShares !== undefined) throw error;
+  } finally {
+    done.abort();
+    await progress;
+  }
+  await collectKeyShares(run);
+  return sendRestore(primary, rebuild, backup, time);
+}
+
+async function showProgress(primary: Cluster, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await sleep(PROGRESS_MS, undefined, { signal });
+    const { restoring } = await primary.read<BackupStatus>(`${DR}/backup/status`);
+    if (restoring)
+      primary.run.options.call.terminal.output(
+        `  wait  read ${byteSize(restoring.done_bytes)} of ${byteSize(restoring.total_bytes)}`,
+      );
+  }
+}
+
+/** The restored cluster waits for the lost ones: for their grants, their confirmations, and their successor at the witness. */
+export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<void> {
+  const { run, site } = primary;
+  const status = await primary.read<ReportedStatus>(DR_STATUS);
+  const names = run.options.description.sites.map(({ name }) => name);
+  const own = status.secondaries?.filter(({ node_id = '' }) => names.includes(node_id));
+  if (own?.some(({ connection_status }) => connection_status === 'connected')) return;
+  if (status.fenced && status.fenced.reported_by !== 'witness')
+    throw new Failure(
+      2,
+      `${site.name} is fenced, because another cluster of its replication set has newer data or still serves: ${status.fenced.reason}`,
+    );
+  const {
+    mode = 'off',
+    delay,
+    max_loss,
+    ttl,
+    cooldown,
+    stop_reads,
+    lossless_renewals,
+  } = status.auto_failover ?? {};
+  if (mode !== 'off') {
+    rebuild.failover = {
+      mode,
+      ...(status.fenced && { delay, max_loss, ttl, cooldown, stop_reads, lossless_renewals }),
+    };
+    run.save();
+  }
+  if (status.mode === 'primary') await primary.send(`${DR}/safety/suspend`, {}).catch(allowing(400));
+  if (status.fenced) {
+    run.options.call.terminal.warn(
+      `WARNING: The witness records a failover after the restored time. ${site.name} begins a new replication set, and will not fence a former host that starts again.`,
+    );
+    await primary.send(`${DR}/primary/disable`, { force: true });
+  } else if (status.mode === 'primary' && run.state.activationToken === undefined) {
+    if (mode !== 'off') await primary.send(`${DR}/auto-failover`, { mode: 'off' });
+    for (const id of status.known_secondaries ?? [])
+      if (names.includes(id)) await primary.send(`${DR}/primary/revoke-secondary`, { id });
+  }
+  await enablePrimary(primary);
+}

@@ -1,0 +1,97 @@
+/** What `-rebuild` has to do, by the nodes that hold data. It changes nothing. */
+import type { Site } from '@holdfast/server/deploy/description';
+import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { Failure, RequestError } from '../../../../../failure.ts';
+import { checkNodes } from '../checks.ts';
+import { healthAt, type NodeHealth, nodesOf } from '../nodes.ts';
+import { allOf, Pending } from '../requests.ts';
+import type { Run } from '../run.ts';
+import type { Rebuild, State } from '../state.ts';
+
+/** A cluster that has just lost a host elects an active node within this time. */
+const ELECTION_MS_MAX = 30_000;
+
+/** The state with which the rebuild begins. Throws Failure. */
+export async function survey(run: Run): Promise<State> {
+  const { description } = run.options;
+  const { sites, phase, pgpKeys, hasFailoverRole } = run.state;
+  if (phase !== 'finished' && sites.some(({ keys }) => keys))
+    throw new Failure(
+      1,
+      `${run.pathOf(LAYOUT.upState)} records an unfinished first run. Complete it without -rebuild.`,
+    );
+  await checkNodes(run);
+  const actives = await allOf(description.sites.map((site) => activeOf(run, site)));
+  const kind = (['restore', 'site', 'hosts'] as const)[actives.filter(Boolean).length] ?? 'hosts';
+  if (kind === 'restore') await mustBeLost(run);
+  const rebuild: Rebuild = { kind, primary: kind === 'restore' ? 0 : primaryAmong(run, actives), time: '' };
+  const siteAt = (at: 0 | 1) => {
+    const clusterId = actives[at]?.cluster_id;
+    return { name: sites[at].name, ...(clusterId && { clusterId }) };
+  };
+  return {
+    sites: [siteAt(0), siteAt(1)],
+    phase: 'configuring',
+    done: {},
+    pgpKeys,
+    rebuild,
+    ...(hasFailoverRole && { hasFailoverRole }),
+  };
+}
+
+/** Undefined if every node is empty. */
+function activeOf(run: Run, site: Site): Promise<NodeHealth | undefined> {
+  const { send, timeoutMs } = run.options;
+  return run.until(
+    async () => {
+      const holding = (await nodesOf(send, site)).filter(({ initialized }) => initialized);
+      const active = holding.find(({ sealed, standby }) => !sealed && !standby);
+      if (holding.length === 0 || active !== undefined) return active;
+      const advice =
+        2 * holding.length <= site.hosts.length
+          ? 'Rebuild its quorum (docs/raft-recovery.md#lost-quorum), or empty those data directories yourself'
+          : 'Start and unseal its nodes';
+      throw new Pending(
+        `${site.name} has no active node. Its data on ${holding.map(({ address }) => address).join(', ')} is left as it is. ${advice}.`,
+      );
+    },
+    Math.min(timeoutMs, ELECTION_MS_MAX),
+  );
+}
+
+function primaryAmong({ options }: Run, actives: readonly (NodeHealth | undefined)[]): 0 | 1 {
+  const { description, call } = options;
+  const serves = (node: NodeHealth | undefined) =>
+    node?.replication_dr_mode === 'primary' && node.errorStatus === undefined;
+  const primary = serves(actives[0]) ? 0 : 1;
+  const other = actives[1 - primary];
+  if (serves(actives[primary]) && (other === undefined || other.replication_dr_mode === 'secondary'))
+    return primary;
+  const found = description.sites.map(({ name }, at) => {
+    const node = actives[at];
+    return node
+      ? `${name} has the DR mode "${node.replication_dr_mode}" (health status ${node.errorStatus ?? 200})`
+      : `${name} is empty`;
+  });
+  const held = actives.filter((node) => node !== undefined);
+  const next = held.every((node) => node.replication_dr_mode === 'secondary')
+    ? `Promote it first: "${call.program} operator dr failover -address=${held[0]?.address}".`
+    : `"${call.program} operator dr status" on each names the next step.`;
+  throw new Failure(
+    2,
+    `Nothing was changed: ${found.join(', and ')}. A rebuild needs one serving primary, and changes no role. ${next}`,
+  );
+}
+
+/** The description may name new hosts while the former ones still serve. */
+async function mustBeLost({ options }: Run): Promise<void> {
+  const { publicAddr } = options.description;
+  const health = await healthAt(options.send, publicAddr).catch((error: unknown) => {
+    if (!(error instanceof RequestError)) throw error;
+  });
+  if (health?.initialized)
+    throw new Failure(
+      2,
+      `Nothing was changed: a cluster with data answers at ${publicAddr}. Stop it before you restore the backup beside it.`,
+    );
+}

@@ -1,0 +1,30 @@
+/** A step may be interrupted anywhere, and then starts again. */
+import { fingerprint } from './state.ts';
+
+export type Step = {
+  readonly title: string;
+  readonly after: readonly Step[];
+  /** Recorded when the step is done. It runs again if its input changes. A step without this is part of every run. */
+  readonly once: { readonly name: string; readonly fingerprint: string } | undefined;
+  perform(): Promise<unknown>;
+};
+
+export class Steps {
+  readonly #steps: Step[] = [];
+
+  add(
+    title: string,
+    after: readonly Step[],
+    perform: Step['perform'],
+    once?: readonly [name: string, input?: unknown],
+  ): Step {
+    const step = { title, after, perform, once: once && { name: once[0], fingerprint: fingerprint(once) } };
+    this.#steps.push(step);
+    return step;
+  }
+
+  /** So far. */
+  all(): readonly Step[] {
+    return [...this.#steps];
+  }
+}
