@@ -32,6 +32,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   'ssh-keygen': 'openssh-client',
   ZXingReader: 'zxing-cpp-tools',
   haproxy: 'haproxy',
+  'systemd-nspawn': 'systemd-container',
   'softhsm2-util': 'softhsm2',
   pip3: 'python3-pip',
   taskset: 'util-linux',

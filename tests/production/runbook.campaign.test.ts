@@ -41,7 +41,7 @@ test('on-call follows the runbook, and no acknowledged write is lost', async (t)
       hasPassed = true;
     });
     // A failed procedure leaves the deployment in an unknown state.
-    if (!hasPassed) return t.diagnostic(call.deployment.logs());
+    if (!hasPassed) return t.diagnostic(await call.deployment.logs());
   }
 });
 

@@ -17,6 +17,8 @@ const TIMEOUT_MS = 20_000;
 
 export class Writers {
   readonly token: string;
+  /** Of all writes; 0 stands for no response. */
+  readonly statuses: Set<number> = new Set();
   readonly #deployment: Deployment;
   readonly #mount: string;
   /** Each secret has its path as its value. */
@@ -99,6 +101,7 @@ export class Writers {
     const { status, text } = await this.#deployment
       .call('POST', path, { data: { value: path } }, options)
       .catch((error: unknown) => ({ status: 0, text: String(error) }));
+    this.statuses.add(status);
     if (status === 200) this.#acknowledged.push(path);
     else this.#lastFailure = `${status} ${text}`;
     return status;

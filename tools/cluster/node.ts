@@ -187,6 +187,10 @@ ${options.extraConfig ?? ''}
     return this.#process !== undefined && !this.running;
   }
 
+  async log(): Promise<string> {
+    return existsSync(this.logFile) ? readFileSync(this.logFile, 'utf8') : '';
+  }
+
   /** Environment with which a Vault client reaches this node. */
   clientEnv(token?: string): Record<string, string> {
     return {

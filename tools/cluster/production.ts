@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
@@ -15,10 +15,9 @@ import { type Answer, type ApiOptions, callApi, successOf } from './api.ts';
 import { type CliResult, runCli } from './cli.ts';
 import { Cluster } from './cluster.ts';
 import { eventually } from './eventually.ts';
-import { ClusterNode } from './node.ts';
+import type { ClusterNode } from './node.ts';
 import { freePort } from './ports.ts';
-import { startBalancer } from './production/balancer.ts';
-import { createHost, environmentOf, giveToUser, ship } from './production/host.ts';
+import { environmentOf, giveToUser, type Hosts, NAMESPACES } from './production/host.ts';
 import { install } from './production/install.ts';
 import { Site } from './site.ts';
 
@@ -33,8 +32,12 @@ export type ProductionOptions = {
   readonly seal?: 'static' | 'shamir' | { readonly stanza: string };
   /** Whether the description names a witness, which is a real etcd. */
   readonly witness?: boolean;
-  /** `bin/holdfast` of another checkout, whose release the servers run. The CLI is always this tree's. */
+  /** `bin/holdfast` of another checkout, whose release the servers run. */
   readonly program?: string;
+  /** The program that generates the deployment and brings it up; this tree's by default. */
+  readonly cli?: string;
+  /** Mount namespaces by default. */
+  readonly hosts?: Hosts;
   /** Lines added to the description. */
   readonly description?: string;
   readonly network?: Network;
@@ -89,8 +92,9 @@ export class Deployment {
   readonly backupDirectory: string;
   readonly caFile: string;
   readonly publicAddress: string;
-  /** This tree's installed program. */
-  readonly program: string = install();
+  /** The installed program that runs the commands. */
+  program: string;
+  readonly #hosts: Hosts;
   readonly #root: string;
   readonly #ports: Ports;
   readonly #options: ProductionOptions;
@@ -101,6 +105,8 @@ export class Deployment {
     const [first, second] = options.names ?? ['frankfurt', 'dublin'];
     this.sites = [new Cluster(first, []), new Cluster(second, [])];
     this.#root = mkdtempSync(join(tmpdir(), 'holdfast-production-'));
+    this.program = options.cli ?? install();
+    this.#hosts = options.hosts ?? NAMESPACES;
     this.#ports = ports;
     this.#options = options;
     this.#network = options.network ?? LOOPBACK;
@@ -150,7 +156,7 @@ export class Deployment {
 
   /** Starts HAProxy, runs `deploy up`, and logs the administrator in. */
   async up(): Promise<void> {
-    this.#ends.push(startBalancer(join(this.folder, LAYOUT.haproxy)));
+    this.#ends.push(await this.#hosts.startBalancer(join(this.folder, LAYOUT.haproxy)));
     await this.deploy('up');
     this.onCallToken = this.#read(LAYOUT.onCallToken);
     const token = await this.logIn();
@@ -163,7 +169,11 @@ export class Deployment {
   async deploy(...args: readonly string[]): Promise<string> {
     const command = ['operator', 'deploy', ...args, DESCRIPTION];
     const { status, stdout, stderr } = await this.#run(command, {});
-    assert.equal(status, 0, `${command.join(' ')}:\n${stdout}${stderr}\n${this.logs()}`);
+    assert.equal(
+      status,
+      0,
+      `${command.join(' ')}:\n${stdout}${stderr}\n${status === 0 ? '' : await this.logs()}`,
+    );
     return stdout;
   }
 
@@ -192,26 +202,34 @@ export class Deployment {
   }
 
   /** The end of each server's log, without audit entries. */
-  logs(): string {
+  async logs(): Promise<string> {
     const nodes = this.sites.flatMap(({ servers }) => servers.map(({ node }) => node));
-    const ends = nodes
-      .filter(({ logFile }) => existsSync(logFile))
-      .map(({ name, logFile }) => {
-        const lines = readFileSync(logFile, 'utf8')
-          .split('\n')
-          .filter((line) => !line.startsWith('{'));
-        return `== ${name}\n${lines.slice(-LOG_LINES_MAX).join('\n')}`;
-      });
-    return ends.join('');
+    const ends = nodes.map(async (node) => {
+      const lines = (await node.log()).split('\n').filter((line) => !line.startsWith('{'));
+      return `== ${node.name}\n${lines.slice(-LOG_LINES_MAX).join('\n')}\n`;
+    });
+    return (await Promise.all(ends)).join('');
   }
 
   /** Copies the generated files to a host. */
-  ship({ node }: Site): void {
+  ship({ node }: Site): Promise<void> {
     const folders = [LAYOUT.node(node.host), LAYOUT.nodeSecrets(node.host)];
-    ship(
-      node.folder,
+    return this.#hosts.ship(
+      node,
       folders.map((folder) => join(this.folder, folder)),
     );
+  }
+
+  /** Describes `host` in the place of `old`, generates the files, and returns its server, which has none yet. */
+  async replace(old: Site, host: string): Promise<Site> {
+    writeFileSync(
+      join(this.folder, DESCRIPTION),
+      this.#read(DESCRIPTION).replace(`"${old.node.host}"`, `"${host}"`),
+    );
+    await this.deploy('generate');
+    const server = new Site(this.#createNode(host)).useKeysOf(old);
+    for (const site of this.sites) site.servers = site.servers.map((one) => (one === old ? server : one));
+    return server;
   }
 
   /** Empties the data directory of a stopped server. */
@@ -230,7 +248,7 @@ export class Deployment {
     for (const [at, site] of this.sites.entries()) {
       site.isHardened = true;
       site.servers = (this.#network.hosts[at] ?? []).map((host) => new Site(this.#createNode(host)));
-      for (const server of site.servers) this.ship(server);
+      await Promise.all(site.servers.map((server) => this.ship(server)));
     }
   }
 
@@ -245,7 +263,7 @@ load_balancers = ["${this.#network.balancer}"]
 ports { api = ${api}, cluster = ${cluster}, metrics = ${metrics} }
 ${typeof seal === 'string' ? `seal "${seal}" {}` : seal.stanza}
 ${sites.join('\n')}
-backup { to = "${this.backupDirectory}" }
+backup { to = "${this.#hosts.backupPath ?? this.backupDirectory}" }
 ${witness}
 ${description}
 `;
@@ -262,29 +280,32 @@ ${description}
   #createNode(host: string): ClusterNode {
     const folder = join(this.#root, host);
     const { program } = this.#options;
-    const node = new ClusterNode({
-      name: host,
-      host,
-      folder,
-      apiPort: this.#ports.api,
-      clusterPort: this.#ports.cluster,
-      dataFolder: join(folder, 'var/lib/holdfast'),
-      tls: {
-        caFile: this.caFile,
-        certFile: join(folder, 'etc/holdfast', NODE_FILES.certificate),
-        keyFile: join(folder, 'etc/holdfast', NODE_FILES.key),
-        authority: {
-          certificate: new X509Certificate(this.#read(LAYOUT.ca)).raw,
-          privateKey: createPrivateKey(this.#read(LAYOUT.caKey)).export({ type: 'pkcs8', format: 'der' }),
+    const node = this.#hosts.create(
+      {
+        name: host,
+        host,
+        folder,
+        apiPort: this.#ports.api,
+        clusterPort: this.#ports.cluster,
+        dataFolder: join(folder, 'var/lib/holdfast'),
+        tls: {
+          caFile: this.caFile,
+          certFile: join(folder, 'etc/holdfast', NODE_FILES.certificate),
+          keyFile: join(folder, 'etc/holdfast', NODE_FILES.key),
+          authority: {
+            certificate: new X509Certificate(this.#read(LAYOUT.ca)).raw,
+            privateKey: createPrivateKey(this.#read(LAYOUT.caKey)).export({ type: 'pkcs8', format: 'der' }),
+          },
+        },
+        launch: {
+          prefix: this.#network.prepare(host, folder),
+          program: program === undefined ? this.program : install(resolve(program, '../..')),
+          // The server has to find the etcd of its installation.
+          env: { ...environmentOf(this.#read(join(LAYOUT.node(host), NODE_FILES.unit))), HOLDFAST_ETCD: '' },
         },
       },
-      launch: {
-        prefix: [...this.#network.prepare(host, folder), ...createHost(folder)],
-        program: program === undefined ? this.program : install(resolve(program, '../..')),
-        // The server has to find the etcd of its installation.
-        env: { ...environmentOf(this.#read(join(LAYOUT.node(host), NODE_FILES.unit))), HOLDFAST_ETCD: '' },
-      },
-    });
+      this.backupDirectory,
+    );
     this.#ends.push(() => node.retire());
     return node;
   }

@@ -83,10 +83,11 @@ export class Prometheus {
 
   /** Waits until `expression` has a result. */
   async holds(expression: string): Promise<void> {
-    await until(expression, async () => {
-      const { result } = await this.#get(`query?query=${encodeURIComponent(expression)}`);
-      return result.length > 0 || pause(POLL_MS, false);
-    });
+    await until(expression, async () => (await this.query(expression)).length > 0 || pause(POLL_MS, false));
+  }
+
+  async query(expression: string): Promise<readonly AnyJson[]> {
+    return (await this.#get(`query?query=${encodeURIComponent(expression)}`)).result;
   }
 
   /** Waits until every rule has been evaluated after this call. */

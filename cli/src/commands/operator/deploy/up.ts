@@ -87,7 +87,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
       pgpKeys: pgpKeys('pgp-keys', call.flags['pgp-keys']),
       onCallHolder: holder || undefined,
       isDryRun: call.flags['dry-run'],
-      ...{ rebuilds: rebuild, time, lineage, isNonInteractive: call.given.has('non-interactive') },
+      ...{ rebuilds: rebuild, time, lineage, isNonInteractive: call.nonInteractive },
       timeoutMs: call.flags.timeout,
     });
   },

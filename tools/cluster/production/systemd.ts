@@ -1,0 +1,119 @@
+/** The hosts of a deployment as machines with systemd, which are set up with the commands of docs/deploy.md. */
+import { cpSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ClusterNode, type ExistingNode, until } from '../node.ts';
+import type { Hosts } from './host.ts';
+import { Machine } from './machine.ts';
+
+/** How the program gets onto a host: `script` installs it from `folder`, which the host has at /mnt/software. */
+export type Software = { readonly folder: string; readonly script: string };
+
+const BACKUPS = '/mnt/backups';
+/** A shared backup directory needs one UID on all hosts. */
+const USER =
+  'useradd --system --user-group --uid 765 --home-dir /nonexistent --shell /usr/sbin/nologin holdfast';
+
+/** From an unpacked archive. */
+export function unpacked(program: string): Software {
+  return {
+    folder: join(program, '../..'),
+    script: 'ln -sfn /mnt/software /opt/holdfast; ln -sf /opt/holdfast/bin/holdfast /usr/bin/',
+  };
+}
+
+export class SystemdNode extends ClusterNode {
+  readonly machine: Machine;
+  readonly #software: Software;
+  #isStarted = false;
+
+  constructor(options: ExistingNode, software: Software, backups: string) {
+    super(options);
+    this.#software = software;
+    this.machine = new Machine(options.folder, [`${software.folder}:/mnt/software`, `${backups}:${BACKUPS}`]);
+  }
+
+  override get running(): boolean {
+    return this.#isStarted && this.machine.isUp;
+  }
+
+  override async log(): Promise<string> {
+    return this.machine.isUp
+      ? this.machine.run('journalctl --sync; journalctl --unit=holdfast --output=cat --all')
+      : '';
+  }
+
+  /** A host without a disk gets a new one, and the program. */
+  async ship(folders: readonly string[]): Promise<void> {
+    const { machine } = this;
+    if (!machine.isUp) {
+      await machine.boot();
+      await machine.run(`${USER}; mkdir /etc/holdfast; ${this.#software.script}`);
+    }
+    for (const folder of folders) cpSync(folder, machine.pathOf('/etc/holdfast'), { recursive: true });
+    await machine.run('sh /etc/holdfast/install.sh');
+  }
+
+  override async start(): Promise<void> {
+    await this.machine.run('systemctl enable --quiet --now holdfast');
+    this.#isStarted = true;
+    await this.answers();
+  }
+
+  async answers(): Promise<void> {
+    await until(
+      `${this.name} answers`,
+      async () => (await this.call('GET', 'sys/seal-status').catch(() => undefined))?.status === 200,
+    );
+  }
+
+  override async stop(): Promise<number> {
+    this.#isStarted = false;
+    await this.machine.run('systemctl stop holdfast');
+    return 0;
+  }
+
+  /** Also destroys its disk. `ship` sets up an empty host in its place. */
+  override async retire(): Promise<void> {
+    this.#isStarted = false;
+    await this.machine.destroy();
+  }
+
+  /** How often systemd has started the server again, since the boot. */
+  async restarts(): Promise<number> {
+    return Number(await this.machine.run('systemctl show --value --property=NRestarts holdfast'));
+  }
+}
+
+export class SystemdHosts implements Hosts {
+  readonly backupPath: string = `${BACKUPS}/holdfast`;
+  /** Runs HAProxy. */
+  balancer: Machine | undefined;
+  readonly #softwareOf: (host: string) => Software;
+
+  constructor(softwareOf: (host: string) => Software) {
+    this.#softwareOf = softwareOf;
+  }
+
+  create(node: ExistingNode, backups: string): ClusterNode {
+    mkdirSync(backups, { recursive: true });
+    return new SystemdNode(node, this.#softwareOf(node.name), backups);
+  }
+
+  ship(node: ClusterNode, folders: readonly string[]): Promise<void> {
+    return systemdNode(node).ship(folders);
+  }
+
+  async startBalancer(configFile: string): Promise<() => Promise<void>> {
+    const machine = new Machine(join(dirname(configFile), '../../balancer'));
+    this.balancer = machine;
+    await machine.boot();
+    cpSync(dirname(configFile), machine.pathOf('/etc/haproxy'), { recursive: true });
+    await machine.run('systemctl enable --quiet --now haproxy');
+    return () => machine.destroy();
+  }
+}
+
+export function systemdNode(node: ClusterNode): SystemdNode {
+  if (!(node instanceof SystemdNode)) throw new Error(`${node.name} is no host with systemd`);
+  return node;
+}
