@@ -23,6 +23,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { runLongForm } from '../../tests/hosts/long-form.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { ROOT } from '../../tools/layers.ts';
@@ -32,7 +33,7 @@ import { origin } from '../origin.ts';
 import { bareEnvironment, ended, failOver, formCluster, type User } from '../testing/failover.ts';
 import { helmStage, runDev, runRaft, runStandalone } from '../testing/helm.ts';
 import { describedChart } from '../testing/helm-chart.ts';
-import { buildImage } from '../testing/image.ts';
+import { buildImage, type Image } from '../testing/image.ts';
 import { checkManual } from '../testing/installed-manual.ts';
 import { NOBODY, npm, say } from '../testing/programs.ts';
 
@@ -70,6 +71,13 @@ function folderOf(name: string, { uid, gid }: User = NOBODY): string {
   mkdirSync(folder);
   chownSync(folder, uid, gid);
   return folder;
+}
+
+let built: Image | undefined;
+
+function builtImage(): Image {
+  built ??= buildImage(RELEASE, BARE, folderOf('images'));
+  return built;
 }
 
 test('SHA256SUMS lists every file of the release', () => {
@@ -193,7 +201,7 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
 });
 
 test('the container image is built from its recipe and used like that of Vault', async (t) => {
-  const image = buildImage(RELEASE, BARE, folderOf('images'));
+  const image = builtImage();
   const { root, user } = image;
   checkManual(`${root}/opt/holdfast-${version}`, AS_IN_REPOSITORY);
   assert.match(readFileSync(`${root}/etc/ssl/certs/ca-certificates.crt`, 'utf8'), /BEGIN CERTIFICATE/);
@@ -252,6 +260,12 @@ test('the container image is built from its recipe and used like that of Vault',
       await ended(server);
     }
   }
+});
+
+test('the archive, the package and the image run a generated deployment under systemd', (t) => {
+  const file = (pattern: string) => globSync(pattern, { cwd: RELEASE })[0] ?? assert.fail(pattern);
+  const forms = { archive: file('holdfast-*.tar.gz'), deb: file('holdfast_*.deb'), image: builtImage().root };
+  return runLongForm(t, { folder: RELEASE, ...forms });
 });
 
 test('lintian finds no mistake in the Debian packages', async () => {

@@ -32,8 +32,10 @@ async function assertProtected(pair: HostedPair): Promise<void> {
 
 const destroy = (servers: readonly Site[]) => Promise.all(servers.map(({ node }) => node.retire()));
 
-/** Returns a time that has every acknowledged write, and that the backup covers. The application stops writing. */
-export async function backUp(pair: HostedPair): Promise<string> {
+export type RestorePoint = { readonly time: string; forgetLaterWrites(): void };
+
+/** Returns a point that has every acknowledged write, and that the backup covers. */
+export async function backUp(pair: HostedPair): Promise<RestorePoint> {
   await pair.writers.stop();
   const time = new Date().toISOString();
   await pair.must('POST', 'app/data/later', { data: { time } });
@@ -42,17 +44,24 @@ export async function backUp(pair: HostedPair): Promise<string> {
     () => pair.must('GET', `${DR}/backup/status`),
     ({ data }) => data.backups[0].last_backup > time && !data.backups[0].running,
   );
-  return time;
+  const forgetLaterWrites = pair.writers.mark();
+  pair.writers.start();
+  return { time, forgetLaterWrites };
 }
 
-/** `time` is that of `backUp`. */
-export async function loseBothSites(pair: HostedPair, time: string): Promise<void> {
+export async function loseBothSites(
+  pair: HostedPair,
+  { time, forgetLaterWrites }: RestorePoint,
+): Promise<void> {
+  await pair.writers.stop();
+  forgetLaterWrites();
   await destroy(pair.servers);
+  pair.writers.start();
   [pair.primary, pair.secondary] = pair.deployment.sites;
   await rebuild(pair, pair.servers, `-time=${time}`);
   const later = await pair.writers.read('app/data/later');
-  assert.notEqual(later.json.data?.data.time, time);
-  pair.writers.start();
+  assert.notEqual(later.json.data?.data?.time, time);
+  assert.ok(!pair.writers.statuses.has(403), 'a client has reached a cluster without its token');
   await assertProtected(pair);
 }
 
@@ -70,6 +79,7 @@ export async function losePrimarySite(pair: HostedPair): Promise<void> {
     () => pair.must('GET', `${DR}/status`),
     ({ data }) => data.cluster_name === pair.primary.name,
   );
+  pair.writers.start();
   await rebuild(pair, pair.secondary.servers);
   await assertProtected(pair);
 }

@@ -28,6 +28,7 @@ const IN_PROOF: readonly Run[] = [
     300,
     'plugins:1,doctor:1,failover:21,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,arm:2,migrate-seal:65,switchover:48,rekey:40,recover:1,witness-outage:1,lose-site:1',
   ),
+  run('production', 76, 100, 'rebuild-site:1,rekey:3,failover:66,rebuild-site:2,switchover:48'),
   run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'rotate-root:7,diagnose:1,restart-one:67,remove:6,restart-all:4'),
 ];

@@ -16,6 +16,7 @@ import { migrateSeal } from './steps/migrate-seal.ts';
 import { moveMount } from './steps/move-mount.ts';
 import { plugins } from './steps/plugins.ts';
 import { putBack } from './steps/put-back.ts';
+import { rebuildSite } from './steps/rebuild-site.ts';
 import { recover } from './steps/recover.ts';
 import { reindex } from './steps/reindex.ts';
 import { rekey } from './steps/rekey.ts';
@@ -61,6 +62,7 @@ export const STEPS: readonly Step[] = [
   switchover,
   failover,
   follow,
+  rebuildSite,
   putBack,
   arm,
   witnessOutage,

@@ -68,6 +68,12 @@ export class Writers {
     });
   }
 
+  /** Returns the function that forgets the writes from now on, as a restore to this moment does. */
+  mark(): () => void {
+    const { length } = this.#acknowledged;
+    return () => void this.#acknowledged.splice(length);
+  }
+
   /** Reads every acknowledged write, and returns their number. */
   async assertNothingLost(): Promise<number> {
     const paths = [...this.#acknowledged];

@@ -26,13 +26,13 @@ let count = 0;
 export class Machine {
   readonly #name = `holdfast-${process.pid}-${count++}`;
   readonly #folder: string;
-  readonly #binds: readonly string[];
+  readonly #binds: () => readonly string[];
   #disk: ChildProcess | undefined;
   #nspawn: ChildProcess | undefined;
   #boots = 0;
 
-  /** Each of `binds` is `FOLDER:PATH`. */
-  constructor(folder: string, binds: readonly string[] = []) {
+  /** `binds` gives those of the next boot, each as `FOLDER:PATH`. */
+  constructor(folder: string, binds: () => readonly string[] = () => []) {
     this.#folder = folder;
     this.#binds = binds;
   }
@@ -58,7 +58,7 @@ export class Machine {
         `--machine=${this.#name}`,
       ],
       ...['--register=no', '--keep-unit', '--resolv-conf=off', '--timezone=off', '--link-journal=no'],
-      ...['--console=passive', ...this.#binds.map((bind) => `--bind=${bind}`)],
+      ...['--console=passive', ...this.#binds().map((bind) => `--bind=${bind}`)],
     ];
     const group = `/sys/fs/cgroup/${this.#name}-${this.#boots++}`;
     const child = spawn(
@@ -66,12 +66,16 @@ export class Machine {
       [`--target=${this.#disk.pid}`, '--mount', 'sh', '-ec', IN_GROUP, group, ...nspawn],
       {
         env: { PATH, SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' },
-        stdio: ['ignore', 'ignore', 'inherit'],
+        stdio: ['ignore', 'ignore', 'pipe'],
       },
     );
     this.#nspawn = child;
+    let said = '';
+    child.stderr.on('data', (chunk: Buffer) => {
+      said += chunk;
+    });
     await until('systemd has booted', async () => {
-      assert.equal(child.exitCode, null, 'systemd-nspawn has exited');
+      assert.equal(child.exitCode, null, `systemd-nspawn has exited: ${said}`);
       return this.isUp && (await this.succeeds('systemctl is-active basic.target'));
     });
   }

@@ -1,6 +1,8 @@
 /** The hosts of a deployment as machines with systemd, which are set up with the commands of docs/deploy.md. */
+import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { ClusterNode, type ExistingNode, until } from '../node.ts';
 import type { Hosts } from './host.ts';
 import { Machine } from './machine.ts';
@@ -23,13 +25,18 @@ export function unpacked(program: string): Software {
 
 export class SystemdNode extends ClusterNode {
   readonly machine: Machine;
-  readonly #software: Software;
+  #software: Software;
+  readonly #backups: string;
   #isStarted = false;
 
   constructor(options: ExistingNode, software: Software, backups: string) {
     super(options);
     this.#software = software;
-    this.machine = new Machine(options.folder, [`${software.folder}:/mnt/software`, `${backups}:${BACKUPS}`]);
+    this.#backups = backups;
+    this.machine = new Machine(options.folder, () => [
+      `${this.#software.folder}:/mnt/software`,
+      `${this.#backups}:${BACKUPS}`,
+    ]);
   }
 
   override get running(): boolean {
@@ -47,10 +54,17 @@ export class SystemdNode extends ClusterNode {
     const { machine } = this;
     if (!machine.isUp) {
       await machine.boot();
-      await machine.run(`${USER}; mkdir /etc/holdfast; ${this.#software.script}`);
+      await machine.run(`${USER}; ${this.#software.script}; mkdir -p /etc/holdfast`);
     }
     for (const folder of folders) cpSync(folder, machine.pathOf('/etc/holdfast'), { recursive: true });
     await machine.run('sh /etc/holdfast/install.sh');
+  }
+
+  /** Replaces the unpacked program, as an upgrade does. The running server keeps the former one. */
+  async install(software: Software): Promise<void> {
+    this.#software = software;
+    await promisify(execFile)('cp', ['-a', software.folder, this.machine.pathOf('/opt/upgrade')]);
+    await this.machine.run('ln -sfn upgrade /opt/holdfast');
   }
 
   override async start(): Promise<void> {

@@ -93,7 +93,7 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   );
   if (description.witness)
     step('Set automatic failover to "observe"', [synced], () => useWitness(primary, secondary), ['witness']);
-  step(`Run a drill on ${b}`, [synced], () => runDrill(secondary), ['drill']);
+  step(`Run a drill on ${b}`, [synced], () => runDrill(secondary, administrators.slice(0, 1)), ['drill']);
   step(`Check the readiness of ${b}`, steps.all(), () => checkReadiness(primary, secondary));
   last();
   return steps.all();

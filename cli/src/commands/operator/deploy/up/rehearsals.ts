@@ -59,8 +59,8 @@ export async function checkSharedBackup(primary: Cluster, secondary: Cluster): P
   if (lacking.length > 0) throw new Pending(`all nodes must share ${url}, but ${lacking.join(', and ')}`);
 }
 
-/** The on-call token starts it, and an administrator logs in to the promoted copy. */
-export async function runDrill(secondary: Cluster): Promise<void> {
+/** The on-call token starts it, and `administrators` log in to the promoted copy. */
+export async function runDrill(secondary: Cluster, administrators: readonly string[]): Promise<void> {
   const { run } = secondary;
   const token = onCallToken(run);
   const idle = () =>
@@ -68,7 +68,7 @@ export async function runDrill(secondary: Cluster): Promise<void> {
       const { running } = await secondary.read<DrillStatus>(`${DR}/drill/status`, token);
       if (running) throw new Pending(`the drill is at the step "${running.step}"`);
     });
-  const checks = run.options.description.administrators.slice(0, 1).map((name) => ({
+  const checks = administrators.map((name) => ({
     name: `${name} logs in`,
     path: `auth/userpass/login/${name}`,
     body: { password: passwordOf(run, name) },

@@ -7,7 +7,7 @@ import type { Cluster } from '../cluster.ts';
 import { readGenerated } from '../files.ts';
 import { finish } from '../finish.ts';
 import { awaitVoters, initialize } from '../initialize.ts';
-import { scheduleBackup } from '../rehearsals.ts';
+import { runDrill, scheduleBackup } from '../rehearsals.ts';
 import { awaitSecondary, checkReadiness, enableSecondary, useWitness } from '../replication.ts';
 import type { Rebuild } from '../state.ts';
 import { type Step, Steps } from '../steps.ts';
@@ -97,6 +97,7 @@ export async function rebuildPlanOf(
     const synced = steps.add(`Wait until ${b} has the data, and all its nodes are unsealed`, [follows], () =>
       awaitSecondary(primary, secondary),
     );
+    steps.add(`Run a drill on ${b}`, [synced], () => runDrill(secondary, []), ['drill']);
     if (description.witness)
       steps.add(`Resume automatic failover with ${b}`, [synced], () =>
         useWitness(primary, secondary, rebuild.failover),
