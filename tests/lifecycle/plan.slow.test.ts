@@ -16,7 +16,10 @@ test('a seed always chooses the same steps, and their printed form replays them'
 });
 
 test('impossible pairs follow from the preconditions', () => {
-  assert.deepEqual(Object.fromEntries(impossiblePairs(RAFT)), {
+  const pairs = [...impossiblePairs(RAFT)];
+  const rebuilds = pairs.filter(([, why]) => why === 'the clusters have no description');
+  assert.equal(rebuilds.length, 2 * STEPS.length - 1);
+  assert.deepEqual(Object.fromEntries(pairs.filter((pair) => !rebuilds.includes(pair))), {
     'switchover > follow': 'no former primary is down',
     'failover > switchover': 'there is no DR secondary',
     'failover > failover': 'there is no DR secondary',

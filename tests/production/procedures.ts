@@ -1,7 +1,13 @@
 /** The procedures, in the order in which they run. Each starts with a protected pair, and leaves one. */
 import type { Cleanup } from '../acceptance/site.ts';
 import type { OnCall } from './on-call.ts';
-import { backupsAreFailing, everyClusterIsLost, goBackInTime, itemWasDeleted } from './procedures/backups.ts';
+import {
+  backupsAreFailing,
+  everyClusterIsLost,
+  goBackInTime,
+  itemWasDeleted,
+  sitesAreDestroyed,
+} from './procedures/backups.ts';
 import { diagnostics } from './procedures/diagnostics.ts';
 import {
   automaticFailover,
@@ -42,6 +48,7 @@ export const PROCEDURES: readonly Procedure[] = [
   { name: 'A key has leaked', run: keyHasLeaked },
   { name: 'A site is no longer trusted', run: siteIsUntrusted },
   { name: 'The whole cluster must go back in time', run: goBackInTime },
+  { name: 'Hosts, a site or both sites are destroyed', run: sitesAreDestroyed },
   { name: 'Every cluster is lost', run: everyClusterIsLost },
   { name: 'The five-step guide', run: guide, inGate: true },
   // This one is last, because the pair then depends on a cluster that ends with the procedure.

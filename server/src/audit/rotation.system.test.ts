@@ -108,6 +108,7 @@ test('a file that was moved away, or covered by a late mount, is opened again wi
     () => write(1).then(names),
     ({ length }) => length > 0,
   );
+  assert.deepEqual(names(), ['audit.log']);
 });
 
 test('the journal takes no line while its disk is full', async (t) => {
@@ -115,6 +116,7 @@ test('the journal takes no line while its disk is full', async (t) => {
   const device = whileJournalHasRoom(discardDevice(), folder);
   t.after(() => device.close());
   const outcome = () => device.write('line').then(() => 'written', String);
+  assert.equal(await outcome(), 'written');
   writeFileSync(join(folder, 'filler'), Buffer.alloc(10 * MIB));
   await eventually(outcome, (text) => text.includes('no space left'));
   rmSync(join(folder, 'filler'));

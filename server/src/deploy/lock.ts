@@ -122,7 +122,7 @@ export function checkChanges(
     }
     for (const host of before.hosts.filter((one) => !site.hosts.includes(one) && !site.kubernetes))
       notes.push(
-        `${host} is no longer described, but remains a Raft peer of ${site.name} until you remove it: see docs/deploy-reference.md#add-or-replace-hosts.`,
+        `${host} is no longer described, but remains a Raft peer of ${site.name} until you remove it: see docs/rebuild.md#replace-a-host.`,
       );
   }
   if (lock.dataDirectory !== directories.data)

@@ -1,6 +1,7 @@
 /** Recoveries from the backups that `deploy up` has configured. */
 import assert from 'node:assert/strict';
 import { chmodSync, statSync } from 'node:fs';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import type { OnCall } from '../on-call.ts';
 import { Writers } from '../writers.ts';
@@ -72,6 +73,22 @@ export async function backupsAreFailing(call: OnCall): Promise<void> {
   await call.watch(primary, 'operator dr doctor', /^backups +warn/m);
   chmodSync(deployment.backupDirectory, mode);
   await call.run(primary, 'operator dr backup run -full');
+}
+
+export async function sitesAreDestroyed(call: OnCall): Promise<void> {
+  const { deployment, writers } = call;
+  const rebuild = async (sites: readonly Cluster[], token: string) => {
+    await Promise.all(sites.map((site) => site.stop('SIGKILL')));
+    for (const server of sites.flatMap(({ servers }) => servers)) deployment.wipe(server);
+    await Promise.all(sites.map((site) => deployment.start(site)));
+    await call.run(call.primary, 'operator deploy up -rebuild deployment.hcl', { token });
+  };
+  await rebuild([call.secondary], call.primary.token);
+  await writers.stop();
+  await call.run(call.primary, 'operator dr backup run');
+  await rebuild(deployment.sites, '');
+  [call.primary, call.secondary] = deployment.sites;
+  writers.start();
 }
 
 export async function everyClusterIsLost(call: OnCall): Promise<void> {
