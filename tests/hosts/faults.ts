@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { haproxyConfig } from '../../server/src/deploy/haproxy.ts';
@@ -10,6 +10,7 @@ import { readDescription } from '../../server/src/deploy/read-description.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { until } from '../../tools/cluster/node.ts';
 import type { SystemdNode } from '../../tools/cluster/production/systemd.ts';
+import { needUnpacked } from '../../tools/need.ts';
 import { type HostedPair, NAMES } from './hosted-pair.ts';
 
 const DATA = '/var/lib/holdfast';
@@ -74,12 +75,16 @@ function answerTo(query: Buffer, addresses: readonly string[]): Buffer {
   ]);
 }
 
-/** The audit file gets a small disk, which then fills up, while journald has a low rate limit. */
+/** The audit file gets a small disk, which then fills up, while journald has a low rate limit and forwards to rsyslog. */
 export async function smallAuditDisk(pair: HostedPair): Promise<void> {
   const node = await pair.active();
   const { machine } = node;
   await machine.run(`mount -t tmpfs -o size=2m,uid=765,mode=700 audit ${LOGS}
 printf '[Journal]\\nRateLimitBurst=10\\nRateLimitIntervalSec=300\\n' >/etc/systemd/journald.conf; systemctl restart systemd-journald`);
+  const rsyslog = needUnpacked('rsyslog', 'libestr0', 'libfastjson4', 'liblognorm5').root;
+  cpSync(rsyslog, machine.pathOf('/root/rsyslog'), { recursive: true, verbatimSymlinks: true });
+  await machine.run(`tar -C /root/rsyslog -c . | tar -C / -x --keep-directory-symlink --no-overwrite-dir; ldconfig
+systemctl daemon-reload; systemctl enable --quiet --now rsyslog; systemctl reload holdfast`);
   const paths: string[] = [];
   // Each entry is longer than the lines that journald keeps whole by default.
   const data = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`field-${at}`, 'x']));
@@ -105,6 +110,9 @@ printf '[Journal]\\nRateLimitBurst=10\\nRateLimitIntervalSec=300\\n' >/etc/syste
       return paths.filter((path) => !logged.some(({ request }) => request.path === path));
     },
     (missing) => missing.length === 0,
+  );
+  await machine.run(
+    `grep -q 'holdfast.*reload' /var/log/syslog; test "$(grep -c '"type":"response"' /var/log/syslog)" = 0`,
   );
   await machine.run(`umount --lazy ${LOGS}`);
   await until('the audit file is written again', async () =>

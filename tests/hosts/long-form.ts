@@ -17,7 +17,7 @@ export type Release = {
 const IN_IMAGE = `[Service]
 RootDirectory=/mnt/software
 RootDirectoryStartOnly=yes
-BindReadOnlyPaths=/etc/holdfast
+BindReadOnlyPaths=/etc/holdfast /etc/systemd /etc/logrotate.d /etc/rsyslog.d
 BindPaths=/var/lib/holdfast /var/log/holdfast /mnt/backups
 ExecStart=
 ExecStart=/usr/local/bin/docker-entrypoint.sh vault server -config=/etc/holdfast/holdfast.hcl`;

@@ -4,7 +4,7 @@ import { AUDIT_LIMIT } from '../config/size-limit.ts';
 import { asset } from './assets.ts';
 import { type Description, directoryOf, passwordFileOf, type Site } from './description.ts';
 import { isNamed } from './hcl-items.ts';
-import { GENERATED_NOTICE, NODE_FILES } from './layout.ts';
+import { GENERATED_NOTICE, INSTALLED, NODE_FILES } from './layout.ts';
 
 /** Of the file system, which may also have the data and the journal. */
 const AUDIT_PERCENT = 25;
@@ -14,7 +14,16 @@ const JOURNALD = `# journald splits a longer line, and so an audit entry, into s
 [Journal]
 LineMax=512M
 `;
-const JOURNALD_PATH = '/etc/systemd/journald.conf.d/holdfast.conf';
+
+const RSYSLOG = `# journald forwards the audit entries on stdout, and /var/log/syslog has no limit. The server log passes.
+if $programname == "holdfast" and re_match($msg, '^ ?[{]"[^@]') then stop
+`;
+
+/** Installs a file if it has changed, and then runs `command` on a host with systemd. */
+function installing(name: keyof typeof INSTALLED, command?: string): string {
+  const then = command ? `\n  if [ -d /run/systemd/system ]; then ${command}; fi` : '';
+  return `if ! cmp -s ${name} ${INSTALLED[name]}; then\n  install -D -m 0644 ${name} ${INSTALLED[name]}${then}\nfi`;
+}
 
 /** `installed` names the files that the server reads from its configuration directory. */
 export function hostFiles(
@@ -66,6 +75,7 @@ export function hostFiles(
     [NODE_FILES.logrotate]: GENERATED_NOTICE + asset('logrotate').replace(/^[^{]*/, `${rotated.join(' ')} `),
     [NODE_FILES.waitForDisk]: GENERATED_NOTICE + asset('waitForDisk'),
     [NODE_FILES.journald]: GENERATED_NOTICE + JOURNALD,
+    [NODE_FILES.rsyslog]: GENERATED_NOTICE + RSYSLOG,
     [NODE_FILES.install]: `#!/bin/sh
 ${GENERATED_NOTICE}# Run it as root on ${host} after each copy to ${config}. It does not start or restart the server.
 set -eu
@@ -88,13 +98,11 @@ chmod 0640 ${installed.join(' ')}
 chown root:root ${NODE_FILES.waitForDisk}
 chmod 0644 ${NODE_FILES.waitForDisk}
 ${passwords ? `chown holdfast ${passwords}\nchmod 0400 ${passwords}\n` : ''}
-install -D -m 0644 ${NODE_FILES.unit} /etc/systemd/system/holdfast.service
-install -D -m 0644 ${NODE_FILES.logrotate} /etc/logrotate.d/holdfast
+${installing(NODE_FILES.unit)}
+${installing(NODE_FILES.logrotate)}
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
-if ! cmp -s ${NODE_FILES.journald} ${JOURNALD_PATH}; then
-  install -D -m 0644 ${NODE_FILES.journald} ${JOURNALD_PATH}
-  if [ -d /run/systemd/system ]; then systemctl restart systemd-journald; fi
-fi
+${installing(NODE_FILES.journald, 'systemctl restart systemd-journald')}
+${installing(NODE_FILES.rsyslog, 'systemctl try-restart rsyslog 2>/dev/null || true')}
 `,
   };
 }

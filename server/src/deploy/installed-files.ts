@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { FileState, NodeFiles } from '@holdfast/api/doctor/report';
 import type { ServerConfig } from '../config/server-config.ts';
-import { GENERATED_NOTICE, NODE_FILES } from './layout.ts';
+import { GENERATED_NOTICE, INSTALLED, NODE_FILES } from './layout.ts';
 
 /** With the path to which `install.sh` copies each, if any. */
 const REPORTED: Readonly<Record<string, string | undefined>> = {
@@ -15,10 +15,8 @@ const REPORTED: Readonly<Record<string, string | undefined>> = {
   [NODE_FILES.certificate]: undefined,
   [NODE_FILES.ca]: undefined,
   [NODE_FILES.install]: undefined,
-  'wait-for-disk': undefined,
-  [NODE_FILES.unit]: '/etc/systemd/system/holdfast.service',
-  [NODE_FILES.logrotate]: '/etc/logrotate.d/holdfast',
-  'holdfast.journald': '/etc/systemd/journald.conf.d/holdfast.conf',
+  [NODE_FILES.waitForDisk]: undefined,
+  ...INSTALLED,
 };
 
 /** No reload reads these again. The unit names the CA in SSL_CERT_FILE. */

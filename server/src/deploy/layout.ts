@@ -16,7 +16,17 @@ export const NODE_FILES = {
   logrotate: 'holdfast.logrotate',
   waitForDisk: 'wait-for-disk',
   journald: 'holdfast.journald',
+  rsyslog: 'holdfast.rsyslog',
   install: 'install.sh',
+} as const;
+
+/** Where `install.sh` copies these files. */
+export const INSTALLED = {
+  [NODE_FILES.unit]: '/etc/systemd/system/holdfast.service',
+  [NODE_FILES.logrotate]: '/etc/logrotate.d/holdfast',
+  [NODE_FILES.journald]: '/etc/systemd/journald.conf.d/holdfast.conf',
+  // Before Ubuntu's default rules, which are number 50.
+  [NODE_FILES.rsyslog]: '/etc/rsyslog.d/49-holdfast.conf',
 } as const;
 
 /** What the Helm chart and our values for it fix. */

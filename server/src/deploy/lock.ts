@@ -10,6 +10,8 @@ import { isSecret, LAYOUT } from './layout.ts';
 export type LockedSite = {
   readonly name: string;
   readonly hosts: readonly string[];
+  /** Those that were described before, the newest first. A rebuild checks that none still runs. */
+  readonly formerHosts?: readonly string[];
   readonly seals: readonly string[];
   /** The ID of the generated seal key, or ''. */
   readonly sealKey: string;
@@ -160,7 +162,10 @@ function isLock(value: unknown): value is Lock {
   if (!isObject(value)) return false;
   const { ca, dataDirectory, sites } = value;
   const isSite = (site: unknown) =>
-    isObject(site) && [[site['name'], site['sealKey']], site['hosts'], site['seals']].every(areTexts);
+    isObject(site) &&
+    [[site['name'], site['sealKey']], site['hosts'], site['formerHosts'] ?? [], site['seals']].every(
+      areTexts,
+    );
   return areTexts([ca, dataDirectory]) && Array.isArray(sites) && sites.every(isSite) && listsFiles(value);
 }
 

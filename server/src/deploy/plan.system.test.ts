@@ -314,6 +314,17 @@ test('a setting chooses the primary, whatever the order of the sites', async (t)
   await assert.rejects(generate(), /primary = "b" gives that order/);
 });
 
+test('the lock remembers the hosts that are no longer described', async (t) => {
+  const { generate, read } = workspace(t);
+  const former = async (host: string) => {
+    await generate({ first: `site "a" { hosts = ["a1.test", "a2.test", "${host}"] }` });
+    return JSON.parse(read('deployment.lock.json')).sites[0].formerHosts;
+  };
+  assert.equal(await former('a3.test'), undefined);
+  assert.deepEqual(await former('a4.test'), ['a3.test']);
+  assert.deepEqual(await former('a3.test'), ['a4.test']);
+});
+
 test('the unit limits the audit log, unless the description does', async (t) => {
   const { generate, read } = workspace(t);
   const unit = () => read('nodes/a1.test/holdfast.service');

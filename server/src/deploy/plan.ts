@@ -41,6 +41,9 @@ export type Plan = Pick<Draft, 'isNew' | 'notes' | 'unsigned'> & { readonly chan
 /** As a Kubernetes secret. */
 const FILE_BYTES_MAX = 1024 * 1024;
 
+/** Of a site: twice its largest size. */
+const FORMER_HOSTS_MAX = 14;
+
 /** Throws ConfigError. */
 export async function planFiles(description: Description, folder: string, options: Options): Promise<Plan> {
   const draft = new Draft(folder);
@@ -127,9 +130,13 @@ function draftSite(
     };
     for (const [name, text] of Object.entries(files)) draft.want(`${LAYOUT.node(host)}/${name}`, text);
   }
+  const formerHosts = [...(before?.hosts ?? []), ...(before?.formerHosts ?? [])]
+    .filter((host) => !site.hosts.includes(host))
+    .slice(0, FORMER_HOSTS_MAX);
   return {
     name: site.name,
     hosts: site.hosts,
+    ...(formerHosts.length > 0 && { formerHosts }),
     seals: sealNames(site),
     sealKey: key?.id ?? before?.sealKey ?? '',
   };

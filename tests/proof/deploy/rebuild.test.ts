@@ -99,7 +99,8 @@ test('without the keys of the backup, the seal of the server gives nobody a toke
   await assert.rejects(up({ rebuilds: true }), /needs 2 key shares/);
   assert.equal((await a.call('GET', 'sys/health')).json.awaiting_data, true);
   renameSync(`${shares}.away`, shares);
-  assert.equal(await up(), 0);
+  await assert.rejects(up(), /unfinished rebuild/);
+  assert.equal(await up({ rebuilds: true }), 0);
   assert.equal(await value(a), 'first');
 });
 
@@ -136,3 +137,47 @@ for (const seal of ['static', 'shamir'] as const) {
     assert.equal(await up({ rebuilds: true }), 0);
   });
 }
+
+test('a continued rebuild keeps its time and the retention of the backup, and begins an emptied site again', async (t) => {
+  const { a, b, description, up, store, value, destroy, must, interrupted, restart } = await livedIn(
+    t,
+    'static',
+  );
+  await must(a, 'POST', `${DR}/backup/config/main`, { retain: 30 });
+  await must(a, 'POST', 'sys/mounts/kv/tune', { durability: 'remote:1' });
+  await store(a, 'second');
+  await sleep(1000);
+  const time = new Date().toISOString();
+  await sleep(1000);
+  await store(a, 'third');
+  await destroy();
+  const backup = { ...description.backup, fields: { ...description.backup.fields, retain: 2 } };
+  const options = { rebuilds: true, description: { ...description, backup } };
+  assert.ok(await interrupted(({ path }) => path.endsWith('autopilot/state'), { ...options, time }));
+  assert.ok(await interrupted(({ path }) => path.endsWith('drill/start'), options));
+  await restart(b, 'wiped');
+  await assert.rejects(up({ ...options, time: new Date().toISOString() }), /is restored already/);
+  assert.equal(await up(options), 0);
+  assert.equal(await value(a), 'second');
+  assert.equal((await must(a, 'GET', `${DR}/backup/config/main`)).data.retain, 30);
+});
+
+test('no backup is restored while a former host answers', async (t) => {
+  const { a, b, description, up, restart, write, readOnly, send } = await livedIn(t, 'static');
+  const sites = description.sites.map(({ name, hosts }) => ({
+    name,
+    hosts,
+    formerHosts: ['former.test'],
+    seals: [],
+    sealKey: '',
+  }));
+  write(LAYOUT.lock, JSON.stringify({ version: 1, ca: '', dataDirectory: '', sites, files: {} }));
+  const health = (await b.call('GET', 'sys/health')).json;
+  await Promise.all([a, b].map((node) => restart(node, 'wiped')));
+  const withFormer: typeof send = async (request) =>
+    request.address.includes('former.test') ? health : readOnly(request);
+  await assert.rejects(
+    up({ rebuilds: true, send: withFormer }),
+    /a node with data answers at https:\/\/former.test/,
+  );
+});

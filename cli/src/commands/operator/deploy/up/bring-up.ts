@@ -26,7 +26,12 @@ export async function bringUp(options: UpOptions): Promise<ExitCode> {
   using _lock = isReadOnly ? undefined : lockDeployment(folder);
   const run = new Run(options, readState(folder, description));
   const { state } = run;
-  if (options.rebuilds || state.rebuild)
+  if (state.rebuild && !options.rebuilds)
+    throw new Failure(
+      2,
+      `${run.pathOf(LAYOUT.upState)} records an unfinished rebuild. Add -rebuild to continue it.`,
+    );
+  if (options.rebuilds)
     return rebuild(state.rebuild ? run : new Run(options, await orFail(CHECKING, survey(run))));
   if (pgpKeys.length > 0 && pgpKeys.join() !== state.pgpKeys.join()) {
     if (state.phase === 'finished')
@@ -48,12 +53,7 @@ async function rebuild(run: Run): Promise<ExitCode> {
   const plan = run.state.rebuild ?? assert.fail();
   const [primary, secondary] = [new Cluster(run, plan.primary), new Cluster(run, plan.primary === 0 ? 1 : 0)];
   await orFail(CHECKING, checkDeployment(run, [primary, secondary]));
-  const logOut = primary.holdsData
-    ? await orFail(
-        'Error logging in',
-        run.until(() => authorize(primary)),
-      )
-    : undefined;
+  const logOut = primary.holdsData ? await orFail('Error logging in', authorize(primary)) : undefined;
   try {
     const steps = await orFail(
       CHECKING,

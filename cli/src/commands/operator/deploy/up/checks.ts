@@ -123,15 +123,28 @@ async function checkState(cluster: Cluster): Promise<void> {
   const { shares, threshold, address } = state.keys;
   if (state.clusterId === undefined && !addressesOf(site).includes(address))
     throw new Failure(1, `${path} belongs to another deployment, which has the node ${address}.`);
-  if (state.clusterId !== undefined && !nodes.some(({ initialized }) => initialized))
+  if (state.clusterId !== undefined && !nodes.some(({ initialized }) => initialized)) {
+    if (run.state.rebuild && !(cluster.isPrimary && 'secondary' in run.state.done))
+      return beginAgain(cluster);
     throw new Failure(
       2,
-      `${path} belongs to a cluster that no node of ${site.name} has. To start again, empty the data directories of both sites and move that file elsewhere.`,
+      `${path} belongs to a cluster that no node of ${site.name} has. Move that file elsewhere, and keep it. Then -rebuild restores the lost site, or both. For a new deployment without the data, empty the data directories of both sites.`,
     );
+  }
   const { keyShares, keyThreshold } = run.options.description;
   if (shares.length !== keyShares || threshold !== keyThreshold)
     throw new Failure(
       1,
       `An earlier run began with key_shares = ${shares.length} and key_threshold = ${threshold}. Finish with these, and rekey afterwards.`,
     );
+}
+
+/** A site that was emptied during a rebuild. Every step runs again but those that have formed the other site. */
+function beginAgain({ run: { state: all }, site, state, isPrimary }: Cluster): void {
+  const other = all.sites.find(({ name }) => name !== site.name)?.name;
+  const kept = [`init ${other}`, `voters ${other}`, ...(isPrimary ? [] : ['restore', 'backup'])];
+  for (const name of Object.keys(all.done)) if (!kept.includes(name)) delete all.done[name];
+  delete state.clusterId;
+  delete all.activationToken;
+  if (isPrimary) delete all.rebuild?.requested;
 }

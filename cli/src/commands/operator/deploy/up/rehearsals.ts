@@ -11,12 +11,21 @@ import { allowing, DR, Pending } from './requests.ts';
 
 const BACKUP_NAME = 'main';
 
-/** Restored data may have other schedules in its place, which stay. */
+/** The settings of a backup that say where its files are. */
+export function destinationIn(fields: Backup['fields']): Backup['fields'] {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([name]) => /^(?:storage_type|path_prefix|file_prefix|aws_.*)$/.test(name)),
+  );
+}
+
+/** Restored data keeps its schedules and their retention, which administrators may have changed. */
 export async function scheduleBackup(primary: Cluster, fields: Backup['fields']): Promise<void> {
   const { backups } = await primary.read<BackupStatus>(`${DR}/backup/status`);
   const names = backups.map(({ name }) => name);
   const name = names.includes(BACKUP_NAME) ? BACKUP_NAME : (names[0] ?? BACKUP_NAME);
-  if (name === BACKUP_NAME) await primary.send(`${DR}/backup/config/${name}`, fields);
+  const isRestored = primary.run.state.rebuild !== undefined && names.includes(name);
+  if (name === BACKUP_NAME)
+    await primary.send(`${DR}/backup/config/${name}`, isRestored ? destinationIn(fields) : fields);
   await verifyBackup(primary, name);
 }
 

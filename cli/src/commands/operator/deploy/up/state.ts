@@ -28,8 +28,10 @@ export type Rebuild = {
   readonly kind: 'restore' | 'site' | 'hosts';
   /** Of `sites`. */
   readonly primary: 0 | 1;
-  /** Of the last restore that was requested; '' for the latest backup. */
+  /** '' for the latest backup. */
   time: string;
+  /** The time of a restore that may have succeeded. */
+  requested?: string | undefined;
   restoredTo?: string;
   /** The settings of automatic failover that the rebuild has turned off. */
   failover?: Reported<

@@ -16,6 +16,7 @@ import type { Run } from '../run.ts';
 const SHARE_LETTERS_MAX = 100;
 /** Of the on-call token with which this run reads the status of the DR secondary. */
 const TOKEN_TTL = '8h';
+const DRY_RUN_TOKEN_TTL = '1m';
 
 /** From the directory, and from the key holders if it has too few. */
 export async function collectKeyShares(run: Run): Promise<void> {
@@ -43,9 +44,11 @@ export async function authorize(primary: Cluster): Promise<() => Promise<unknown
   const { run } = primary;
   const given = variable(run.options.call.host.env, 'TOKEN')?.trim() ?? '';
   const may = async (token: string, path: string) => {
-    const answer = await primary
-      .send<{ data: { capabilities: string[] } }>('sys/capabilities-self', { paths: [path] }, token)
-      .catch(allowing(400, 403));
+    const answer = await run.until(() =>
+      primary
+        .send<{ data: { capabilities: string[] } }>('sys/capabilities-self', { paths: [path] }, token)
+        .catch(allowing(400, 403)),
+    );
     return answer?.data.capabilities.some((one) => one === 'update' || one === 'root') === true;
   };
   const isAdministrator = given !== '' && (await may(given, `${DR}/primary/secondary-token`));
@@ -57,10 +60,12 @@ export async function authorize(primary: Cluster): Promise<() => Promise<unknown
     }
   }
   const token = isAdministrator ? given : await administratorsLogin(primary);
-  const { auth } = await primary.send<{ auth: { client_token: string } }>(
-    `auth/token/create/${ON_CALL}`,
-    { ttl: TOKEN_TTL, display_name: `${ON_CALL}-rebuild` },
-    token,
+  const { auth } = await run.until(() =>
+    primary.send<{ auth: { client_token: string } }>(
+      `auth/token/create/${ON_CALL}`,
+      { ttl: run.options.isDryRun ? DRY_RUN_TOKEN_TTL : TOKEN_TTL, display_name: `${ON_CALL}-rebuild` },
+      token,
+    ),
   );
   run.tokens = { primary: token, onCall: auth.client_token };
   return async () =>
@@ -76,12 +81,13 @@ async function administratorsLogin(primary: Cluster): Promise<string> {
   const { run, site } = primary;
   const { description, call } = run.options;
   const [first = ''] = description.administrators;
+  const attempt = (name: string, password: string) => run.until(() => logIn(primary, name, password));
   for (const name of description.administrators) {
-    const token = await logIn(primary, name, passwordOf(run, name));
+    const token = await attempt(name, passwordOf(run, name));
     if (token) return token;
   }
   const prompt = { text: `Password of "${first}" (will be hidden): `, to: 'stderr', optional: true } as const;
-  const token = mayAsk(run) && (await logIn(primary, first, await askHidden(call.host, prompt)));
+  const token = mayAsk(run) && (await attempt(first, await askHidden(call.host, prompt)));
   if (token) return token;
   throw new Failure(
     2,

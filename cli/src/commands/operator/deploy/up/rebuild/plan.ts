@@ -24,12 +24,13 @@ export async function rebuildPlanOf(
   const { run } = primary;
   const { description, folder, call, isDryRun } = run.options;
   const [a, b] = [primary.site.name, secondary.site.name];
-  const time = run.options.time || rebuild.time;
+  const time = run.options.time || (rebuild.requested ?? rebuild.time);
   if (time !== '' && rebuild.kind !== 'restore')
     throw new Failure(
       1,
       `-time needs both sites to be empty. To take a running cluster back in time, use "${call.program} operator dr backup restore".`,
     );
+  if (rebuild.requested === undefined) rebuild.time = time;
   const steps = new Steps();
   const last = () =>
     steps.add(

@@ -1,4 +1,5 @@
 /** From a cluster that awaits data to the primary that the backup was taken from. Each function can be repeated. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupRestored, BackupStatus } from '@holdfast/api/backup';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
@@ -9,6 +10,7 @@ import { Failure } from '../../../../../failure.ts';
 import { byteSize } from '../../../raft/snapshot/one-file.ts';
 import type { Cluster } from '../cluster.ts';
 import { readOptional } from '../files.ts';
+import { destinationIn } from '../rehearsals.ts';
 import { enablePrimary } from '../replication.ts';
 import { allowing, DR, hasStatus, Pending, reasonOf } from '../requests.ts';
 import type { Run } from '../run.ts';
@@ -17,8 +19,6 @@ import { collectKeyShares } from './credentials.ts';
 
 const RESTORE_MS_MAX = 24 * 3_600_000;
 const PROGRESS_MS = 10_000;
-/** The settings of a backup that say where its files are. */
-const OF_DESTINATION = /^(?:storage_type|path_prefix|file_prefix|aws_.*)$/;
 
 /** Of both sites, because either may have taken the backup. */
 export function staticKeysOf({ options: { folder, description } }: Run): readonly string[] {
@@ -34,15 +34,16 @@ export async function restore(
 ): Promise<void> {
   const { run, state, site } = primary;
   if ((await primary.activeNode()).awaiting_data) {
+    rebuild.time = time;
     // The restored cluster has another ID.
     delete state.clusterId;
     rebuild.restoredTo = (await sendRestore(primary, rebuild, backup, time)).restored_to;
     run.save();
   }
-  if (rebuild.time !== time)
+  if (rebuild.requested !== time)
     throw new Failure(
       1,
-      `${site.name} is restored already, to ${rebuild.time || 'the latest backup'}. Complete the rebuild without -time, and then use "${run.options.call.program} operator dr backup restore".`,
+      `${site.name} is restored already, to ${rebuild.requested || 'the latest backup'}. Complete the rebuild without -time, and then use "${run.options.call.program} operator dr backup restore".`,
     );
   state.clusterId = await run.until(async () => {
     const nodes = await primary.nodes();
@@ -62,7 +63,7 @@ async function sendRestore(
 ): Promise<BackupRestored> {
   const { run, keys } = primary;
   const body = {
-    ...Object.fromEntries(Object.entries(backup).filter(([name]) => OF_DESTINATION.test(name))),
+    ...destinationIn(backup),
     force: true,
     time,
     lineage: run.options.lineage ?? '',
@@ -78,8 +79,8 @@ async function sendRestore(
     body,
     timeoutMs: RESTORE_MS_MAX,
   };
-  const earlier = rebuild.time;
-  rebuild.time = time;
+  const earlier = rebuild.requested;
+  rebuild.requested = time;
   run.save();
   const done = new AbortController();
   // The token is refused for a moment at the end, and the restore reports its own failures.
@@ -89,7 +90,7 @@ async function sendRestore(
   } catch (error) {
     if (!hasStatus(error, 400)) throw error;
     // The restore of an interrupted run may yet succeed.
-    rebuild.time = earlier;
+    rebuild.requested = error.body.includes('is being restored') ? earlier : undefined;
     run.save();
     if (error.body.includes('is being restored')) throw new Pending(reasonOf(error));
     if (!error.body.includes('do not open the backup') || run.keyShares !== undefined) throw error;
@@ -140,7 +141,9 @@ export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<vo
     };
     run.save();
   }
-  if (status.mode === 'primary') await primary.send(`${DR}/safety/suspend`, {}).catch(allowing(400));
+  // The server refuses where there is nothing to suspend.
+  const suspend = () => primary.send(`${DR}/safety/suspend`, {}).catch(allowing(400));
+  await suspend();
   if (status.fenced) {
     run.options.call.terminal.warn(
       `WARNING: The witness records a failover after the restored time. ${site.name} begins a new replication set, and will not fence a former host that starts again.`,
@@ -152,4 +155,5 @@ export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<vo
       if (names.includes(id)) await primary.send(`${DR}/primary/revoke-secondary`, { id });
   }
   await enablePrimary(primary);
+  await suspend();
 }

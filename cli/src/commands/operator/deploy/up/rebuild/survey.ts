@@ -1,7 +1,10 @@
 /** What `-rebuild` has to do, by the nodes that hold data. It changes nothing. */
-import type { Site } from '@holdfast/server/deploy/description';
+import { apiAddr, type Site } from '@holdfast/server/deploy/description';
+import { Draft } from '@holdfast/server/deploy/draft';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
+import { readLock } from '@holdfast/server/deploy/lock';
 import { Failure, RequestError } from '../../../../../failure.ts';
+import { orRefused } from '../../given.ts';
 import { checkNodes } from '../checks.ts';
 import { healthAt, type NodeHealth, nodesOf } from '../nodes.ts';
 import { allOf, Pending } from '../requests.ts';
@@ -18,7 +21,7 @@ export async function survey(run: Run): Promise<State> {
   if (phase !== 'finished' && sites.some(({ keys }) => keys))
     throw new Failure(
       1,
-      `${run.pathOf(LAYOUT.upState)} records an unfinished first run. Complete it without -rebuild.`,
+      `${run.pathOf(LAYOUT.upState)} records an unfinished first run. Complete it without -rebuild. If the file is an old copy, move it elsewhere, and keep it.`,
     );
   await checkNodes(run);
   const actives = await allOf(description.sites.map((site) => activeOf(run, site)));
@@ -84,14 +87,22 @@ function primaryAmong({ options }: Run, actives: readonly (NodeHealth | undefine
 }
 
 /** The description may name new hosts while the former ones still serve. */
-async function mustBeLost({ options }: Run): Promise<void> {
-  const { publicAddr } = options.description;
-  const health = await healthAt(options.send, publicAddr).catch((error: unknown) => {
-    if (!(error instanceof RequestError)) throw error;
-  });
-  if (health?.initialized)
+async function mustBeLost({ options: { description, folder, send } }: Run): Promise<void> {
+  const lock = await orRefused(() => readLock(new Draft(folder)));
+  const former = description.sites.flatMap(
+    (site, at) => lock?.sites[at]?.formerHosts?.map((host) => apiAddr(site, host)) ?? [],
+  );
+  const answers = await allOf(
+    [description.publicAddr, ...former].map((address) =>
+      healthAt(send, address).catch((error: unknown) => {
+        if (!(error instanceof RequestError)) throw error;
+      }),
+    ),
+  );
+  const running = answers.flatMap((health) => (health?.initialized ? [health.address] : []));
+  if (running.length > 0)
     throw new Failure(
       2,
-      `Nothing was changed: a cluster with data answers at ${publicAddr}. Stop it before you restore the backup beside it.`,
+      `Nothing was changed: a node with data answers at ${running.join(', ')}. Stop it before you restore the backup beside it.`,
     );
 }
