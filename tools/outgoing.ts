@@ -36,7 +36,6 @@ export const CONNECTS_ITSELF: Readonly<Record<string, string>> = {
   'server/src/cluster/credentials.ts': "the cluster port trusts only the cluster's CA",
   'server/src/cluster/port.ts': 'the contexts of a server',
   'server/src/deploy/certificate-check.ts': 'a handshake in memory, without a connection',
-  'server/src/process/config-changes.ts': 'the context of a listener, to see whether a start would accept it',
   'server/src/http/tls.ts': 'it only checks that OpenSSL takes the files of a listener',
   'server/src/http/forward.ts': "a bounded pool, with the dialler's racingLookup",
   'server/src/raft/discovery/aws-region.ts': "the SDK's metadata client: one address, no TLS and no proxy",

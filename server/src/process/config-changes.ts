@@ -1,5 +1,4 @@
 /** How the configuration on disk differs from the one that runs. A setting needs a restart unless a reload is known to apply it. */
-import { createSecureContext } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import type { ConfigChanges, ConfigFacts } from '@holdfast/core/replication/operations/deps';
 import { folded } from '../config/block-reader.ts';
@@ -18,6 +17,9 @@ export const RELOADED = {
   seals: ['seal', 'hsm', 'kms', 'enable_multiseal'],
   registration: ['service_registration'],
 } as const;
+
+/** It changes on every node when a host is replaced, and a member has no use for it. */
+const ONLY_TO_JOIN = 'storage.raft.retry_join';
 
 /** A listener reads these when it opens its socket, and its other settings at each request or handshake. */
 const LISTENER_AT_START = [
@@ -41,7 +43,7 @@ type Running = { readonly config: ServerConfig; readonly listeners: readonly Lis
 
 /** The settings of `next` that differ. It reads no file. */
 export function configChanges({ config, listeners }: Running, next: ServerConfig): ConfigChanges {
-  const changed = changedNames(config.written, next.written);
+  const changed = changedNames(config.written, next.written).filter((name) => name !== ONLY_TO_JOIN);
   const isReloaded = (name: string) => isAmong(name, Object.values(RELOADED).flat());
   const reload = changed.filter(isReloaded);
   const restart = changed.filter((name) => !isReloaded(name));
@@ -78,7 +80,6 @@ export function examineDisk(running: Running, read: () => ServerConfig, now: num
     const renewed = next.listeners.flatMap((wanted) => {
       if (wanted.tls === undefined) return [];
       const { options } = loadTls(wanted.tls, now);
-      at(wanted, () => createSecureContext(options));
       const loaded = running.listeners.find((one) => successorOf(one, next) === wanted)?.settings().tls;
       return (['cert', 'ca'] as const)
         .filter((part) => loaded?.[part] !== undefined && options[part] !== undefined)

@@ -143,7 +143,7 @@ export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<vo
   }
   // The server refuses where there is nothing to suspend.
   const suspend = () => primary.send(`${DR}/safety/suspend`, {}).catch(allowing(400));
-  await suspend();
+  if (!status.fenced) await suspend();
   if (status.fenced) {
     run.options.call.terminal.warn(
       `WARNING: The witness records a failover after the restored time. ${site.name} begins a new replication set, and will not fence a former host that starts again.`,
