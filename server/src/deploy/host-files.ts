@@ -95,7 +95,7 @@ chown root:holdfast . ${installed.join(' ')}
 chmod 0750 .
 chmod 0640 ${installed.join(' ')}
 # Root runs it at each start.
-chown root:root ${NODE_FILES.waitForDisk}
+chown root ${NODE_FILES.waitForDisk}
 chmod 0644 ${NODE_FILES.waitForDisk}
 ${passwords ? `chown holdfast ${passwords}\nchmod 0400 ${passwords}\n` : ''}
 ${installing(NODE_FILES.unit)}
