@@ -7,11 +7,12 @@ import { CLIENTS } from '../inside.ts';
 import { type Tenure, WITNESS_HOST } from '../witness/etcd-witness.ts';
 import type { World } from '../world.ts';
 import { type Repair, signalAll } from './host.ts';
+import { type LateExits, SUPERVISE_MS } from './late-exits.ts';
 import type { Injected } from './oracle.ts';
 import { A, B, type Fault, type Kind, type NodeName } from './plan.ts';
 import { KEY_HOST, type ProductionPair } from './production-pair.ts';
 
-const SUPERVISE_MS = 500;
+const STOPPING: readonly Kind[] = ['crash', 'power-loss', 'reboot', 'disk-full', 'disk-error'];
 
 export class Injector {
   readonly faults: Injected[] = [];
@@ -19,22 +20,26 @@ export class Injector {
   /** In the order of `A` and `B`. */
   readonly #servers: readonly Site[];
   readonly #holder: string;
+  readonly #lateExits: LateExits;
+  /** The process that each server had when a sync may have failed. */
+  readonly #tainted = new Map<Site, number | undefined>();
   readonly #repairs: Repair[] = [];
   /** Those that no reboot brings back. */
   readonly #broken = new Set<Site>();
   /** What the witness stored when it went down. */
   #lastTenure: Tenure | undefined;
 
-  private constructor(pair: ProductionPair, servers: readonly Site[], holder: string) {
+  private constructor(pair: ProductionPair, servers: readonly Site[], holder: string, lateExits: LateExits) {
+    this.#lateExits = lateExits;
     this.#pair = pair;
     this.#servers = servers;
     this.#holder = holder;
   }
 
-  static async of(pair: ProductionPair): Promise<Injector> {
+  static async of(pair: ProductionPair, lateExits: LateExits): Promise<Injector> {
     const activeFirst = async (site: Cluster) => [...new Set([await site.active(), ...site.servers])];
     const servers = await Promise.all([pair.primary, pair.secondary].map(activeFirst));
-    return new Injector(pair, servers.flat(), (await pair.witness.tenure()).holder);
+    return new Injector(pair, servers.flat(), (await pair.witness.tenure()).holder, lateExits);
   }
 
   /** They name the logs. */
@@ -50,6 +55,11 @@ export class Injector {
       const isNew = (name: NodeName) =>
         !this.faults.some(({ kind, nodes }) => kind === fault.kind && nodes.includes(name));
       const victims = fault.kind === 'reboot' ? fault.nodes : fault.nodes.filter(isNew);
+      // Until the repair, the fault decides whether they run.
+      if (STOPPING.includes(fault.kind))
+        for (const server of victims.map((name) => this.#serverOf(name)))
+          if (this.#lateExits.forget(server.node) || fault.kind === 'disk-error')
+            this.#tainted.set(server, server.node.pid);
       const strike = () => Promise.all(victims.map((name) => inject(this.#serverOf(name))));
       for (const [downMs, upMs] of fault.flapsMs ?? []) {
         const earlier = this.#repairs.length;
@@ -75,7 +85,8 @@ export class Injector {
     await startExited();
     const stop = world.beside(() => startExited().then(() => sleep(SUPERVISE_MS)));
     await this.#pair.arm().finally(stop);
-    for (const { node } of this.#servers) node.mayExit = false;
+    for (const { node } of this.#broken) node.mayExit = false;
+    for (const [{ node }, pid] of this.#tainted) if (node.pid === pid) this.#lateExits.expect(node);
   }
 
   #injections({ drops }: Fault): Record<Exclude<Kind, 'witness-down'>, (server: Site) => unknown> {

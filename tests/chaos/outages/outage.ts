@@ -4,6 +4,7 @@ import { messageOf } from '@holdfast/api/values';
 import { isStored } from '../witness/judge.ts';
 import { Clients, type Stage } from './clients.ts';
 import { Injector } from './injector.ts';
+import type { LateExits } from './late-exits.ts';
 import { type Expectation, expectationOf, explanationIn, mayFailOver } from './oracle.ts';
 import type { Plan } from './plan.ts';
 import { SETTINGS } from './production-pair.ts';
@@ -26,9 +27,9 @@ const PATIENCE_MS = 2 * BOUND_MS;
 const POLL_MS = 500;
 
 /** Throws only if the pair does not recover. After any finding the deployment can go on. */
-export async function runOutage(stage: Stage, plan: Plan): Promise<Finding> {
+export async function runOutage(stage: Stage, plan: Plan, lateExits: LateExits): Promise<Finding> {
   const { world, pair } = stage;
-  const injector = await Injector.of(pair);
+  const injector = await Injector.of(pair, lateExits);
   const clients = new Clients(stage, plan.hasKeys);
   const withEvidence = (text: string) =>
     `${text}; see ${pair.keepEvidence({ nodes: injector.addresses, faults: injector.faults, requests: clients.requests })}`;

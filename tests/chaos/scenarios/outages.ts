@@ -4,6 +4,7 @@ import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
 import type { Lan } from '../namespaces.ts';
 import type { Stage } from '../outages/clients.ts';
+import { LateExits } from '../outages/late-exits.ts';
 import { type Finding, runOutage } from '../outages/outage.ts';
 import { runOverload } from '../outages/overload.ts';
 import { formatPlan, KINDS, type Kind, planOf } from '../outages/plan.ts';
@@ -47,13 +48,14 @@ async function stageOf(world: World, lan: Lan): Promise<Stage> {
 async function runOutages(stage: Stage, rounds: number, kinds: readonly Kind[]): Promise<string> {
   const { world, pair, history } = stage;
   const findings: (Finding & { readonly seed: number })[] = [];
+  const lateExits = new LateExits(world);
   let failovers = 0;
   const problems: string[] = [];
   try {
     for (let seed = world.seed; seed < world.seed + rounds; seed++) {
       const [plan, { primary }] = [planOf(seed, kinds), pair];
       world.say(`seed ${seed}: ${formatPlan(plan)}`);
-      findings.push({ seed, ...(await runOutage(stage, plan)) });
+      findings.push({ seed, ...(await runOutage(stage, plan, lateExits)) });
       if (pair.primary !== primary) failovers += 1;
     }
     await checkNothingLost(world, await pair.primary.active(), history);
