@@ -8,7 +8,11 @@ export const rebuildSite: Step = {
   effect: () => ({ hasSecondary: true, stranded: 'none' }),
   async run(deployment) {
     const { other, production = assert.fail() } = deployment;
-    await other.stop('SIGKILL');
+    // After a failover, it is down already.
+    await other.stop(
+      'SIGKILL',
+      other.servers.filter(({ node }) => node.running),
+    );
     for (const server of other.servers) await server.wipe();
     await Promise.all(other.servers.map((server) => other.start(server)));
     await production.deploy('up', '-rebuild');
