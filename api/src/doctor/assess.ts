@@ -253,7 +253,7 @@ function disagreements(subject: string, visits: Visits): readonly Located[] {
     remedy:
       subject === 'version'
         ? 'Finish the upgrade, the DR secondary first.'
-        : 'Make the configurations agree, and restart the changed nodes one at a time.',
+        : 'Make the configurations agree, here or on the others. Reload or restart the changed nodes one at a time.',
   }));
 }
 

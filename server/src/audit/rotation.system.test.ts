@@ -124,10 +124,12 @@ test('the journal takes no line while its disk is full', async (t) => {
 });
 
 test('the limit is a size or a percentage, and the variable overrides it', () => {
-  const limit = (value: string, variable = '') => {
+  const parse = (value: string, variable: string) => {
     const text = `storage "inmem" {}\nlistener "tcp" { tls_disable = true }\naudit_log_max_size = ${value}`;
-    return parseConfig([{ file: 'a.hcl', text }], { VAULT_AUDIT_LOG_MAX_SIZE: variable }).auditLimit;
+    return parseConfig([{ file: 'a.hcl', text }], { VAULT_AUDIT_LOG_MAX_SIZE: variable });
   };
+  const limit = (value: string, variable = '') => parse(value, variable).auditLimit;
+  assert.match(parse('"2GiB"', '80%').warnings.join(), /no effect: VAULT_AUDIT_LOG_MAX_SIZE overrides it/);
   assert.deepEqual(
     [limit('"2GiB"'), limit('2097152'), limit('"25 %"'), limit('0'), limit('"2GiB"', '80%')],
     [{ bytes: 2048 * MIB }, { bytes: 2 * MIB }, { percent: 25 }, undefined, { percent: 80 }],

@@ -17,6 +17,11 @@ export function auditLimitOf(
   findings: Findings,
 ): SizeLimit | undefined {
   const text = (variable || setting?.value || '0').trim();
+  if (variable && setting !== undefined && setting.value.trim() !== text)
+    findings.warning(
+      setting.place,
+      `"${AUDIT_LIMIT.setting}" has no effect: ${AUDIT_LIMIT.variable} overrides it`,
+    );
   const percent = Number(/^(\d+(?:\.\d+)?) ?%$/.exec(text)?.[1]);
   const bytes = parseSize(text) ?? Number.NaN;
   if (percent > 0 && percent <= PERCENT_MAX) return { percent };

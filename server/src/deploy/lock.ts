@@ -113,16 +113,21 @@ export function checkChanges(
         site.seals[0]?.place ?? site.place,
         `the seal of site "${site.name}" changes from ${was} to ${is}, and its nodes may no longer unseal: follow docs/deploy-reference.md#change-a-seal, and confirm with -change-seal`,
       );
+    const hasPeers = !site.kubernetes && site.hosts.some((one) => before.hosts.includes(one));
+    if (!site.kubernetes && !hasPeers)
+      notes.push(
+        `Every host of ${site.name} is new, so it has no data until you rebuild it: see docs/rebuild.md.`,
+      );
     for (const host of site.hosts.filter((one) => !before.hosts.includes(one))) {
       if (lock.sites.some(({ hosts }) => hosts.includes(host)))
         findings.problem(
           site.place,
           `${host} holds data of the other site: remove it there first, erase its data directory, and add it in a later run`,
         );
-      else if (!site.kubernetes)
+      else if (hasPeers)
         notes.push(`${host} is new. It joins ${site.name} when you start it with an empty data directory.`);
     }
-    for (const host of before.hosts.filter((one) => !site.hosts.includes(one) && !site.kubernetes))
+    for (const host of before.hosts.filter((one) => !site.hosts.includes(one) && hasPeers))
       notes.push(
         `${host} is no longer described, but remains a Raft peer of ${site.name} until you remove it: see docs/rebuild.md#replace-a-host.`,
       );

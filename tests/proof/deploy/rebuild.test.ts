@@ -93,10 +93,12 @@ test('without the keys of the backup, the seal of the server gives nobody a toke
   const { a, folder, up, destroy, write, value } = await livedIn(t, 'static');
   await destroy();
   await assert.rejects(up(), /add -rebuild/);
+  await assert.rejects(up({ rebuilds: true, time: '2001-01-01T00:00:00Z' }), /or -time=latest/);
+  await assert.rejects(up({ rebuilds: true }), /as of 2001/);
   write(LAYOUT.sealKey('a'), 'c'.repeat(64));
   const shares = join(folder, 'secrets/key-shares');
   renameSync(shares, `${shares}.away`);
-  await assert.rejects(up({ rebuilds: true }), /needs 2 key shares/);
+  await assert.rejects(up({ rebuilds: true, time: '' }), /needs 2 key shares/);
   assert.equal((await a.call('GET', 'sys/health')).json.awaiting_data, true);
   renameSync(`${shares}.away`, shares);
   await assert.rejects(up(), /unfinished rebuild/);
@@ -129,7 +131,7 @@ for (const seal of ['static', 'shamir'] as const) {
     await assert.rejects(up({ rebuilds: true, time: new Date().toISOString() }), /-time needs both sites/);
     const password = read(LAYOUT.administrator('admin'));
     write(LAYOUT.administrator('admin'), 'changed');
-    await assert.rejects(up({ rebuilds: true }), /needs an administrator of b/);
+    await assert.rejects(up({ rebuilds: true }), /needs an administrator of b.*Not accepted.*admin\.$/);
     write(LAYOUT.administrator('admin'), password);
     assert.equal(await up({ rebuilds: true }), 0);
     assert.equal((await must(b, 'GET', `${DR}/status`)).data.protection.protected, true);

@@ -8,6 +8,17 @@ import { timeField, timeFlag } from '../dr/backup/client.ts';
 import { pgpKeys } from '../pgp.ts';
 import { givenDeployment, outFlag } from './given.ts';
 
+const LATEST = 'latest';
+/** The clock of the workstation may be behind those of the servers. */
+const SKEW_MS_MAX = 300_000;
+
+function restoreTimeOf(text: string): string {
+  const time = text.trim() === LATEST ? '' : timeField(text);
+  if (Date.parse(time) > Date.now() + SKEW_MS_MAX)
+    throw new Failure(2, `-time is in the future: ${time}. For the latest backup, use -time=${LATEST}.`);
+  return time;
+}
+
 export const deployUp = command({
   name: 'operator deploy up',
   synopsis: 'Initializes and configures the servers of a deployment',
@@ -50,7 +61,10 @@ Usage: {program} operator deploy up [options] DESCRIPTION
         'Comma-separated files with public PGP keys, one for each key share. Each share is written encrypted to its key.',
     },
     rebuild: { kind: 'bool', usage: 'Rebuild the hosts or sites that are empty.' },
-    time: { ...timeFlag.time, usage: `With -rebuild of both sites. ${timeFlag.time.usage}` },
+    time: {
+      ...timeFlag.time,
+      usage: `With -rebuild of both sites. ${timeFlag.time.usage} A continued run keeps it, unless it is given "${LATEST}".`,
+    },
     lineage: {
       kind: 'string',
       nonEmpty: true,
@@ -71,7 +85,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
     const misplaced = (rebuild ? ['pgp-keys'] : ['time', 'lineage']).find((name) => call.given.has(name));
     if (misplaced !== undefined)
       throw new Failure(1, `-${misplaced} ${rebuild ? 'does not apply to' : 'needs'} -rebuild`);
-    const time = timeField(call.flags.time);
+    const time = call.given.has('time') ? restoreTimeOf(call.flags.time) : undefined;
     const holder = call.flags['on-call-holder'];
     if (!/^(?:[a-z\d][\w.@-]{0,63})?$/i.test(holder))
       throw new Failure(1, '-on-call-holder can have up to 64 letters, digits, ".", "_", "@" and "-"');

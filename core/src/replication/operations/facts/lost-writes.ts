@@ -25,10 +25,15 @@ export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): L
   ].filter(({ records }) => records > 0);
   const kept = keepers.map(({ name, records }) => `${walEntries(records)} on ${name}`).join(', ');
   const isUnknown = promotion !== undefined && !promotion.planned && (reported ?? stored) === undefined;
-  const hasRejoined = sessions.some(
-    ({ clusterId, phase }) => clusterId === row.formerly?.primaryClusterId && phase === 'stream',
-  );
-  const unknown = isUnknown ? unknownText(promotion, former, hasRejoined) : '';
+  const streaming = sessions.filter(({ phase }) => phase === 'stream');
+  const hasRejoined = streaming.some(({ clusterId }) => clusterId === row.formerly?.primaryClusterId);
+  const isReplaced = !hasRejoined && streaming.some(({ clusterName }) => clusterName === former);
+  const why = isReplaced
+    ? `: the ${former} that follows this cluster is not the former primary`
+    : hasRejoined && !promotion?.formerReturned
+      ? `: ${former} came back without its WAL`
+      : ` until ${former} follows this cluster`;
+  const unknown = isUnknown ? unknownText(promotion, why) : '';
   if (kept === '')
     return isUnknown ? { state: 'unknown', records: leastLost(promotion), summary: unknown } : null;
   return {
@@ -43,11 +48,7 @@ function leastLost(promotion: Promotion): number {
   return promotion.forced ? 0 : promotion.knownLost;
 }
 
-function unknownText(promotion: Promotion, former: string, hasRejoined: boolean): string {
-  const why =
-    hasRejoined && !promotion.formerReturned
-      ? `: ${former} came back without its WAL`
-      : ` until ${former} follows this cluster`;
+function unknownText(promotion: Promotion, why: string): string {
   const least =
     leastLost(promotion) === 0 ? '' : ` At least ${walEntries(leastLost(promotion))} did not arrive.`;
   return `The loss of the promotion at ${utc(promotion.time)} is unknown${why}.${least}`;

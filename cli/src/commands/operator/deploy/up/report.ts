@@ -88,7 +88,7 @@ export async function reportFinished(run: Run): Promise<ExitCode> {
   );
   call.terminal.output(columns(nodes.map(({ site, address, role }) => [site.name, address, role])));
   call.terminal.output(
-    `\nReplication, backups and settings were not checked: "${call.program} operator dr doctor" does that.`,
+    `\nReplication, backups and settings were not checked: "${call.program} operator dr doctor" does that.\nIf you have replaced a host, add -rebuild, which removes its Raft peer.`,
   );
   const hasSite = (role: string) =>
     description.sites.some((site) => {

@@ -18,8 +18,8 @@ export type UpOptions = {
   readonly onCallHolder?: string | undefined;
   readonly isDryRun: boolean;
   readonly rebuilds?: boolean;
-  /** Both choose what a rebuild restores. `time` is RFC 3339. */
-  readonly time?: string;
+  /** Both choose what a rebuild restores. `time` is RFC 3339, or '' for the latest backup. */
+  readonly time?: string | undefined;
   readonly lineage?: string;
   readonly isNonInteractive?: boolean;
   readonly timeoutMs: number;

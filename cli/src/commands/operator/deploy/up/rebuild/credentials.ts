@@ -59,7 +59,7 @@ export async function authorize(primary: Cluster): Promise<() => Promise<unknown
       return async () => undefined;
     }
   }
-  const token = isAdministrator ? given : await administratorsLogin(primary);
+  const token = isAdministrator ? given : await administratorsLogin(primary, given !== '');
   const { auth } = await run.until(() =>
     primary.send<{ auth: { client_token: string } }>(
       `auth/token/create/${ON_CALL}`,
@@ -77,7 +77,7 @@ export async function authorize(primary: Cluster): Promise<() => Promise<unknown
 }
 
 /** Each password is tried once, which locks nobody out. */
-async function administratorsLogin(primary: Cluster): Promise<string> {
+async function administratorsLogin(primary: Cluster, hadToken: boolean): Promise<string> {
   const { run, site } = primary;
   const { description, call } = run.options;
   const [first = ''] = description.administrators;
@@ -89,9 +89,17 @@ async function administratorsLogin(primary: Cluster): Promise<string> {
   const prompt = { text: `Password of "${first}" (will be hidden): `, to: 'stderr', optional: true } as const;
   const token = mayAsk(run) && (await attempt(first, await askHidden(call.host, prompt)));
   if (token) return token;
+  const refused = [
+    ...(hadToken ? ['the token in VAULT_TOKEN'] : []),
+    ...description.administrators.map((name) => run.pathOf(LAYOUT.administrator(name))).filter(existsSync),
+  ];
+  const needed =
+    run.state.rebuild?.kind === 'hosts'
+      ? `the on-call token of ${site.name}. Put it into VAULT_TOKEN`
+      : `an administrator of ${site.name}. Put their token into VAULT_TOKEN, or their password into ${run.pathOf(LAYOUT.administrator(first))}`;
   throw new Failure(
     2,
-    `Nothing was changed: this rebuild needs an administrator of ${site.name}. Put their token into VAULT_TOKEN, or their password into ${run.pathOf(LAYOUT.administrator(first))}.`,
+    `Nothing was changed: this rebuild needs ${needed}.${refused.length > 0 ? ` Not accepted for it: ${refused.join(', ')}.` : ''}`,
   );
 }
 

@@ -24,7 +24,7 @@ export async function rebuildPlanOf(
   const { run } = primary;
   const { description, folder, call, isDryRun } = run.options;
   const [a, b] = [primary.site.name, secondary.site.name];
-  const time = run.options.time || (rebuild.requested ?? rebuild.time);
+  const time = run.options.time ?? rebuild.requested ?? rebuild.time;
   if (time !== '' && rebuild.kind !== 'restore')
     throw new Failure(
       1,

@@ -93,6 +93,8 @@ async function sendRestore(
     rebuild.requested = error.body.includes('is being restored') ? earlier : undefined;
     run.save();
     if (error.body.includes('is being restored')) throw new Pending(reasonOf(error));
+    if (time !== '' && error.body.includes('no backup covers'))
+      throw new Failure(2, `${error.message.trimEnd()}\n\nGive another -time, or -time=latest.`);
     if (!error.body.includes('do not open the backup') || run.keyShares !== undefined) throw error;
   } finally {
     done.abort();
