@@ -39,7 +39,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
   their site, a site from the primary, and both sites from the backup. It never
   empties a node that holds data. See docs/rebuild.md.
 
-      $ {program} operator deploy up -rebuild -time=2026-03-01T03:12:00Z deployment.hcl
+      $ {program} operator deploy up -rebuild deployment.hcl
 
   The addresses come from the description, and the CA from "ca.pem". The HTTP
   options do not apply, and VAULT_ADDR, VAULT_NAMESPACE and VAULT_SKIP_VERIFY
