@@ -108,6 +108,8 @@ export class World {
 }
 
 export type ClusterOptions = {
+  /** For a new cluster with the name of a lost one. */
+  readonly clusterId?: string;
   /** Of its entropy; its name when absent. */
   readonly seed?: string;
   readonly disk?: MemoryDisk;
@@ -146,7 +148,7 @@ export class Cluster {
     this.world = world;
     this.name = name;
     this.address = `${name}.test:8201`;
-    this.clusterId = `cluster-${name}`;
+    this.clusterId = options.clusterId ?? `cluster-${name}`;
     this.disk = options.disk ?? new MemoryDisk();
     this.#options = options;
     const own = envWith(world.env, options.seed ?? name);

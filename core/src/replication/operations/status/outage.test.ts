@@ -147,3 +147,14 @@ test('a former primary that comes back from an old disk does not pass for one th
   assert.match(Object(status['lost_writes']).summary, /unknown: a came back without its WAL/);
   await world.close();
 });
+
+test('the status does not wait for a former primary whose site was rebuilt', async () => {
+  const { world, a, b } = await pairInSync();
+  await a.crash();
+  await promote(b);
+  const summary = async () => Object((await b.status())['lost_writes']).summary;
+  assert.match(await summary(), /unknown until a follows this cluster/);
+  await enable(b, await world.cluster('a', { clusterId: 'rebuilt', seed: 'rebuilt' }));
+  assert.match(await summary(), /unknown: the a that follows this cluster is not the former primary/);
+  await world.close();
+});
