@@ -24,13 +24,13 @@ async function outcome(
 
 for (const [line, code, stream] of [
   ['', 127, 'err'],
-  ['nonsense', 127, 'err'],
   ['-h', 0, 'out'],
   ['-help', 0, 'out'],
   ['--help', 0, 'out'],
   ['kv', 1, 'err'],
   ['kv -h', 0, 'out'],
-  ['kv nonsense', 1, 'err'],
+  ['kv -mount=secret', 1, 'err'],
+  ['kv nonsense -h', 0, 'out'],
   ['kv get -help', 0, 'out'],
   ['operator generate-root -help -status', 0, 'out'],
 ] as const) {
@@ -41,6 +41,42 @@ for (const [line, code, stream] of [
     assert.equal(shown[stream === 'out' ? 'err' : 'out'], '');
   });
 }
+
+for (const [line, code, first, group] of [
+  ['nonsense', 127, 'Unknown command "nonsense".', 'vault'],
+  ['stauts', 127, 'Unknown command "stauts". Did you mean "status"?', 'vault'],
+  ['failover', 127, 'Unknown command "failover". Did you mean "vault operator dr failover"?', 'vault'],
+  ['kv nonsense', 1, 'Unknown command "nonsense".', 'vault kv'],
+  [
+    'operator dr failvoer -force',
+    1,
+    'Unknown command "failvoer". Did you mean "failover"?',
+    'vault operator dr',
+  ],
+  [
+    'operator dr unseal',
+    1,
+    'Unknown command "unseal". Did you mean "vault operator unseal"?',
+    'vault operator dr',
+  ],
+  ['token hvs.CAESIsecret', 1, 'Unknown command.', 'vault token'],
+] as const) {
+  test(`"vault ${line}" is answered in two lines, and ends with ${code}`, async () => {
+    assert.deepEqual(await outcome(line), {
+      code,
+      out: '',
+      err: `${first}\nRun "${group} -help" for the list.\n`,
+    });
+  });
+}
+
+test('"operator dr rejoin" is "operator dr follow"', async () => {
+  for (const flag of ['-help', '-nonsense'])
+    assert.deepEqual(
+      await outcome(`operator dr rejoin ${flag}`),
+      await outcome(`operator dr follow ${flag}`),
+    );
+});
 
 for (const line of ['-v', '-version', '--version', 'version']) {
   test(`"vault ${line}" prints the API level in the words of Vault`, async () => {

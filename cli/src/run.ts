@@ -112,10 +112,17 @@ async function dispatch(
       screen.error('This "vault" is Holdfast\'s. To run Vault\'s own program, use its full path.');
     return lacking.code;
   }
+  const word = start < 0 ? undefined : args[start + (name?.split(' ').length ?? 0)];
+  const isUnknown = name === undefined || (!helpAsked && (await load(name)).group);
+  if (isUnknown && word && !word.startsWith('-')) {
+    const { unknownCommandText } = await import('./unknown-command.ts');
+    host.stderr.write(`${await unknownCommandText(program, name ?? '', word)}\n`);
+    return name === undefined ? 127 : 1;
+  }
   if (name === undefined) {
     const { rootHelp } = await import('./help.ts');
     const text = await rootHelp(program);
-    if (helpAsked && start < 0) {
+    if (helpAsked) {
       host.stdout.write(`${text}\n`);
       return 0;
     }

@@ -1,8 +1,8 @@
 /** The flags of `holdfast server`, as Vault spells them: `-flag=value`, `-flag value`, one dash or two. */
 
 import { ABSENT_SERVER_OPTIONS, absentAt, notInHoldfast } from '@holdfast/api/absent';
+import { didYouMean } from '@holdfast/api/suggest';
 import { parseBool } from '@holdfast/api/values';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseDuration } from '@holdfast/core/base/time';
 import type { LogConfig } from './config/server-config.ts';
 import { parseLogFormat, parseLogLevel } from './process/log-line.ts';

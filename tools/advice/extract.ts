@@ -1,8 +1,8 @@
 /** Finds the commands that pages, help texts and messages recommend. Nothing has to be registered. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { suggestion } from '@holdfast/api/suggest';
 import { commandNames, find, topLevel } from '@holdfast/cli/commands/registry';
-import { suggestion } from '@holdfast/core/base/suggest';
 import { ROOT } from '../layers.ts';
 import { stringsOf } from './strings.ts';
 

@@ -216,6 +216,9 @@ const loaders: Readonly<Record<string, Loader>> = {
   write: () => import('./write.ts').then((m) => m.write),
 };
 
+/** Each has as many words as its command. */
+const ALIASES: ReadonlyMap<string, string> = new Map([['operator dr rejoin', 'operator dr follow']]);
+
 export function commandNames(): readonly string[] {
   return Object.keys(loaders);
 }
@@ -223,7 +226,8 @@ export function commandNames(): readonly string[] {
 /** The longest command name that `words` begin with; undefined when there is none. */
 export function find(words: readonly string[]): string | undefined {
   for (let length = Math.min(words.length, 4); length > 0; length -= 1) {
-    const name = words.slice(0, length).join(' ');
+    const typed = words.slice(0, length).join(' ');
+    const name = ALIASES.get(typed) ?? typed;
     if (Object.hasOwn(loaders, name)) return name;
   }
   return undefined;

@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { addressIn, parseAddressSet } from './address.ts';
 
 /** One address of an interface that is up. */

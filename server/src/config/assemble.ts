@@ -1,9 +1,9 @@
 /** Makes the finished configuration: environment over files over defaults, and checks across settings. */
 
 import { resolve } from 'node:path';
+import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf, parseBool } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';

@@ -6,12 +6,12 @@
 
 import { randomUUID } from 'node:crypto';
 import { pemText } from '@holdfast/api/pem';
+import { didYouMean } from '@holdfast/api/suggest';
 import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
 import { type Block, blocks, plain } from '@holdfast/core/base/hcl/blocks';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { parseDuration } from '@holdfast/core/base/time';
 import { type Findings, type Place, type Placed, placeOf } from './place.ts';
 import { type References, resolveReference } from './references.ts';

@@ -1,7 +1,7 @@
 /** The `hook` stanzas. No message quotes a URL, a header, a variable or a secret. */
 import { HOOK_EVENT_TYPES, HOOK_TIMEOUT_MS_MAX, type HookEventType } from '@holdfast/api/hooks';
+import { didYouMean } from '@holdfast/api/suggest';
 import { isObject } from '@holdfast/api/values';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import type { BlockReader } from './block-reader.ts';
 import { type Findings, type Place, placeText } from './place.ts';
 

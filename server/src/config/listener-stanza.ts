@@ -1,9 +1,9 @@
 /** The `listener` stanzas: where clients connect, and under which rules. */
 import { BlockList } from 'node:net';
+import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
 import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
 import { REQUEST_BODY_BYTES_MAX } from '@holdfast/core/base/limits';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { isNamespaceName } from '@holdfast/core/model/namespaces/names';
 import { accountId } from './accounts.ts';
 import {

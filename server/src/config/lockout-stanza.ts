@@ -1,6 +1,7 @@
 /** The `user_lockout` stanzas: when users are locked out after wrong passwords, by type of auth method. */
+
+import { didYouMean } from '@holdfast/api/suggest';
 import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settings';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { BlockReader } from './block-reader.ts';
 import type { Findings } from './place.ts';
 

@@ -2,7 +2,7 @@
  * The `service_registration` stanza. Released versions ignored it, so what makes it unusable is a restriction: it stops a
  * new node, and an initialized one warns and runs without registration.
  */
-import { didYouMean } from '@holdfast/core/base/suggest';
+import { didYouMean } from '@holdfast/api/suggest';
 import { inClusterServer, NOT_IN_A_POD } from '../outside/kubernetes/api.ts';
 import type { Environment } from './assemble.ts';
 import type { BlockReader } from './block-reader.ts';

@@ -1,5 +1,5 @@
 /** The `seal` stanzas (older names `hsm` and `kms`), and which seals they and the environment give a node. */
-import { didYouMean } from '@holdfast/core/base/suggest';
+import { didYouMean } from '@holdfast/api/suggest';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { SEAL_TYPES, type SealType, type ServiceConfig } from '../seal/seal-types.ts';
 import type { Environment } from './assemble.ts';

@@ -1,10 +1,10 @@
 /** What one configuration file sets, and how several files merge (Vault's rules). */
 
+import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
 import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settings';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { HclObject } from '@holdfast/core/base/hcl/ast';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import type { Step } from '@holdfast/core/node/self-init/steps';
 import type { WriteLeaseSettings } from '@holdfast/core/replication/dr/safety/settings';
 import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';

@@ -1,7 +1,8 @@
 /** The `storage` stanza (older name `backend`). */
+
+import { didYouMean } from '@holdfast/api/suggest';
 import type { Block } from '@holdfast/core/base/hcl/blocks';
 import { ENTRY_BYTES_CONFIGURED_MAX } from '@holdfast/core/base/limits';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import type { BlockReader } from './block-reader.ts';
 import { type DatabaseStanza, type PostgresqlConfig, readDatabase } from './database-stanza.ts';
 import { type EtcdConfig, type EtcdStanza, readEtcd } from './etcd-stanza.ts';

@@ -1,6 +1,6 @@
 /** The TLS settings of a listener, with Go's names of versions and cipher suites. */
 
-import { didYouMean } from '@holdfast/core/base/suggest';
+import { didYouMean } from '@holdfast/api/suggest';
 import type { BlockReader } from './block-reader.ts';
 import type { Findings, Place, Placed } from './place.ts';
 

@@ -2,9 +2,10 @@
  * The `witness` block. Each type has the settings of the storage or backup destination of its name. No environment variable
  * applies: ETCD_ADDR or PGHOST is meant for the storage, and would give each site a witness of its own.
  */
+
+import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
 import { DEFAULTS, mergeSettings, type Settings, urlOf } from '@holdfast/core/backup/settings';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { CALL_MS_MAX } from '@holdfast/core/replication/dr/witness/store';
 import { hostPortText } from './address.ts';
 import type { BlockReader } from './block-reader.ts';

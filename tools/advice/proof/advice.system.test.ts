@@ -87,14 +87,14 @@ test('wrong advice fails, wherever it is written', async () => {
   const put = (expression: string) => `$${`{${expression}}`}`;
   const controls: readonly (readonly [string, string, RegExp])[] = [
     ['a.md', 'Run `holdfast repair`.', /exit code 127/],
-    ['a.md', 'Run `operator dr\nrepair`.', /Usage: holdfast operator dr/],
+    ['a.md', 'Run `operator dr\nrepair`.', /Unknown command "repair"/],
     ['a.md', 'Run `backup status -all`.', /not defined: -all/],
     ['a.md', 'Run `holdfast operator diagnose -all`.', /not defined: -all/],
     ['a.md', 'Run `operator dr backup status` on the DR secondary.', /-dr-token/],
     ['a.md', 'Run `holdfast read sys/repair`.', /No value found|unsupported path/],
     ['a.md', 'Run `holdfast delete sys/key-status`.', /unsupported operation/],
     ['a.md', 'Run `holdfast write sys/rotate`.', /Must supply data/],
-    ['a.md', 'Run `filter sett`.', /Usage: holdfast operator performance filter/],
+    ['a.md', 'Run `filter sett`.', /Unknown command "sett"/],
     ['a.md', 'Run `filtr set`.', /unknown program filtr/],
     ['a.md', 'Run `revivd -revoke`.', /unknown program revivd/],
     ['a.md', 'Run `reindex force=true`.', /unknown program reindex/],

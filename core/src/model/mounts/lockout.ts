@@ -1,6 +1,7 @@
 /** The `user_lockout_config` of an auth method, when it is enabled and when it is tuned. */
+
+import { didYouMean } from '@holdfast/api/suggest';
 import { badRequest } from '../../base/refusal.ts';
-import { didYouMean } from '../../base/suggest.ts';
 import { parseDuration } from '../../base/time.ts';
 import { type Catalog, findPlugin } from './catalog.ts';
 import type { LockoutOptions } from './mount.ts';

@@ -1,6 +1,7 @@
 /** The value of `auto_join`: a provider of go-discover and its settings. */
+
+import { didYouMean } from '@holdfast/api/suggest';
 import { parseBool } from '@holdfast/api/values';
-import { didYouMean } from '@holdfast/core/base/suggest';
 import { AutoJoinError, parsePairs } from './pairs.ts';
 
 const SETTINGS = {

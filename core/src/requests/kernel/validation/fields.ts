@@ -6,6 +6,7 @@
  */
 
 import type { Endpoint, Field, FieldType, OperationName } from '@holdfast/api';
+import { suggestion } from '@holdfast/api/suggest';
 import { pastedText } from '@holdfast/api/text';
 import { isObject, parseBool } from '@holdfast/api/values';
 import { utf8 } from '../../../base/bytes.ts';
@@ -19,7 +20,6 @@ import {
 } from '../../../base/json.ts';
 import { ENTITY_IDS_MAX, JSON_KEYS_MAX } from '../../../base/limits.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { suggestion } from '../../../base/suggest.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { isReset, resetValue } from '../../../model/logical/patch.ts';
 import type { Json } from '../../../model/logical/request.ts';

@@ -1,0 +1,35 @@
+/** The answer to a word that is no command, with the command that was probably meant. */
+import { suggestion } from '@holdfast/api/suggest';
+import { childrenOf, commandNames, load, topLevel } from './commands/registry.ts';
+
+/** Any other word is not repeated, because it may be a secret in the wrong place. */
+const COMMAND_LIKE = /^[a-z][a-z_-]{0,23}$/i;
+
+/** `group` is the command before `word`, or '' for the program. */
+export async function unknownCommandText(program: string, group: string, word: string): Promise<string> {
+  const help = `Run "${[program, group].join(' ').trim()} -help" for the list.`;
+  if (!COMMAND_LIKE.test(word)) return `Unknown command.\n${help}`;
+  const meant = await meantBy(word, group);
+  const text = meant?.isSibling ? lastWord(meant.name) : meant && `${program} ${meant.name}`;
+  return `Unknown command "${word}".${text ? ` Did you mean "${text}"?` : ''}\n${help}`;
+}
+
+/** A command of this group, or else the one with the fewest words elsewhere. */
+async function meantBy(
+  word: string,
+  group: string,
+): Promise<{ readonly name: string; readonly isSibling: boolean } | undefined> {
+  const siblings = group === '' ? topLevel() : childrenOf(group);
+  const byDepth = commandNames().toSorted((one, other) => one.split(' ').length - other.split(' ').length);
+  const below = byDepth.filter((name) => name.startsWith(`${group} `.trimStart()));
+  for (const names of [siblings, below, byDepth]) {
+    const near = suggestion(word, names.map(lastWord));
+    for (const name of names.filter((one) => lastWord(one) === near))
+      if (!(await load(name)).hidden) return { name, isSibling: names === siblings };
+  }
+  return undefined;
+}
+
+function lastWord(name: string): string {
+  return name.slice(name.lastIndexOf(' ') + 1);
+}
