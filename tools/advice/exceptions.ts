@@ -54,6 +54,11 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     runBy: ['tools/cluster/production.ts', "deploy('up')"],
   },
   {
+    pattern: /^holdfast operator deploy up -rebuild (-time=\S+ )?deployment\.hcl$/,
+    why: 'needs the hosts of a deployment',
+    runBy: ['tests/production/procedures/backups.ts', 'operator deploy up -rebuild deployment.hcl'],
+  },
+  {
     pattern: /^holdfast operator dr doctor -description=deployment\.hcl$/,
     why: 'needs the hosts of a deployment',
     runBy: ['cli/src/commands/operator/dr/doctor.system.test.ts', '`-description='],

@@ -81,7 +81,10 @@ export async function sitesAreDestroyed(call: OnCall): Promise<void> {
     await Promise.all(sites.map((site) => site.stop('SIGKILL')));
     for (const server of sites.flatMap(({ servers }) => servers)) deployment.wipe(server);
     await Promise.all(sites.map((site) => deployment.start(site)));
-    await call.run(call.primary, 'operator deploy up -rebuild deployment.hcl', { token });
+    // The primary may have no active node, and the command uses no address but those of the description.
+    await call.run(call.primary.servers[0] ?? assert.fail(), 'operator deploy up -rebuild deployment.hcl', {
+      token,
+    });
   };
   await rebuild([call.secondary], call.primary.token);
   await writers.stop();

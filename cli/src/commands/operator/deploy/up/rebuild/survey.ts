@@ -78,7 +78,7 @@ function primaryAmong({ options }: Run, actives: readonly (NodeHealth | undefine
   });
   const held = actives.filter((node) => node !== undefined);
   const next = held.every((node) => node.replication_dr_mode === 'secondary')
-    ? `Promote it first: "${call.program} operator dr failover -address=${held[0]?.address}".`
+    ? `Promote it first: set VAULT_ADDR to ${held[0]?.address}, and run "${call.program} operator dr failover".`
     : `"${call.program} operator dr status" on each names the next step.`;
   throw new Failure(
     2,
