@@ -71,7 +71,7 @@ ${seal === 'static' ? `seal "static" { current_key_id = "1", current_key = "${na
       }),
     );
   const [a, b] = [await start('a'), await start('b')];
-  for (const name of ['policies', 'log', 'secrets/seals'])
+  for (const name of ['policies', 'log', ...(seal === 'static' ? ['secrets/seals'] : [])])
     mkdirSync(join(folder, name), { recursive: true, mode: 0o700 });
   if (seal === 'static') for (const name of 'ab') write(LAYOUT.sealKey(name), name.repeat(64));
   write(LAYOUT.policy('admin'), ADMIN_POLICY);
