@@ -25,15 +25,9 @@ export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): L
   ].filter(({ records }) => records > 0);
   const kept = keepers.map(({ name, records }) => `${walEntries(records)} on ${name}`).join(', ');
   const isUnknown = promotion !== undefined && !promotion.planned && (reported ?? stored) === undefined;
-  const streaming = sessions.filter(({ phase }) => phase === 'stream');
-  const hasRejoined = streaming.some(({ clusterId }) => clusterId === row.formerly?.primaryClusterId);
-  const isReplaced = !hasRejoined && streaming.some(({ clusterName }) => clusterName === former);
-  const why = isReplaced
-    ? `: the ${former} that follows this cluster is not the former primary`
-    : hasRejoined && !promotion?.formerReturned
-      ? `: ${former} came back without its WAL`
-      : ` until ${former} follows this cluster`;
-  const unknown = isUnknown ? unknownText(promotion, why) : '';
+  const unknown = isUnknown
+    ? unknownText(promotion, whyUnknown(sessions, promotion, former, row.formerly?.primaryClusterId))
+    : '';
   if (kept === '')
     return isUnknown ? { state: 'unknown', records: leastLost(promotion), summary: unknown } : null;
   return {
@@ -46,6 +40,20 @@ export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): L
 
 function leastLost(promotion: Promotion): number {
   return promotion.forced ? 0 : promotion.knownLost;
+}
+
+function whyUnknown(
+  sessions: Snapshot['sessions'],
+  promotion: Promotion,
+  former: string,
+  formerId: string | undefined,
+): string {
+  const streaming = sessions.filter(({ phase }) => phase === 'stream');
+  const hasRejoined = streaming.some(({ clusterId }) => clusterId === formerId);
+  if (hasRejoined && !promotion.formerReturned) return `: ${former} came back without its WAL`;
+  if (!hasRejoined && streaming.some(({ clusterName }) => clusterName === former))
+    return `: the ${former} that follows this cluster is not the former primary`;
+  return ` until ${former} follows this cluster`;
 }
 
 function unknownText(promotion: Promotion, why: string): string {
