@@ -5,6 +5,7 @@
  */
 import { parseDocument, stringify } from 'yaml';
 import { API_PORT, CLUSTER_PORT } from '../config/address.ts';
+import { AUDIT_LIMIT } from '../config/size-limit.ts';
 import { asset } from './assets.ts';
 import { apiAddr, type Description, directoryOf, type Site } from './description.ts';
 import type { Draft } from './draft.ts';
@@ -14,6 +15,9 @@ import { readLock } from './lock.ts';
 
 /** Helm and kubectl read YAML 1.1, in which more words need quotes. */
 const YAML = { version: '1.1' } as const;
+
+/** Of the audit log's own volume. */
+const AUDIT_PERCENT = 80;
 
 const LOAD_BALANCER = {
   type: 'LoadBalancer',
@@ -46,8 +50,8 @@ export function draftHelmFiles(
   values.addIn(['server', 'volumeMounts'], { name: 'files', mountPath: folder, readOnly: true });
   const auditStorage = { enabled: true, mountPath: description.directories.log };
   values.setIn(['server', 'auditStorage'], { ...auditStorage, size: '20Gi' });
-  if (!site.config.some((item) => isNamed(item, 'audit_log_max_size')))
-    values.setIn(['server', 'extraEnvironmentVars', 'VAULT_AUDIT_LOG_MAX_SIZE'], '80%');
+  if (!site.config.some((item) => isNamed(item, AUDIT_LIMIT.setting)))
+    values.setIn(['server', 'extraEnvironmentVars', AUDIT_LIMIT.variable], `${AUDIT_PERCENT}%`);
   values.setIn(['server', 'ha', 'replicas'], site.voters);
   values.setIn(['server', 'ha', 'apiAddr'], apiAddr(site, host));
   values.setIn(['server', 'ha', 'raft', 'config'], config);

@@ -25,7 +25,7 @@ const READ_AT_START: readonly string[] = [NODE_FILES.unit, NODE_FILES.ca];
 const FILE_BYTES_MAX = 1024 * 1024;
 
 /**
- * Call it at the start, whose files it remembers: `install.sh` rewrites an unchanged unit too, so a file's time says nothing.
+ * Call it at the start, whose files it remembers: a copy rewrites an unchanged file too, so a file's time says nothing.
  * `root` is the root directory of the host.
  */
 export function installedFiles(

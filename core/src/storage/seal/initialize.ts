@@ -25,9 +25,11 @@ export type FirstKeys = { readonly rootKey: Bytes; readonly wrappedRootKey: Byte
 const CAN_DECRYPT =
   'a quorum of the recovery keys can decrypt the data without the key service: protect them like unseal keys';
 
+const PREPARED_TOKEN = /^[A-Za-z0-9]{24,128}$/;
+
 /** For a root token that the caller has generated. `field` names it in the Refusal. */
 export function checkPreparedToken(field: string, token: string | undefined): void {
-  if (token !== undefined && !/^[A-Za-z0-9]{24,128}$/.test(token))
+  if (token !== undefined && !PREPARED_TOKEN.test(token))
     throw badRequest(`${field} must be 24 to 128 letters and digits`);
 }
 
