@@ -63,9 +63,17 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-mixture-counts-as-whole',
     file: `${SECONDARY}/applier.ts`,
-    find: 'this.#update({ partial: true });',
-    replace: '',
+    find: 'this.#update({ partial: true, staging: undefined, applying });',
+    replace: 'this.#update({ staging: undefined, applying });',
     breaks: 'a secondary serves a mixture of two histories during a resync',
+    profile: 'performance-promotions',
+  },
+  {
+    name: 'staged-writes-are-committed-early',
+    file: `${SECONDARY}/change-receiver.ts`,
+    find: 'if (mine.root !== check.root) return',
+    replace: 'if (mine.root !== check.root && !(await applier.staged.hasAny())) return',
+    breaks: 'a performance secondary gives up its last whole copy during a resync',
     profile: 'performance-promotions',
   },
   {

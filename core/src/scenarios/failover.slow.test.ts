@@ -141,6 +141,24 @@ test('only a token of the new primary lets a cluster follow it', async (t) => {
   assert.equal((await reportsOf(b))[0]?.missing?.exact, true);
 });
 
+test('follow refuses a disk that is too small for the differences, and leaves the data as it is', async (t) => {
+  const { a, b } = await pair(t);
+  await order(b, 'failover', { force: true });
+  await a.until('a is fenced', () => nodeOf(a).state === 'fenced');
+  for (let n = 0; n < 4; n++) await post(b, `cubbyhole/large-${n}`, { value: ''.padEnd(500_000) });
+  const { ledger } = coreOf(a).barrier;
+  const [{ hasRoom }, before] = [ledger, ledger.head()];
+  await coreOf(b).barrier.ledger.truncateBefore(coreOf(b).barrier.ledger.head().index);
+  ledger.hasRoom = async (bytes = 0) => bytes < 3_000_000;
+  await assert.rejects(
+    post(a, `${DR}/follow`, { primary_token: b.token }),
+    /400 .*needs at least 4 MiB more, and the disk of the active node .* The data is unchanged/,
+  );
+  assert.deepEqual([ledger.head(), ledger.repairing()], [before, false]);
+  ledger.hasRoom = hasRoom;
+  assert.equal((await order(a, 'follow', { primary_token: b.token }))['state'], 'done');
+});
+
 test('a failback without a link names the link as the reason for a token', async (t) => {
   const { a, b } = await pair(t);
   const summary = async () => String((await order(b, 'failback', { dry_run: true }))['summary']);

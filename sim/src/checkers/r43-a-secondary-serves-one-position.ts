@@ -1,7 +1,9 @@
-import type { Bytes } from '@holdfast/core/base/bytes';
+import { type Bytes, concat } from '@holdfast/core/base/bytes';
 import { HELD_MOUNTS_KEY } from '@holdfast/core/model/mounts/mount-set';
 import type { Progress } from '@holdfast/core/replication/performance/rows';
-import { isSetKey } from '@holdfast/core/storage/barrier/set-keys';
+import { KEY_ENTRIES } from '@holdfast/core/replication/skeleton/root-key/entries';
+import { isSetKey, STAGED_WRITES_PREFIX } from '@holdfast/core/storage/barrier/set-keys';
+import { decodeRecord } from '@holdfast/core/storage/ledger/wal/record';
 import { dataOf } from '../world/api.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
@@ -30,7 +32,9 @@ export const R43: SetInvariant = {
       committed({ disk, fresh, current }) {
         const isOfSet = (key: string) => isSetKey(key) || key === PROGRESS_KEY || key === HELD_MOUNTS_KEY;
         if (!current || !fresh.some(({ record }) => record.ops.some(({ key }) => isOfSet(key)))) return;
-        violate(wrongData(set, set.machine(disk.name), states));
+        const machine = set.machine(disk.name);
+        const wrong = wrongData(set, machine, states);
+        if (wrong) set.environment.violate(set.progressOn(machine)?.partial ? 'R57' : 'R43', wrong);
       },
       switched(machine, _from, to) {
         if (set.factOf(to.head.hash)?.origin === machine.name) violate(wrongData(set, machine, states));
@@ -48,20 +52,38 @@ export const R43: SetInvariant = {
   },
 };
 
-/** Unless the disk of a secondary says `partial`, it has what the primary had at the stored position. */
+/** A secondary has what the primary had at the stored position. While its disk says `partial`, the staged writes count too (R57). */
 function wrongData(set: PerformanceSet, machine: Machine, states: Map<string, State>): string | undefined {
-  const { position, partial } = set.progressOn(machine) ?? {};
-  if (set.modeOn(machine) !== 'secondary' || position === undefined || partial) return undefined;
+  const { position, partial, applying } = set.progressOn(machine) ?? {};
+  if (set.modeOn(machine) !== 'secondary' || position === undefined) return undefined;
+  if (partial && applying !== position.hash) return `${machine.name} holds no state that a primary once had`;
   const fact = set.factOf(position.hash);
   if (fact === undefined) return `${machine.name} is at a position that no primary had`;
   const held = set.stored(machine, HELD_MOUNTS_KEY);
-  const key = differenceOf(set.dataOn(machine), stateAt(set, fact, states), (each) => {
-    const mount = set.mountOf(each);
-    if (mount !== undefined) return set.isHeld(held, mount);
-    // An allow list also keeps back what is left of the mounts that were removed before the set began.
-    return !each.startsWith('shared/logical/');
-  });
+  const key = differenceOf(
+    partial ? withStaged(set, machine) : set.dataOn(machine),
+    stateAt(set, fact, states),
+    (each) => {
+      const mount = set.mountOf(each);
+      if (mount !== undefined) return set.isHeld(held, mount);
+      // An allow list also keeps back what is left of the mounts that were removed before the set began.
+      return !each.startsWith('shared/logical/');
+    },
+  );
   return key && `${machine.name} differs in ${key} from ${fact.origin} at ${fact.index}`;
+}
+
+function withStaged(set: PerformanceSet, machine: Machine): State {
+  const data = set.dataOn(machine);
+  const rows = set.storedBelow(machine, STAGED_WRITES_PREFIX);
+  for (const chunks of Map.groupBy(rows, ([row]) => row.slice(0, row.lastIndexOf('/'))).values()) {
+    const batch = concat(...chunks.flatMap(([, stored]) => set.entries.of(stored)?.plaintext ?? []));
+    for (const { key, value } of decodeRecord(batch).ops.filter((op) => !KEY_ENTRIES.includes(op.key))) {
+      if (value === undefined) data.delete(key);
+      else data.set(key, value);
+    }
+  }
+  return data;
 }
 
 function wrongRead(

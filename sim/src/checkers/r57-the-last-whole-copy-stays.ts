@@ -17,7 +17,7 @@ const HASH_BYTES = 32;
 export const R57: Invariant = {
   id: 'R57',
   sentence:
-    'At every moment of a Merkle sync, the disks of a DR secondary alone hold a state that a primary once had.',
+    'At every moment of a Merkle sync, the disks of a secondary alone hold a state that a primary once had.',
   watch: (world) => ({
     committed(commit) {
       const { disk, generation, after, current } = commit;

@@ -197,9 +197,9 @@ export class PerformanceSet {
 
   /** The secondaries that `machine` has as a primary, or had when it was one. */
   enrolledOn(machine: Machine): readonly EnrolledSecondary[] {
-    return ENROLLED_PREFIXES.map((prefix) => this.#dataPrefix(machine) + prefix)
-      .flatMap((prefix) => [...machine.disk.rows.entries(prefix, `${prefix}~`)])
-      .flatMap(([, stored]) => this.entries.document<EnrolledSecondary>(stored) ?? []);
+    return ENROLLED_PREFIXES.flatMap((prefix) => this.storedBelow(machine, prefix)).flatMap(
+      ([, stored]) => this.entries.document<EnrolledSecondary>(stored) ?? [],
+    );
   }
 
   progressOn(machine: Machine): Progress | undefined {
@@ -228,6 +228,12 @@ export class PerformanceSet {
       return filter === undefined || filter.paths.includes(`${mount}/`) === (filter.mode === 'allow');
     });
     return versions[lastPassing + 1]?.fact;
+  }
+
+  /** Rows of the disk, in key order. */
+  storedBelow(machine: Machine, prefix: string): readonly (readonly [string, Bytes])[] {
+    const from = this.#dataPrefix(machine) + prefix;
+    return [...machine.disk.rows.entries(from, `${from}~`)];
   }
 
   stored(machine: Machine, key: string): Bytes | undefined {

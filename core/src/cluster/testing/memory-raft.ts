@@ -62,6 +62,7 @@ export class MemoryRaft {
     return {
       nodeId,
       lastForcedRecovery: () => 0,
+      nodesLackingSpace: () => [],
       lastRecovery: () => 0,
       nodeIds: () => this.ids(),
       servers: async () =>

@@ -50,6 +50,8 @@ export interface RaftCluster {
   lastRecovery(): number;
   /** The IDs of `servers`, without a call to any node. */
   nodeIds(): readonly string[];
+  /** The voters whose disks lack `bytes`, if the others are no quorum; otherwise none. As of their last reports. */
+  nodesLackingSpace(bytes: number): readonly string[];
   servers(): Promise<readonly RaftServer[]>;
   /**
    * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent

@@ -39,7 +39,7 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly keyProofs?: KeyProofs | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
   readonly witness?: WitnessStore | undefined;
-  readonly raft?: Pick<RaftCluster, 'lastRecovery'> | undefined;
+  readonly raft?: Pick<RaftCluster, 'lastRecovery' | 'nodesLackingSpace'> | undefined;
   readonly leadership?: {
     /** No other node of this cluster can be active now. */
     isCertain(): boolean;

@@ -44,7 +44,7 @@ export type ChangeRole = (reason: string, isDue: () => boolean, commit: () => Pr
 
 export type NodeDeps = SkeletonDeps & {
   readonly performanceHooks?: PerformanceHooks;
-  readonly raft?: Pick<RaftCluster, 'lastForcedRecovery'> | undefined;
+  readonly raft?: Pick<RaftCluster, 'lastForcedRecovery' | 'nodesLackingSpace'> | undefined;
 };
 
 /** A cluster, and the link to its primary. Null is unknown. */

@@ -19,7 +19,7 @@ import { updatePauseFeature } from './filters/paused-links.ts';
 import { PerformancePrimaryRole } from './primary/primary-role.ts';
 import { type Command, mustAllow, OWN_CHANGES } from './role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';
-import { Applier } from './secondary/applier.ts';
+import { Applier, dropStaged } from './secondary/applier.ts';
 import { PerformanceBootstrap } from './secondary/bootstrap.ts';
 import { PerformanceSecondaryRole } from './secondary/secondary-role.ts';
 
@@ -163,6 +163,7 @@ export class PerformanceRoleMachine {
     // A former secondary finishes its departures. During the initial sync the old data is read-only.
     const departures =
       row.mode === 'bootstrapping' ? undefined : await Departures.start(deps, this.#runner.scope);
+    if (departures !== undefined && row.mode !== 'secondary') await dropStaged(deps.barrier);
     switch (row.mode) {
       case 'disabled':
         return undefined;

@@ -96,6 +96,10 @@ export type Progress = {
   readonly lastShared: number;
   /** The shared data is a mixture that the primary never had. It must not be served. */
   readonly partial: boolean;
+  /** The primary's position when it last staged writes that are not complete yet. This cluster follows no older primary. */
+  readonly staging?: { readonly epoch: SetEpoch; readonly position: Position } | undefined;
+  /** The hash of `position` while the staged writes, which lead there, are applied. An older release keeps the field, and moves on. */
+  readonly applying?: string | undefined;
   /** Unix time in ms before which the primary wrote nothing that is missing here. */
   readonly completeAt?: number | undefined;
   /** Of a former primary: its own WAL has no shared write after this. */

@@ -227,8 +227,8 @@ test('a lost checkpoint leaves no files on either side, and the logical copy tak
   await world.close();
 });
 
-test('a Merkle sync that does not fit the disk is refused, and leaves the data as it is', async () => {
-  const { world, a, b, atB, verified } = await setUp();
+test('a Merkle sync that does not fit the disk is refused before any entry is requested', async () => {
+  const { world, a, b, atB, count, verified } = await setUp();
   await enable(a, b);
   await verified();
   world.network.cut(a.address, b.address);
@@ -237,6 +237,27 @@ test('a Merkle sync that does not fit the disk is refused, and leaves the data a
   const before = b.ledger.head();
   atB.freeBytes = 2_900_000;
   world.network.heal(a.address, b.address);
+  await world.until('b says why', () =>
+    logged(b, /the sync needs at least 6 MiB more, and the disk of the active node/),
+  );
+  assert.deepEqual([count('fetch-request'), count('range-request')], [0, 0]);
+  assert.deepEqual([b.ledger.head(), await b.read('seed/1')], [before, 'value 1']);
+  atB.freeBytes = Number.POSITIVE_INFINITY;
+  await verified();
+  await world.close();
+});
+
+test('a Merkle sync stops with the data unchanged if the disk fills up meanwhile', async () => {
+  const { world, a, b, atB, count, verified } = await setUp({ b: { syncBytesPerSecond: 500_000 } });
+  await enable(a, b);
+  await verified();
+  world.network.cut(a.address, b.address);
+  for (let i = 0; i < 30; i++) await a.write(`large/${i}`, ''.padEnd(100_000));
+  await a.ledger.truncateBefore(a.ledger.head().index);
+  const before = b.ledger.head();
+  world.network.heal(a.address, b.address);
+  await world.until('entries are requested', () => count('fetch-request') + count('range-request') > 0);
+  atB.freeBytes = 2_900_000;
   await world.until('b says why', () =>
     logged(b, /the sync needs at least \d MiB more, and the disk of memory/),
   );

@@ -7,7 +7,7 @@
  *   -    Every write happens in the connection's reader, so in the order of the frames.
  *   -    A response never overwrites a key that was streamed since its request, because the response may be the older one.
  *   -    A key is deleted only when a fetch does not find it. The nodes that were compared may be older than the stream.
- *   -    Known differences are copied before more nodes are compared, so the queue stays small however much differs.
+ *   -    The queue is bounded however much differs: `run` copies known differences first, and `measure` forgets a long one.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -21,11 +21,14 @@ import type { Reading, TrieNode } from '../../storage/ledger/ledger.ts';
 import type { Unnumbered } from './client.ts';
 import { compareAt } from './compare.ts';
 import type { SyncClass, TrieRequest } from './frames.ts';
+import { sizeOf } from './server.ts';
 import { type CopySource, Throttle } from './source.ts';
 
 /** The entries on this side. */
 export type DifferenceTarget = {
   readonly ledger: Pick<Reading, 'fetch'>;
+  /** Names the keys that `node` shows and `ledger` lacks, because they are only staged. */
+  readonly keysOf?: (keyHashes: ReadonlySet<string>) => Promise<readonly Key[]>;
   readonly keyClass: SyncClass;
   readonly node: (path: string) => TrieNode | undefined;
   /** Whether the primary would send this key if it had it. */
@@ -44,6 +47,11 @@ type Work =
 
 /** Of a request that is one step: deletions are not split, and beside a stream the throttle waits only between requests. */
 const STEP_KEYS_MAX = 1024;
+/** `measure` keeps this many differences for `run`. With more, the nodes are compared twice. */
+const QUEUED_KEYS_MAX = 200_000;
+
+/** Bytes. `replaced` are the entries on this side that the copy overwrites or deletes. */
+export type DifferenceSize = { readonly fetched: number; readonly replaced: number };
 
 export class DifferenceCopy {
   readonly source: CopySource<TrieRequest['kind']>;
@@ -63,6 +71,42 @@ export class DifferenceCopy {
     this.#throttle = new Throttle(env.timers, source, signal);
   }
 
+  /** Before `run`: finds all differences, and writes nothing. */
+  async measure(): Promise<DifferenceSize> {
+    const { progress } = this.source;
+    const { total } = progress;
+    const size = { fetched: 0, replaced: 0 };
+    let isKept = true;
+    while (this.#frontier.length > 0) {
+      const known = this.#work.length;
+      await this.#compareNext();
+      await this.#addSizes(this.#work.slice(known), size);
+      isKept &&= progress.total - total <= QUEUED_KEYS_MAX;
+      if (!isKept) this.#work.length = 0;
+      await this.#throttle.wait();
+    }
+    if (isKept) return size;
+    progress.total = total;
+    this.#frontier.push('');
+    return size;
+  }
+
+  async #addSizes(works: readonly Work[], size: { fetched: number; replaced: number }): Promise<void> {
+    const { ledger, keyClass } = this.#target;
+    const intact: Pick<Reading, 'fetch'> = {
+      fetch: (_, keys) => ledger.fetch(keyClass, keys, () => undefined),
+    };
+    const keys = works.flatMap((work) => (work.kind === 'fetch' ? work.keys : []));
+    const paths = works.flatMap((work) => (work.kind === 'range' ? work.path : []));
+    for (const work of works) if ('keys' in work) size.replaced += await sizeOf(intact, keyClass, work.keys);
+    while (keys.length + paths.length > 0) {
+      const step = { keys: keys.splice(0, FETCH_KEYS_MAX), paths: paths.splice(0, TRIE_NODES_MAX) };
+      size.fetched += (
+        await this.source.primary.ask({ kind: 'size-request', class: keyClass, ...step })
+      ).bytes;
+    }
+  }
+
   async run(): Promise<void> {
     while (this.#work.length > 0 || this.#frontier.length > 0) {
       const batch = this.#work.splice(0, SYNC_QUESTIONS_MAX);
@@ -76,7 +120,7 @@ export class DifferenceCopy {
   }
 
   async #compareNext(): Promise<void> {
-    assert(this.#work.length + this.#streamed.size === 0, 'nodes are compared only while nothing is to copy');
+    assert(this.#streamed.size === 0, 'nodes are compared only while nothing is being copied');
     const { primary, progress } = this.source;
     const { clock, metrics } = this.#env;
     const paths = this.#frontier.splice(-TRIE_NODES_MAX);
@@ -100,7 +144,7 @@ export class DifferenceCopy {
   }
 
   async #perform(work: Work): Promise<void> {
-    const { ledger, keyClass, isOffered, replaced } = this.#target;
+    const { ledger, keyClass, isOffered, replaced, keysOf } = this.#target;
     this.source.progress.phase = 'sync';
     switch (work.kind) {
       case 'range':
@@ -117,6 +161,8 @@ export class DifferenceCopy {
         });
         await replaced?.(intact);
         for (const { key } of intact) surplus.add(key);
+        if (keysOf && surplus.size < work.keys.length)
+          for (const key of await keysOf(new Set(work.keys))) surplus.add(key);
         const keys = [...surplus].filter(isOffered).map((key) => toHex(this.#env.crypto.sha256(utf8(key))));
         return this.#copy({ kind: 'fetch-request', class: keyClass, keys }, surplus);
       }

@@ -13,6 +13,7 @@ const RESPONSE_KIND = {
   'fetch-request': 'entries-answer',
   'range-request': 'entries-answer',
   'scan-request': 'entries-answer',
+  'size-request': 'size-answer',
   'log-request': 'log-answer',
   'hash-request': 'hash-answer',
   'checkpoint-request': 'checkpoint-answer',

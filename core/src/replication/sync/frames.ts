@@ -68,6 +68,15 @@ export type ScanRequest = Of<typeof SCAN_REQUEST>;
 /** Entries that the primary has now; keys it no longer has are absent. `more`: another part follows. */
 const ENTRIES_ANSWER = frame(19, 'entries-answer', { id, entries: list(FETCH_KEYS_MAX, ENTRY), more: flag });
 
+/** The size of what a fetch-request for `keys` and a range-request for each of `paths` would return, bytes. */
+const SIZE_REQUEST = frame(35, 'size-request', {
+  id,
+  class: CLASS,
+  keys: list(FETCH_KEYS_MAX, hash),
+  paths: list(TRIE_NODES_MAX, PATH),
+});
+const SIZE_ANSWER = frame(36, 'size-answer', { id, bytes: number });
+
 /** WAL entries from `index` on, outside of streaming: the writes made while the tries were compared. */
 const LOG_REQUEST = frame(20, 'log-request', { id, index: number });
 /** `retained` is false when the WAL entry at `index` was truncated. */
@@ -85,11 +94,15 @@ export const ENTRY_FRAMES = [
   RANGE_REQUEST,
   SCAN_REQUEST,
   ENTRIES_ANSWER,
+  SIZE_REQUEST,
+  SIZE_ANSWER,
 ] as const;
 const WAL_FRAMES = [HEAD_REQUEST, HEAD_ANSWER, LOG_REQUEST, LOG_ANSWER, HASH_REQUEST, HASH_ANSWER] as const;
 export const SYNC_FRAMES = [...ENTRY_FRAMES, ...WAL_FRAMES] as const;
 
-export type TrieRequest = Of<typeof NODES_REQUEST | typeof FETCH_REQUEST | typeof RANGE_REQUEST>;
-export type TrieResponse = Of<typeof NODES_ANSWER | typeof ENTRIES_ANSWER>;
+export type TrieRequest = Of<
+  typeof NODES_REQUEST | typeof FETCH_REQUEST | typeof RANGE_REQUEST | typeof SIZE_REQUEST
+>;
+export type TrieResponse = Of<typeof NODES_ANSWER | typeof ENTRIES_ANSWER | typeof SIZE_ANSWER>;
 export type SyncResponse = TrieResponse | Of<typeof HEAD_ANSWER | typeof LOG_ANSWER | typeof HASH_ANSWER>;
 export type SyncRequest = Exclude<Of<(typeof SYNC_FRAMES)[number]>, SyncResponse>;

@@ -2,7 +2,7 @@
  * Merkle sync: brings a ledger to the primary's state by comparing tries, while the primary keeps writing.
  *
  *   1  read the primary's head H0
- *   2  compare, fetch what differs, delete what the primary lacks; an empty ledger copies everything in key order
+ *   2  compare, check that the differences fit the disks, fetch them, delete what the primary lacks; an empty ledger copies everything in key order
  *   3  read the primary's head H1, and replay the records H0+1 .. H1 over the result
  *   4  settle at H1: the Merkle roots must match H1's, or another round starts
  *
@@ -24,6 +24,7 @@ import {
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
 import { copyByRows } from './by-rows.ts';
+import { type Disks, mustHaveSpace } from './disk-space.ts';
 import type { SyncClass, SyncRequest } from './frames.ts';
 import type { CopySource } from './source.ts';
 
@@ -34,9 +35,11 @@ type SyncOptions = CopySource<SyncRequest['kind']> &
     readonly scans?: boolean;
     /** Of live data, whose differences are staged. Absent for the new generation of an initial sync, which is written in place. */
     readonly keyEntries?: KeyEntries;
+    /** Where the differences must fit. Absent if the primary serves no size-request. */
+    readonly disks?: Disks | undefined;
   };
 
-type Target = Omit<StagedRepair, 'commit'> & Pick<Ledger, 'settle'>;
+type Target = Omit<StagedRepair, 'commit' | 'bytes'> & Pick<Ledger, 'settle'> & { readonly bytes?: number };
 
 /** No round reached the primary's Merkle root. An operator must check both clusters before replication continues. */
 export class NotConverging extends Error {
@@ -79,6 +82,7 @@ async function begin({ ledger, keyEntries }: SyncOptions): Promise<Target> {
   if (keyEntries === undefined) return ledger.beginRepair().then(() => ledger);
   const staged = await ledger.stageRepair();
   return {
+    bytes: staged.bytes,
     node: (keyClass, path) => staged.node(keyClass, path),
     fetch: (...query) => staged.fetch(...query),
     patch: (writes) => staged.patch(writes),
@@ -88,9 +92,9 @@ async function begin({ ledger, keyEntries }: SyncOptions): Promise<Target> {
 }
 
 async function transferAll(env: Env, options: SyncOptions, to: Target, signal: Signal): Promise<void> {
-  const { ledger, replaced } = options;
+  const { ledger, replaced, disks, progress } = options;
   if (await copyByRows(env, options, ledger, CLASSES, signal)) return;
-  for (const keyClass of CLASSES) {
+  const copies = CLASSES.map((keyClass) => {
     const target: DifferenceTarget = {
       ledger: to,
       keyClass,
@@ -100,8 +104,18 @@ async function transferAll(env: Env, options: SyncOptions, to: Target, signal: S
       replaced,
       isStreaming: false,
     };
-    await new DifferenceCopy(env, options, target, signal).run();
+    return new DifferenceCopy(env, options, target, signal);
+  });
+  if (disks !== undefined && progress.round === 1) {
+    let bytes = to.bytes ?? 0;
+    for (const copy of copies) {
+      const size = await copy.measure();
+      // What is fetched is staged and then applied. What it replaces goes into quarantine.
+      bytes += 2 * size.fetched + size.replaced;
+    }
+    await mustHaveSpace(disks, bytes);
   }
+  for (const copy of copies) await copy.run();
 }
 
 /** Replays the records after `index`. Undefined when the primary no longer retains them. */

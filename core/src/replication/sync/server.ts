@@ -29,6 +29,7 @@ export async function serveSyncRequest(ledger: Reading, request: SyncRequest, se
     case 'nodes-request':
     case 'fetch-request':
     case 'range-request':
+    case 'size-request':
       return serveTrieRequest(ledger, request, send);
     case 'scan-request':
       return serveScanRequest(ledger, request, send);
@@ -43,11 +44,21 @@ export async function serveSyncRequest(ledger: Reading, request: SyncRequest, se
 }
 
 /** The requests that compare tries and fetch what differs. */
-export function serveTrieRequest(source: TrieSource, request: TrieRequest, send: SendTrie): Promise<void> {
+export async function serveTrieRequest(
+  source: TrieSource,
+  request: TrieRequest,
+  send: SendTrie,
+): Promise<void> {
   const { id } = request;
   if (request.kind === 'nodes-request') {
     const nodes = request.paths.map((path) => source.node(request.class, path));
     return send({ kind: 'nodes-answer', id, nodes });
+  }
+  if (request.kind === 'size-request') {
+    let bytes = await sizeOf(source, request.class, request.keys);
+    for (const path of request.paths)
+      bytes += await sizeOf(source, request.class, keysBelow(source, request.class, path));
+    return send({ kind: 'size-answer', id, bytes });
   }
   const keys =
     request.kind === 'fetch-request' ? request.keys : keysBelow(source, request.class, request.path);
@@ -72,6 +83,32 @@ export async function serveScanRequest(
   }
 }
 
+/** Of the entries with these key hashes, bytes. */
+export async function sizeOf(
+  source: Pick<TrieSource, 'fetch'>,
+  keyClass: SyncClass,
+  keys: Iterable<string>,
+): Promise<number> {
+  let bytes = 0;
+  for await (const entries of readAhead(source, keyClass, keys))
+    for (const { key, value } of entries) bytes += key.length + value.length;
+  return bytes;
+}
+
+async function* readAhead(
+  source: Pick<TrieSource, 'fetch'>,
+  keyClass: SyncClass,
+  keys: Iterable<string>,
+): AsyncGenerator<readonly Entry[]> {
+  let hashes: string[] = [];
+  for (const key of keys) {
+    if (hashes.push(key) < READ_AHEAD_KEYS) continue;
+    yield await source.fetch(keyClass, hashes);
+    hashes = [];
+  }
+  if (hashes.length > 0) yield await source.fetch(keyClass, hashes);
+}
+
 function* keysBelow(ledger: TrieSource, keyClass: SyncClass, path: string): Generator<string> {
   for (const pair of pairsBelow(path, (at) => ledger.node(keyClass, at))) yield pair.key;
 }
@@ -85,25 +122,14 @@ async function sendEntries(
 ): Promise<void> {
   let entries: Entry[] = [];
   let bytes = 0;
-  const take = async (hashes: readonly string[]) => {
-    for (const entry of await ledger.fetch(keyClass, hashes)) {
+  for await (const read of readAhead(ledger, keyClass, keys)) {
+    for (const entry of read) {
       entries.push(entry);
       bytes += entry.key.length + entry.value.length;
     }
-    if (bytes < SHIP_BYTES_MAX && entries.length + READ_AHEAD_KEYS <= FETCH_KEYS_MAX) return;
-    const full = entries;
-    entries = [];
-    bytes = 0;
-    await send({ kind: 'entries-answer', id, entries: full, more: true });
-  };
-  let hashes: string[] = [];
-  for (const key of keys) {
-    hashes.push(key);
-    if (hashes.length === READ_AHEAD_KEYS) {
-      await take(hashes);
-      hashes = [];
-    }
+    if (bytes < SHIP_BYTES_MAX && entries.length + READ_AHEAD_KEYS <= FETCH_KEYS_MAX) continue;
+    await send({ kind: 'entries-answer', id, entries, more: true });
+    [entries, bytes] = [[], 0];
   }
-  if (hashes.length > 0) await take(hashes);
   await send({ kind: 'entries-answer', id, entries, more: false });
 }

@@ -86,6 +86,7 @@ export const systemKeys: KeyTable = keyTable([
   { keys: 'local/core/retained/', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/mount-departures/', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/held-mounts', class: 'cluster', path: 'mounts' },
+  { keys: 'local/core/staged-writes/', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/wal-purge', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/adopted-damage', class: 'cluster', path: 'mounts' },
 

@@ -18,6 +18,9 @@ export const READ_ONLY_KEY = 'local/core/set-read-only';
 /** A secondary's position in its primary's WAL. Every commit of replicated entries writes it. */
 export const PROGRESS_KEY = 'local/replication/performance/progress';
 
+/** The primary's writes that a secondary has stored, and not yet applied. */
+export const STAGED_WRITES_PREFIX = 'local/core/staged-writes/';
+
 /** The set's clusters, for the topology on a DR secondary. */
 export const MEMBERS_KEY = 'local/replication/performance/members';
 
@@ -57,7 +60,10 @@ export async function isSetReadOnly(tx: ReadTx): Promise<boolean> {
 export function isReplicatedEntry({ ops }: LogRecord): boolean {
   return ops.some(
     ({ key, value }) =>
-      key === MEMBERS_KEY || key === ABSENCES_KEY || (key === PROGRESS_KEY && value !== undefined),
+      key === MEMBERS_KEY ||
+      key === ABSENCES_KEY ||
+      key.startsWith(STAGED_WRITES_PREFIX) ||
+      (key === PROGRESS_KEY && value !== undefined),
   );
 }
 

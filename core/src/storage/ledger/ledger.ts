@@ -245,8 +245,8 @@ export interface Committing {
   useClock(clock: Clock): void;
   /** The number of the last commit, own entries included. Undefined while one may be under way, and after one has failed. */
   idleSequence(): number | undefined;
-  /** Whether this node's own disk, if it has one, has room for a client's write. */
-  hasRoom(): Promise<boolean>;
+  /** Whether this node's own disk, if it has one, has room for `bytes` more, or else for a client's write. */
+  hasRoom(bytes?: number): Promise<boolean>;
   /** As `StateMachine.wasRefused`. */
   wasRefused(): boolean;
   /** As `StateMachine.diskWait`. */
@@ -315,6 +315,8 @@ export type KeyEntries = {
 export interface StagedRepair
   extends Pick<Reading, 'node' | 'fetch'>,
     Pick<Following, 'patch' | 'patchFromWal'> {
+  /** The size of the differences so far. */
+  readonly bytes: number;
   /** Throws Divergence unless the differences lead to `head`. One commit then writes `first`, and `endRepair` writes the rest. */
   commit(head: Head, first: KeyEntries): Promise<void>;
 }

@@ -37,6 +37,16 @@ export function fits(bytes: number, disk: Disk | undefined): boolean {
   return disk !== undefined && disk.freeBytes >= bytes + WAL_FILE_BYTES;
 }
 
+/** The IDs of the voters on which `bytes` more do not fit, if the others are no quorum. `disk` is undefined for one that does not answer. */
+export function lackingSpace(
+  voters: readonly { readonly id: string; readonly disk: Disk | undefined }[],
+  bytes: number,
+): readonly string[] {
+  const able = voters.filter(({ disk }) => disk?.room === 'enough' && fits(bytes, disk));
+  if (able.length >= quorumOf(voters.length)) return [];
+  return voters.filter((voter) => voter.disk !== undefined && !able.includes(voter)).map(({ id }) => id);
+}
+
 /** `room` is undefined for a voter that does not answer. */
 export function noRoomAmong(
   voters: readonly { readonly id: string; readonly room: Room | undefined }[],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noRoomAmong, roomOf, UNKNOWN_DISK } from './disk-room.ts';
+import { lackingSpace, noRoomAmong, roomOf, UNKNOWN_DISK } from './disk-room.ts';
 import { readLine, suggestsDamage } from './etcd-log.ts';
 import { dutyOf } from './local-member.ts';
 import { nodeWithId } from './registry.ts';
@@ -42,6 +42,20 @@ test("of etcd's warnings only those that need an operator are warnings, without 
   const line = (msg: string) => readLine(JSON.stringify({ level: 'warn', msg, request: 'key' }));
   assert.deepEqual(line('slow fdatasync'), { level: 'warn', message: 'slow fdatasync', fatal: false });
   assert.equal(line('lost TCP streaming connection with remote peer').level, 'debug');
+});
+
+test('a sync is refused when the voters on which it fits are not a quorum', () => {
+  const lacking = (...freeMb: readonly (number | undefined)[]) =>
+    lackingSpace(
+      freeMb.map((free, at) => ({
+        id: `n${at}`,
+        disk: free === undefined ? undefined : { room: roomOf(free * 1e6, 1e10), freeBytes: free * 1e6 },
+      })),
+      1e9,
+    );
+  assert.deepEqual(lacking(2000, 2000, 500), []);
+  assert.deepEqual(lacking(2000, 1000, 500), ['n1', 'n2']);
+  assert.deepEqual(lacking(2000, undefined, 500), ['n2']);
 });
 
 test('writes are refused when the voters with disk space are not a quorum', () => {

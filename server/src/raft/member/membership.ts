@@ -3,6 +3,7 @@ import { type Bytes, utf8 } from '@holdfast/core/base/bytes';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/model/ha/raft';
 import type { MemberState } from './directory.ts';
+import { type Disk, lackingSpace } from './disk-room.ts';
 import { newCredentials, ownPin } from './identity.ts';
 import type { LogCheck } from './log-check.ts';
 import type { MemberOptions } from './options.ts';
@@ -43,6 +44,7 @@ type Parts = {
   readonly peers: Peers;
   readonly logCheck: LogCheck;
   stores(): Stores;
+  diskOf(pin: string): Disk | undefined;
   report(): Promise<Report>;
 };
 
@@ -68,6 +70,14 @@ export class Membership implements RaftCluster {
 
   lastForcedRecovery(): number {
     return this.#parts.roster.registry.forced ?? 0;
+  }
+
+  nodesLackingSpace(bytes: number): readonly string[] {
+    const voters = this.#parts.roster.registry.nodes.filter(votes);
+    return lackingSpace(
+      voters.map(({ id, pin }) => ({ id, disk: this.#parts.diskOf(pin) })),
+      bytes,
+    );
   }
 
   nodeIds(): readonly string[] {

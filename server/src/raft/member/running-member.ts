@@ -147,6 +147,7 @@ export class RunningMember implements RaftMember {
       report,
       logCheck,
       stores: () => this.#stores(),
+      diskOf: (pin) => this.#diskOf(pin),
     });
     const { local, peers, tunnels } = this;
     this.replicaPeers = new ReplicaPeers({ options, roster, peers, tunnels });

@@ -283,6 +283,7 @@ export class WalSender implements Sender<SessionView> {
       case 'fetch-request':
       case 'range-request':
       case 'scan-request':
+      case 'size-request':
       case 'log-request':
       case 'hash-request':
         return this.#onSyncRequest(frame);

@@ -194,6 +194,10 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
   ],
   'log-request': [{ kind: 'log-request', id: 1, index: 3 }],
   'log-answer': [{ kind: 'log-answer', id: 1, retained: true, records: [RECORD] }],
+  'size-request': [
+    { kind: 'size-request', id: 7, class: 'local', keys: ['ab'.repeat(32)], paths: ['', '3f'] },
+  ],
+  'size-answer': [{ kind: 'size-answer', id: 7, bytes: 2 ** 40 }],
   'hash-request': [{ kind: 'hash-request', id: 1, index: 3 }],
   'hash-answer': [
     { kind: 'hash-answer', id: 1, hash: undefined },
@@ -212,6 +216,8 @@ test('the numbers of the kinds are those that other releases use', () => {
     rpc: 32,
     part: 33,
     credit: 34,
+    'size-request': 35,
+    'size-answer': 36,
     renewal: 90,
     'root-key-request': 80,
     'root-key-answer': 81,
@@ -265,7 +271,7 @@ test('a frame with fields that a newer version appended is still read', () => {
 test('a hello and a welcome of a release that knew no abilities, no name, or no proof either, are read as having none', () => {
   for (const frame of [EVERY.hello[0], EVERY.welcome[0]]) {
     assert.ok(frame);
-    for (const missing of frame.kind === 'hello' ? [1, 2, 3, 4, 5, 6, 8, 9, 10] : [1, 2, 3, 4, 5, 7, 8, 9]) {
+    for (const missing of [1, 2, 3, 4, 5, 6, 8, 9, 10]) {
       const shorter = withChecksum(withoutChecksum(DR_CODEC.encode(frame)).subarray(0, -missing));
       assert.deepEqual(DR_CODEC.decode(shorter), frame);
     }

@@ -52,6 +52,7 @@ export const BULK_KINDS: ReadonlySet<FrameKind> = new Set<FrameKind>([
   'records',
   'rotation',
   'fetch-request',
+  'size-request',
   'nodes-answer',
   'entries-answer',
   'log-answer',

@@ -68,7 +68,7 @@ export function welcomeTo(hello: Hello, { env, barrier, self, software, apiLevel
     version: Math.min(PROTOCOL_VERSION, hello.version),
     software,
     ...(apiLevel && { apiLevel }),
-    ...(hello.interleaves && { interleaves: true }),
+    ...(hello.interleaves && { interleaves: true, measures: true }),
     abilities: ABILITIES,
     clusterId,
     ...(clusterName !== undefined && { clusterName }),

@@ -94,6 +94,8 @@ const WELCOME = frame(2, 'welcome', {
   ...STANDING,
   apiLevel: API_LEVEL,
   interleaves: INTERLEAVES,
+  /** It serves a size-request. */
+  measures: appended(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;
 

@@ -14,6 +14,7 @@ import type { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { keepReplaced, logStranded } from '../../skeleton/stranded/save.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
+import type { Disks } from '../../sync/disk-space.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
@@ -58,7 +59,8 @@ export async function catchUp(
   if (ledger.repairing() && ledger.head().index > 0) {
     stranded = await strand(context, primary, Math.min(ledger.head().index, welcome.head.index));
   }
-  if (plan.way !== 'stream') await sync(context, primary, stranded, signal);
+  const syncing = { ...context, disks: welcome.measures ? context.disks : undefined };
+  if (plan.way !== 'stream') await sync(syncing, primary, stranded, signal);
   for (;;) {
     assert(!ledger.repairing(), 'a partially synced ledger has no position to stream from');
     if (context.keyring.isStale) await loadKeyring(context);
@@ -66,7 +68,7 @@ export async function catchUp(
     const { result } = await connection.follow(index, hash);
     if (result === 'following') return;
     if (result === 'diverged') stranded = await strand(context, primary, Math.min(index, welcome.head.index));
-    await sync(context, primary, stranded, signal);
+    await sync(syncing, primary, stranded, signal);
   }
 }
 
@@ -105,7 +107,7 @@ async function strand(
 
 /** Every entry that the sync replaces goes to an incomplete stranded set, or else into quarantine. */
 async function sync(
-  context: CatchUpContext,
+  context: Omit<CatchUpContext, 'disks'> & { readonly disks: Disks | undefined },
   primary: SyncClient,
   stranded: StrandedSet | undefined,
   signal: Signal,
@@ -123,6 +125,7 @@ async function sync(
       primary,
       progress: tracker.syncing(),
       bytesPerSecond: syncBytesPerSecond,
+      disks: context.disks,
       keyEntries: { keys: KEY_ENTRIES, adopt: adoptKeys },
       replaced: (entries) =>
         stranded?.complete === false

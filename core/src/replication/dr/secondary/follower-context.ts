@@ -9,6 +9,7 @@ import type { OwnSeal } from '../../skeleton/own-seal.ts';
 import type { LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
+import type { Disks } from '../../sync/disk-space.ts';
 import type { SaidSuccessor } from '../protocol/handshake.ts';
 import type { SiteBinaries } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
@@ -24,6 +25,7 @@ import type { SecondaryTracker } from './tracker.ts';
 export type FollowerDeps = {
   readonly env: Env;
   readonly barrier: BarrierControl;
+  readonly disks: Disks;
   readonly network: ReplicationNetwork;
   readonly identity: Identity;
   readonly link: Link;

@@ -9,6 +9,7 @@ import { retiredLinks } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
 import type { Next } from '../../skeleton/reconnect.ts';
 import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
+import { REMEASURE_MS, SyncTooLarge } from '../../sync/disk-space.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import { DrRefusal, dialPrimary, isUnknownLink } from '../protocol/dial.ts';
@@ -103,6 +104,7 @@ export class DrFollower extends Follower<WalReceiver> {
     const refusal = error instanceof DrRefusal ? error : undefined;
     tracker.disconnected(error, refusedAs(refusal));
     if (refusal?.successor !== undefined) succeeded(refusal.successor);
+    if (error instanceof SyncTooLarge) return { pauseMs: REMEASURE_MS };
     return refusal === undefined ? 'back-off' : { pauseMs: RECONNECT_REFUSED_MS };
   }
 

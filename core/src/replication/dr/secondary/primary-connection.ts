@@ -194,6 +194,7 @@ export class PrimaryConnection {
       case 'head-answer':
       case 'nodes-answer':
       case 'entries-answer':
+      case 'size-answer':
       case 'log-answer':
       case 'hash-answer':
       case 'checkpoint-answer':

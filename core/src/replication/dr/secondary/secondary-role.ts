@@ -147,6 +147,7 @@ export class DrSecondaryRole {
     return new DrFollower({
       env,
       barrier,
+      disks: { ledger: barrier.ledger, raft: deps.raft },
       network,
       keyProofs,
       seal: deps.seal,

@@ -11,6 +11,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/env.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
+import { SyncTooLarge } from '../../sync/disk-space.ts';
 import { newProgress, type SyncProgress } from '../../sync/progress.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
@@ -56,7 +57,7 @@ export class SecondaryTracker {
   constructor(clock: Clock, known: SecondaryView = newSecondaryView()) {
     this.#clock = clock;
     this.#phase = { kind: known.connection === 'shutdown' ? 'shutdown' : 'idle' };
-    this.#observed = { ...known, error: undefined };
+    this.#observed = { ...known, error: undefined, lacksSpace: false };
   }
 
   snapshot(): SecondaryView {
@@ -84,7 +85,7 @@ export class SecondaryTracker {
     >,
   ): void {
     this.#enter({ kind: 'connected' });
-    this.#observe({ ...primary, refused: undefined });
+    this.#observe({ ...primary, refused: undefined, lacksSpace: false });
   }
 
   /** Returns the counters that the sync advances. */
@@ -107,7 +108,11 @@ export class SecondaryTracker {
   /** `error` is undefined when the primary closed the connection in good order. */
   disconnected(error: unknown, refused?: SecondaryView['refused']): void {
     this.#enter({ kind: 'disconnected' });
-    this.#observe({ refused, ...(error !== undefined && { error: messageOf(error) }) });
+    this.#observe({
+      refused,
+      lacksSpace: error instanceof SyncTooLarge,
+      ...(error !== undefined && { error: messageOf(error) }),
+    });
   }
 
   /** Disconnected, and will not reconnect until an operator runs `recover` or names another primary. */

@@ -27,6 +27,8 @@ export type SecondaryView = {
   readonly error: string | undefined;
   /** The last connection attempt reached a running primary, which refused this cluster for now, or until it has a new token. */
   readonly refused: 'busy' | 'rejected' | undefined;
+  /** The last connection ended because the differences do not fit the disks. */
+  readonly lacksSpace?: boolean;
   /** When the latest stream started, Unix time in ms. */
   readonly streamStarted: number | undefined;
   readonly contact: Contact | undefined;

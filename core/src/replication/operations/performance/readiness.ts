@@ -99,7 +99,9 @@ function secondaryChecks(status: PerformanceSecondaryStatus, facts: ReadinessFac
           'epoch',
           '',
           `${newer.cluster_name ?? 'Another cluster'} was promoted in epoch ${newer.epoch}, and its writes are missing here.`,
-          UPDATE_PRIMARY,
+          status.state === 'merkle-diff' || status.state === 'merkle-sync'
+            ? 'Wait for the Merkle sync.'
+            : UPDATE_PRIMARY,
         ),
     facts.loss?.kind === 'nothing'
       ? go('lag', '', 'This cluster has every write of its former primary.')

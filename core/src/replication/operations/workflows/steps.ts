@@ -152,7 +152,9 @@ async function joinStep({ dr, request }: StepContext, { link }: Progress): StepR
 
 async function catchUpStep({ dr, signal }: StepContext, { run }: Progress): StepResult {
   if (await isMidSwitchover(dr, run.workflow)) return {};
-  if (await pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, () => isCaughtUp(dr), signal)) {
+  const hasEnded = () => isCaughtUp(dr) || dr.state.view().lacksSpace === true;
+  await pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, hasEnded, signal);
+  if (isCaughtUp(dr)) {
     // In a switchover this would otherwise be part of the outage.
     await dr.deps.barrier.ledger.inbox?.drain();
     const stranded = (await dr.deps.barrier.read(listStranded))
@@ -160,7 +162,9 @@ async function catchUpStep({ dr, signal }: StepContext, { run }: Progress): Step
       .map(({ id, from, to, records, complete }) => ({ id, from, to, records, complete }));
     return { run: { ...run, stranded } };
   }
-  const { error, progress } = dr.state.view();
+  const { error, progress, lacksSpace } = dr.state.view();
+  if (lacksSpace)
+    throw badRequest(`${error}. The data is unchanged. Free that space, and the sync starts by itself`);
   if (!follows(dr)) throw new Fault(`the link to the primary is down (${error ?? 'no heartbeat'})`);
   const waiting =
     progress === undefined

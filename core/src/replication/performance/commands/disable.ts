@@ -26,6 +26,7 @@ export function disable(roles: PerformanceRoleMachine, as: 'primary' | 'secondar
   return roles.command(`disable-${as}`, async (change) => {
     const row = roles.row();
     assert(row.mode !== 'disabled', 'only a member leaves a replication set');
+    await roles.secondary()?.applier.finishApplying();
     const { partial } = await barrier.read(loadProgress);
     await change('performance replication was disabled', async (tx) => {
       if ((await loadRole(tx)).mode === 'secondary') await barrier.writeSet(tx);

@@ -36,9 +36,10 @@ export function promote(
       ...(await primaryRow(roles.deps, secondary.row, primaryClusterAddr)),
       ...(former && { rotation: undefined, ...former }),
     };
+    await secondary.applier.finishApplying();
     await change('promoted to performance primary', async (tx) => {
       const progress = await loadProgress(tx);
-      const { partial, position } = progress;
+      const { partial, position, staging } = progress;
       const newer = await loadNewerPrimary(tx);
       if (newer !== undefined && !force)
         throw badRequest(PERFORMANCE_TEXT.promoteReplaced(promotedText(newer)));
@@ -49,7 +50,10 @@ export function promote(
       await barrier.writeSet(tx);
       const epochs = await loadEpochs(tx);
       const { epoch, index, hash } = position ?? barrier.ledger.head();
-      const above = (newer?.epoch ?? (await followedEpoch(tx))).counter;
+      const above = Math.max(
+        (newer?.epoch ?? (await followedEpoch(tx))).counter,
+        staging?.epoch.counter ?? 0,
+      );
       const loss = secondary.loss();
       const facts = { memberId: row.memberId, from: { epoch, index, hash } };
       const isLossless = loss.kind === 'nothing' && !force;
@@ -60,11 +64,12 @@ export function promote(
           cause: 'promotion',
           known: [...(progress.siblings ?? []), ...(link ? [link.secondaryId] : [])],
           // The filter of an absent secondary was acknowledged once this cluster had it, or by a primary that it never followed.
-          witnesses: mayLackFilter(roles.deps, progress)
-            ? []
-            : loss.kind === 'epoch'
-              ? [loss.newer.memberId]
-              : undefined,
+          witnesses:
+            staging !== undefined || mayLackFilter(roles.deps, progress)
+              ? []
+              : loss.kind === 'epoch'
+                ? [loss.newer.memberId]
+                : undefined,
         });
       }
       storeProgress(tx, undefined);

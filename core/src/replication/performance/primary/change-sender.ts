@@ -160,6 +160,7 @@ export class ChangeSender implements Sender<SessionView> {
       case 'fetch-request':
       case 'range-request':
       case 'scan-request':
+      case 'size-request':
         return this.#queue(() => this.#feed.serve(frame));
       default:
         throw new MalformedFrame(`unexpected ${frame.kind}`);

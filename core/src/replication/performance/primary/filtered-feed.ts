@@ -153,17 +153,24 @@ export class FilteredFeed implements Feed<Frame> {
       return serveScanRequest({ scan }, request, (response) => this.#respond(response));
     }
     if (request.class !== 'shared') throw new MalformedFrame('only shared entries are replicated');
-    const snapshot = await this.#snapshot(await offer());
+    const offered = await offer();
+    const snapshot = await this.#snapshot(offered);
     const source = {
       node: (_: unknown, path: string) => snapshot.node(path),
-      fetch: (_: unknown, keyHashes: readonly string[]) => this.#ledger.fetch('shared', keyHashes),
+      fetch: async (_: unknown, keyHashes: readonly string[]) => {
+        const entries = await this.#ledger.fetch('shared', keyHashes);
+        // `#respond` filters the entries that are sent.
+        return request.kind === 'size-request'
+          ? entries.filter(({ key }) => offered.selection.includes(key))
+          : entries;
+      },
     };
     await serveTrieRequest(source, request, (response) => this.#respond(response));
   }
 
   #respond(response: TrieResponse): Promise<void> {
     return this.shipper.inOrder(async (shipUntil) => {
-      if (response.kind === 'nodes-answer') return this.send(response);
+      if (response.kind !== 'entries-answer') return this.send(response);
       await shipUntil(this.#ledger.head().index);
       const { selection } = await this.#currentOffer();
       return this.send({
@@ -184,7 +191,7 @@ export class FilteredFeed implements Feed<Frame> {
     lastCommon: number,
     ids: { readonly mine: string; readonly theirs: string | undefined },
   ): Promise<void> {
-    // Changes after a restart leave the secondary partially synced until its Merkle sync.
+    // Only a Merkle sync completes the changes after a restart.
     if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
     const writes = await this.#keyEntries();
     const stored = (name: string) => writes.find(({ key }) => key === name)?.value;

@@ -163,6 +163,7 @@ export class PerformanceServer {
       return {
         kind: 'welcome',
         scans: true,
+        measures: true,
         ...greeting,
         head,
         addresses: this.#parts.addresses(),

@@ -139,6 +139,8 @@ const WELCOME = frame(2, 'welcome', {
   /** It serves a scan-request, which version 0.2.0 does not. */
   scans: defaulted(flag, false),
   rootKeyIds: ROOT_KEY_IDS,
+  /** It serves a size-request. */
+  measures: appended(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;
 

@@ -2,23 +2,35 @@
  * Turns the primary's writes, from the stream or from a copy by differences, into ordinary transactions of this cluster. Each also
  * stores the position. The ledger commits them like any other, so Raft members and DR secondaries follow as always.
  *
- * Invariant: unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had
- * them at the stored position.
+ * Writes that do not continue the stored position, or do not fit one commit, are staged until the Merkle roots match:
+ *
+ *   in step ── stage ──▶ staging ── commitStaged ──▶ applying ── finishApplying ──▶ in step
+ *                           └────── reset ──▶ at the old position; the staged writes stay for the next attempt
+ *
+ * Invariants
+ *   R43  Unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had them at the
+ *        stored position.
+ *   R57  Whole data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
  */
 
-import type { Bytes } from '../../../base/bytes.ts';
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';
-import { heldMounts, type MountSet, sameMounts, storeHeldMounts } from '../../../model/mounts/mount-set.ts';
-import type { PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import { Mutex } from '../../../base/mutex.ts';
 import {
-  type BarrierControl,
-  type NextRootKey,
-  SET_KEYRING_KEY,
-  type StoredWrite,
-} from '../../../storage/barrier/barrier.ts';
+  ALL_MOUNTS,
+  heldMounts,
+  type MountSet,
+  sameMounts,
+  storeHeldMounts,
+} from '../../../model/mounts/mount-set.ts';
+import type { PathsFilter } from '../../../model/mounts/paths-filter.ts';
+import type { BarrierControl, NextRootKey, StoredWrite } from '../../../storage/barrier/barrier.ts';
 import { isSetKey } from '../../../storage/barrier/set-keys.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { DamagedData } from '../../../storage/engine/engine.ts';
 import { opBytesMax } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import { KEY_ENTRIES } from '../../skeleton/root-key/entries.ts';
+import { requestPurge } from '../../sync/purge.ts';
 import type { ReplicatedCommit } from '../departures/detect.ts';
 import type { Mark } from '../protocol/frames.ts';
 import {
@@ -29,6 +41,7 @@ import {
   storeAppliedFilter,
   storeProgress,
 } from '../rows.ts';
+import { type StagedBatch, StagedWrites } from './staged-writes.ts';
 
 /** Room is left for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
@@ -39,6 +52,10 @@ const UNSTORED_ENTRIES_MAX = 1000;
 /** What a commit stores beside the writes. */
 type State = { progress: Progress; held: MountSet; filter: PathsFilter | undefined };
 
+/** `rows` are those of the staged batch that `writes` come from. */
+type Change = Pick<StagedBatch, 'writes'> &
+  Partial<StagedBatch> & { readonly next?: NextRootKey | undefined };
+
 type CommitHooks = {
   around(change: ReplicatedCommit, commit: () => Promise<void>): Promise<void>;
   verified?(): void;
@@ -48,7 +65,15 @@ export function mustBeOfSet(writes: readonly StoredWrite[]): void {
   if (!writes.every(({ key }) => isSetKey(key))) throw new MalformedFrame('an entry is not of the set');
 }
 
+/** Staged writes may be of a mount that a filter has withheld since, so the WAL is purged of them. */
+export async function dropStaged(barrier: BarrierControl, staged = new StagedWrites(barrier)): Promise<void> {
+  await staged.drop(async (tx) => {
+    if (!sameMounts(await heldMounts(tx), ALL_MOUNTS)) requestPurge(tx, barrier.ledger.head().index);
+  });
+}
+
 export class Applier {
+  readonly staged: StagedWrites;
   readonly #barrier: BarrierControl;
   readonly #hooks: CommitHooks | undefined;
   #stored: State;
@@ -56,10 +81,13 @@ export class Applier {
   #next: State;
   #writes: StoredWrite[] = [];
   #bytes = 0;
-  /** After a restart of the stream: the primary's set keyring, until the first write or a matching check. */
-  #restartKeyring: Bytes | undefined;
+  #isStaging = false;
+  /** Undefined when they must be read again. */
+  #keyEntries: readonly StoredWrite[] | undefined;
+  readonly #applying = new Mutex();
 
   private constructor(barrier: BarrierControl, stored: State, hooks: CommitHooks | undefined) {
+    this.staged = new StagedWrites(barrier);
     this.#barrier = barrier;
     this.#hooks = hooks;
     this.#stored = stored;
@@ -67,17 +95,12 @@ export class Applier {
   }
 
   static async load(barrier: BarrierControl, hooks: CommitHooks | undefined): Promise<Applier> {
-    const stored = await barrier.read(async (tx) => ({
-      progress: await loadProgress(tx),
-      held: await heldMounts(tx),
-      filter: await loadAppliedFilter(tx),
-    }));
-    return new Applier(barrier, stored, hooks);
+    return new Applier(barrier, await barrier.read(loadState), hooks);
   }
 
   /** What is durable, or needs no commit to be true. */
   get progress(): Progress {
-    return (this.#writes.length === 0 && !this.#restartKeyring ? this.#next : this.#stored).progress;
+    return (this.#writes.length === 0 && !this.#isStaging ? this.#next : this.#stored).progress;
   }
 
   /** Whether the shared data must not be served. */
@@ -87,7 +110,17 @@ export class Applier {
 
   /** Whether the data is known to be the primary's at `progress`. */
   get isInStep(): boolean {
-    return !this.isPartial && this.#restartKeyring === undefined;
+    return !this.isPartial && !this.#isStaging;
+  }
+
+  get isStaging(): boolean {
+    return this.#isStaging;
+  }
+
+  /** Whether the staged writes are complete, and some are not applied yet. */
+  get isApplying(): boolean {
+    const { partial, applying, position } = this.#stored.progress;
+    return partial && applying !== undefined && applying === position?.hash;
   }
 
   /** In the primary's order, with repeated keys. The ledger's listeners see those of the commit that they are told of. */
@@ -104,12 +137,19 @@ export class Applier {
     this.#next = { ...this.#stored, progress: this.progress };
     this.#writes = [];
     this.#bytes = 0;
-    this.#restartKeyring = undefined;
+    this.#isStaging = false;
   }
 
-  /** The marks that follow do not continue the stored position. The old data stays whole until the first write. */
-  restart(keyring: Bytes): void {
-    this.#restartKeyring = keyring;
+  /** Stages the writes from now on. With `resumes`, those of an earlier attempt count too. */
+  async stage(resumes: boolean): Promise<void> {
+    await this.flush(true);
+    if (!resumes) await this.dropStaged();
+    this.#isStaging = true;
+    this.#keyEntries = undefined;
+  }
+
+  dropStaged(): Promise<void> {
+    return dropStaged(this.#barrier, this.staged);
   }
 
   hold(mounts: MountSet): void {
@@ -126,29 +166,55 @@ export class Applier {
     if (writes.length === 0) return;
     const bytes = writes.reduce((sum, write) => sum + opBytesMax(write), 0);
     if (!this.#hasRoom(writes.length, bytes)) await this.flush();
-    if (this.#restartKeyring !== undefined) {
-      this.#writes.push({ key: SET_KEYRING_KEY, value: this.#restartKeyring });
-      this.#restartKeyring = undefined;
-      this.#update({ partial: true });
-    }
-    for (const write of writes) {
-      const size = opBytesMax(write);
-      // One WAL entry of the largest size does not fit a commit.
-      if (!this.#hasRoom(1, size)) await this.#commit({ ...this.#next.progress, partial: true });
-      this.#writes.push(write);
-      this.#bytes += size;
-    }
+    // One WAL entry of the largest size does not fit a commit.
+    if (!this.#hasRoom(writes.length, bytes) && !this.#isStaging) await this.stage(false);
+    this.#writes.push(...writes);
+    this.#bytes += bytes;
   }
 
   advance({ position, lastShared }: Mark, epoch: SetEpoch): void {
     this.#update({ position, lastShared, epoch });
   }
 
-  /** The Merkle roots match at the last mark. */
+  /** The Merkle roots of the data itself match at the last mark. */
   verified(timeline: string): void {
     this.#hooks?.verified?.();
-    this.#restartKeyring = undefined;
-    this.#update({ partial: false, timeline });
+    this.#isStaging = false;
+    this.#update({ partial: false, timeline, staging: undefined, applying: undefined });
+  }
+
+  /** The staged writes that must change in one commit with the root key. */
+  async stagedKeyEntries(): Promise<readonly StoredWrite[]> {
+    this.#keyEntries ??= await this.staged.latest(isKeyEntry);
+    return this.#keyEntries;
+  }
+
+  /** The staged writes lead to the primary's data at the last mark. One commit writes the key entries, and names that position. */
+  async commitStaged(next: NextRootKey | undefined): Promise<void> {
+    await this.flush();
+    const writes = await this.stagedKeyEntries();
+    const applying = this.#next.progress.position?.hash;
+    this.#update({ partial: true, staging: undefined, applying });
+    await this.#commit(this.#next.progress, { writes, next });
+    this.#isStaging = false;
+  }
+
+  /** Does nothing unless `isApplying`. If a staged write is damaged, the data stays partial until another Merkle sync. */
+  finishApplying(): Promise<void> {
+    return this.#applying.run(async () => {
+      if (!this.isApplying) return;
+      const { progress } = this.#stored;
+      let partial = false;
+      try {
+        for await (const { rows, writes } of this.staged.batches())
+          await this.#commit(progress, { rows, writes: writes.filter(({ key }) => !isKeyEntry(key)) });
+      } catch (error) {
+        if (!(error instanceof DamagedData)) throw error;
+        partial = true;
+      }
+      await this.#commit({ ...progress, partial, applying: undefined }, { writes: [] });
+      this.#update({ partial, applying: undefined });
+    });
   }
 
   addSiblings(ids: readonly string[]): void {
@@ -165,12 +231,13 @@ export class Applier {
   /** Commits if anything needs it. With `always`, also a position or a time that has only advanced. */
   async flush(always = false): Promise<void> {
     const stored = this.#stored.progress;
-    const next = this.#restartKeyring === undefined ? this.#next.progress : stored;
+    const next = this.#isStaging ? await this.#stageWaiting() : this.#next.progress;
     const isDue =
       this.#writes.length > 0 ||
       this.#next.held !== this.#stored.held ||
       this.#next.filter !== this.#stored.filter ||
       next.partial !== stored.partial ||
+      next.staging !== stored.staging ||
       next.timeline !== stored.timeline ||
       next.siblings !== stored.siblings ||
       next.position?.epoch.id !== stored.position?.epoch.id ||
@@ -180,7 +247,20 @@ export class Applier {
 
   /** Commits the waiting writes, which put the set keyring under another root key. */
   flushUnder(next: NextRootKey | undefined): Promise<void> {
-    return this.#commit(this.#next.progress, next);
+    return this.#commit(this.#next.progress, { writes: this.#writes, next });
+  }
+
+  /** Returns the progress to store, which still describes the data. */
+  async #stageWaiting(): Promise<Progress> {
+    const [writes, stored] = [this.#writes, this.#stored.progress];
+    this.#writes = [];
+    this.#bytes = 0;
+    if (writes.some(({ key }) => isKeyEntry(key))) this.#keyEntries = undefined;
+    await this.staged.append(writes);
+    const { epoch, position, siblings } = this.#next.progress;
+    const isNew = writes.length > 0 && position?.epoch.id !== stored.staging?.position.epoch.id;
+    if (isNew && epoch && position) return { ...stored, siblings, staging: { epoch, position } };
+    return siblings === stored.siblings ? stored : { ...stored, siblings };
   }
 
   #update(progress: Partial<Progress>): void {
@@ -191,8 +271,11 @@ export class Applier {
     return this.#writes.length + writes <= WRITES_MAX && this.#bytes + bytes <= BYTES_MAX;
   }
 
-  async #commit(progress: Progress, next?: NextRootKey): Promise<void> {
-    const [{ held, filter }, stored, writes] = [this.#next, this.#stored, this.#writes];
+  async #commit(
+    progress: Progress,
+    { writes, rows = [], next }: Change = { writes: this.#writes },
+  ): Promise<void> {
+    const [{ held, filter }, stored] = [this.#next, this.#stored];
     // Requests must stop before they can read a mixture.
     if (progress.partial) stored.progress = { ...stored.progress, partial: true };
     const commit = () =>
@@ -200,14 +283,33 @@ export class Applier {
         writes,
         (tx) => {
           storeProgress(tx, progress);
+          for (const row of rows) tx.delete(row);
           if (held !== stored.held) storeHeldMounts(tx, held);
           if (filter !== stored.filter) storeAppliedFilter(tx, filter);
         },
         next,
       );
-    await (this.#hooks?.around({ writes, held, filter, partial: progress.partial }, commit) ?? commit());
+    try {
+      await (this.#hooks?.around({ writes, held, filter, partial: progress.partial }, commit) ?? commit());
+    } catch (error) {
+      // Data that is still whole must not stay marked as partial.
+      if (progress.partial) this.#stored = await this.#barrier.read(loadState).catch(() => stored);
+      throw error;
+    }
     this.#stored = { progress, held, filter };
     this.#writes = [];
     this.#bytes = 0;
   }
+}
+
+async function loadState(tx: ReadTx): Promise<State> {
+  return {
+    progress: await loadProgress(tx),
+    held: await heldMounts(tx),
+    filter: await loadAppliedFilter(tx),
+  };
+}
+
+function isKeyEntry(key: string): boolean {
+  return KEY_ENTRIES.includes(key);
 }

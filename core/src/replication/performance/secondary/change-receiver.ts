@@ -1,19 +1,35 @@
 /**
  * A performance secondary's work on one connection. The session's reader is the only writer of shared data, but for a root key
- * rotation, during which the primary sends no data.
+ * rotation, during which the primary sends no data, and for staged writes, whose commit takes a turn between two frames.
  *
- * A Merkle root that differs starts a Merkle sync. One that matches ends a partial state, and adds the mounts that the primary
- * sends to those that this cluster holds. So a mount appears only when all its data is here.
+ * A Merkle root that differs starts a Merkle sync. If it matches with the staged writes, they are applied. If the data itself
+ * matches, the mounts that the primary sends are added to those that this cluster holds. So a mount appears only when all its data is here.
  */
 
 import { assert } from '../../../base/assert.ts';
-import { type Bytes, EMPTY, wipe } from '../../../base/bytes.ts';
+import { type Bytes, EMPTY, toHex, utf8, wipe } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { HEARTBEAT_MS, SYNC_ROUNDS_MAX } from '../../../base/limits.ts';
+import { Mutex } from '../../../base/mutex.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { Fault } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { complement, intersection, type MountSet, mountSet, union } from '../../../model/mounts/mount-set.ts';
-import { type BarrierControl, SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
+import {
+  ALL_MOUNTS,
+  complement,
+  intersection,
+  type MountSet,
+  mountSet,
+  sameMounts,
+  union,
+} from '../../../model/mounts/mount-set.ts';
+import {
+  type BarrierControl,
+  type NextRootKey,
+  SET_KEYRING_KEY,
+  type StoredWrite,
+} from '../../../storage/barrier/barrier.ts';
+import { DamagedData } from '../../../storage/engine/engine.ts';
 import {
   FilteredIndex,
   type IndexSnapshot,
@@ -24,10 +40,12 @@ import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import { type AskPrimary, requestRootKey } from '../../skeleton/root-key/exchange.ts';
-import { type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
+import { noteRotation, type RootKeyFollowerDeps, withRootKeyOf } from '../../skeleton/root-key/follower.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
+import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { DifferenceCopy, type DifferenceTarget } from '../../sync/by-differences.ts';
+import { mustHaveSpace } from '../../sync/disk-space.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { unorderedDepartures } from '../departures/rows.ts';
@@ -55,6 +73,8 @@ type Offer = {
   readonly selection: Selection;
   /** Over all shared data here, but for the mounts that the primary itself lacks. */
   readonly index: FilteredIndex;
+  /** The primary has every shared mount, so its Merkle root covers whatever another primary has staged here. */
+  readonly isWhole: boolean;
   /** Merkle syncs since the last match. */
   rounds: number;
 };
@@ -66,15 +86,18 @@ type Stage =
   | { readonly kind: 'offered'; readonly offer: Offer }
   | { readonly kind: 'unverified'; readonly offer: Offer }
   | { readonly kind: 'syncing'; readonly offer: Offer; readonly copy: DifferenceCopy }
+  /** The staged writes are complete, and stay so with each further change. */
+  | { readonly kind: 'committing'; readonly offer: Offer }
   | { readonly kind: 'verified'; readonly offer: Offer; readonly check: Check };
 
 const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } = {
   waiting: ['paused', 'offered'],
   paused: ['waiting', 'offered'],
   offered: ['unverified'],
-  unverified: ['syncing', 'verified'],
+  unverified: ['syncing', 'committing', 'verified'],
   syncing: ['unverified'],
-  verified: ['unverified', 'syncing'],
+  committing: ['unverified'],
+  verified: ['unverified', 'syncing', 'committing'],
 };
 
 const DATA_FRAMES: readonly Frame['kind'][] = [
@@ -95,6 +118,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   readonly #calls: Calls;
   /** By Unix time in ms. */
   readonly #announced = new AnnouncedHeads<number>();
+  readonly #turn = new Mutex();
   #stage: Stage = { kind: 'waiting' };
   #isRotating = false;
   /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
@@ -129,10 +153,12 @@ export class ChangeReceiver extends PerformanceReceiver {
 
   async run(): Promise<void> {
     const { applier } = this.#parts;
-    const take = async (frame: Frame) => {
-      await this.take(frame);
-      if (!this.#session.connection.hasFrame()) await this.#flush();
-    };
+    const take = (frame: Frame) =>
+      this.#turn.run(async () => {
+        if (applier.isApplying) await applier.finishApplying();
+        await this.take(frame);
+        if (!this.#session.connection.hasFrame()) await this.#flush();
+      });
     try {
       const follow = () => this.#follow();
       // Only the reader can deliver the primary's root key.
@@ -248,6 +274,7 @@ export class ChangeReceiver extends PerformanceReceiver {
         await this.#add(frame.writes);
         return this.#advance(frame);
       case 'rotation':
+        if (applier.isStaging) return this.#stageRotation(frame);
         await this.#flush();
         this.#isRotating = true;
         return this.#session.spawn(() => this.#takeRotation(frame));
@@ -255,7 +282,7 @@ export class ChangeReceiver extends PerformanceReceiver {
         return this.#session.deliver(frame);
       case 'restart':
         await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
-        return applier.restart(frame.keyring);
+        return applier.stage(this.#offered().isWhole);
       case 'epoch-report':
       case 'refuse':
         await this.#flush();
@@ -287,9 +314,9 @@ export class ChangeReceiver extends PerformanceReceiver {
     }
   }
 
-  async #takeRotation(frame: Rotation): Promise<void> {
-    const { deps, barrier, applier, synced, packageKey } = this.#parts;
-    const follower: RootKeyFollowerDeps = {
+  get #rootKeyFollower(): RootKeyFollowerDeps {
+    const { deps, barrier, synced, packageKey } = this.#parts;
+    return {
       ...deps,
       barrier,
       seal: synced === undefined ? deps.seal : undefined,
@@ -299,8 +326,22 @@ export class ChangeReceiver extends PerformanceReceiver {
         this.awaitedRootKey = id;
       },
     };
+  }
+
+  /** The root key changes when the staged writes are committed. */
+  async #stageRotation(frame: Rotation): Promise<void> {
+    if (this.#stage.kind === 'committing') throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
+    await noteRotation(this.#rootKeyFollower, frame.writes);
     this.#copy?.streamed(frame.writes);
-    await withRootKeyOf(follower, frame.writes, this.signal, async (next) => {
+    await this.#add(frame.writes);
+    this.#advance(frame);
+    this.#session.spawn(() => this.#session.send({ kind: 'rotation-taken' }));
+  }
+
+  async #takeRotation(frame: Rotation): Promise<void> {
+    const { applier } = this.#parts;
+    this.#copy?.streamed(frame.writes);
+    await withRootKeyOf(this.#rootKeyFollower, frame.writes, this.signal, async (next) => {
       await this.#add(frame.writes);
       this.#advance(frame);
       await applier.flushUnder(next);
@@ -338,7 +379,13 @@ export class ChangeReceiver extends PerformanceReceiver {
     const compared = union(held, complement(filter));
     this.#offer?.index.close();
     const index = new FilteredIndex(barrier.ledger, deps.env, selectionOf(compared));
-    const offer = { mounts, selection: selectionOf(mounts), index, rounds: 0 };
+    const offer = {
+      mounts,
+      selection: selectionOf(mounts),
+      index,
+      isWhole: sameMounts(held, ALL_MOUNTS),
+      rounds: 0,
+    };
     const stage = this.#stage;
     if (stage.kind === 'verified') this.#enter({ kind: 'unverified', offer });
     else this.#enter('offer' in stage ? { ...stage, offer } : { kind: 'offered', offer });
@@ -352,9 +399,11 @@ export class ChangeReceiver extends PerformanceReceiver {
     const offer = this.#offered();
     this.#advance(check);
     await this.#flush();
-    if (this.#copy !== undefined) return;
-    const mine = await offer.index.snapshot();
+    if (this.#stage.kind === 'syncing' || this.#stage.kind === 'committing') return;
+    const mine = await this.#snapshot(offer);
     if (mine.root !== check.root) return this.#beginMerkleSync(offer, mine);
+    if (applier.isStaging && (await applier.staged.hasAny())) return this.#beginCommit(offer);
+    await applier.dropStaged();
     this.#enter({ kind: 'verified', offer, check });
     offer.rounds = 0;
     await this.#stranded.finish(check.position.index);
@@ -364,11 +413,55 @@ export class ChangeReceiver extends PerformanceReceiver {
     synced?.();
   }
 
+  async #snapshot({ index }: Offer): Promise<IndexSnapshot> {
+    const { applier } = this.#parts;
+    if (!applier.isStaging) return index.snapshot();
+    try {
+      return await index.snapshot(applier.staged.batches());
+    } catch (error) {
+      if (!(error instanceof DamagedData)) throw error;
+      await applier.dropStaged();
+      return index.snapshot();
+    }
+  }
+
+  /** The reader goes on staging while the commit waits for another root key, or for the seal. */
+  async #beginCommit(offer: Offer): Promise<void> {
+    const { applier } = this.#parts;
+    const keyEntries = await applier.stagedKeyEntries();
+    const commit = async (next: NextRootKey | undefined) => {
+      if (this.#offer !== offer) throw new Fault('the filter changed before the sync was applied');
+      await applier.commitStaged(next);
+    };
+    this.#enter({ kind: 'committing', offer });
+    this.#session.spawn(async (signal) => {
+      await withRootKeyOf(this.#rootKeyFollower, keyEntries, signal, (next) =>
+        this.#turn.run(() => commit(next)),
+      );
+      await this.#turn.run(() => applier.finishApplying());
+      await this.#compareAgain();
+    });
+  }
+
+  #compareAgain(): Promise<void> {
+    this.#enter({ kind: 'unverified', offer: this.#offered() });
+    return this.#session.send({ kind: 'check-request' });
+  }
+
+  async #stagedKeys(keyHashes: ReadonlySet<string>): Promise<readonly string[]> {
+    const { applier, deps } = this.#parts;
+    const writes = await applier.staged.latest((key) =>
+      keyHashes.has(toHex(deps.env.crypto.sha256(utf8(key)))),
+    );
+    return writes.map(({ key }) => key);
+  }
+
   #beginMerkleSync(offer: Offer, mine: IndexSnapshot): void {
-    const { deps, barrier } = this.#parts;
+    const { deps, barrier, applier } = this.#parts;
     if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
     const target: DifferenceTarget = {
       ledger: barrier.ledger,
+      ...(applier.isStaging && { keysOf: (hashes) => this.#stagedKeys(hashes) }),
       keyClass: 'shared',
       node: mine.node,
       isOffered: (key) => this.#offered().selection.includes(key),
@@ -381,9 +474,13 @@ export class ChangeReceiver extends PerformanceReceiver {
     const copy = new DifferenceCopy(deps.env, this.newSource(), target, this.signal);
     this.#enter({ kind: 'syncing', offer, copy });
     this.#session.spawn(async () => {
+      if (applier.isStaging && offer.rounds === 1 && this.connected.welcome.measures) {
+        const { fetched, replaced } = await copy.measure();
+        // What is fetched is staged and then applied, each time with a WAL entry. What it replaces goes into quarantine.
+        await mustHaveSpace({ ledger: barrier.ledger, raft: deps.raft }, 4 * fetched + replaced);
+      }
       await copy.run();
-      this.#enter({ kind: 'unverified', offer: this.#offered() });
-      await this.#session.send({ kind: 'check-request' });
+      await this.#compareAgain();
     });
   }
 

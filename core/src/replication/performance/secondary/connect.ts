@@ -56,8 +56,15 @@ export function followedIn(barrier: BarrierControl): Promise<Followed> {
   return barrier.read(async (tx) => {
     const walEpoch = barrier.ledger.head().epoch;
     const newer = await loadNewerPrimary(tx);
-    if (newer !== undefined) return { epoch: newer.epoch, position: undefined, walEpoch };
-    return { epoch: await followedEpoch(tx), position: (await loadProgress(tx)).position, walEpoch };
+    const { position, staging } = await loadProgress(tx);
+    const known = newer
+      ? { epoch: newer.epoch, position: undefined }
+      : { epoch: await followedEpoch(tx), position };
+    const isAhead =
+      staging !== undefined &&
+      (compareEpochs(staging.epoch, known.epoch) ||
+        compareEpochs(staging.position.epoch, known.position?.epoch ?? NO_EPOCH)) > 0;
+    return { ...(isAhead ? staging : known), walEpoch };
   });
 }
 

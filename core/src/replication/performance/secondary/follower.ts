@@ -12,6 +12,7 @@ import type { Next } from '../../skeleton/reconnect.ts';
 import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
 import { Session } from '../../skeleton/session.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
+import { REMEASURE_MS, SyncTooLarge } from '../../sync/disk-space.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { isInherited } from '../primary/dr-cover.ts';
@@ -98,6 +99,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     // The report comes again with the next attempt.
     if (error instanceof PrimaryStopped)
       await this.#parts.primaryStopped?.(error.report).catch(() => undefined);
+    if (error instanceof SyncTooLarge) return { pauseMs: REMEASURE_MS };
     const isRefused = error instanceof RefusedByPrimary && error.isFinal;
     if (!isRefused && !(error instanceof NotConverging)) return 'back-off';
     if (this.#parts.givesUp) throw error;

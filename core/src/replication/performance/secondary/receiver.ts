@@ -80,6 +80,7 @@ export abstract class PerformanceReceiver implements Receiver {
     switch (frame.kind) {
       case 'nodes-answer':
       case 'entries-answer':
+      case 'size-answer':
         return this.entries.deliver(frame);
       case 'members':
         return this.members.take(frame);

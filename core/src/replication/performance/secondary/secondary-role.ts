@@ -1,5 +1,7 @@
 /** A performance secondary: it follows its primary, if it has one, and takes calls to it. A former primary is one without. */
 
+import { Jobs } from '../../../base/jobs.ts';
+import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS } from '../../../model/mounts/mount-set.ts';
@@ -90,6 +92,14 @@ export class PerformanceSecondaryRole {
 
   async start(): Promise<void> {
     const { follower, row } = this;
+    const finish = () => this.applier.finishApplying();
+    await finish().catch(() => undefined);
+    // A disk that was full needs no primary to go on either.
+    new Jobs(this.#deps.env, 'replication', this.#scope).every(RECONNECT_REFUSED_MS, {
+      name: 'finish the interrupted sync',
+      failure: ['error', 'could not finish the interrupted sync; retrying'],
+      run: finish,
+    });
     await this.#port?.open();
     if (row.formerly !== undefined)
       announceEpoch(this.#scope, { deps: this.#deps, fencer: this.#fencer, link: row.formerly });

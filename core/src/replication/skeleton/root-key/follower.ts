@@ -38,13 +38,8 @@ export async function withRootKeyOf(
   commit: (next: NextRootKey | undefined) => Promise<void>,
 ): Promise<void> {
   const { env, barrier, packageKey, ask } = deps;
-  const written = writes.findLast(({ key }) => key === ROOT_KEYS_KEY);
-  const present = barrier.rootKeyInfo().id;
-  const id = written === undefined ? present : rootKeyIdFor(barrier, written.value);
-  if (id === present) return commit(undefined);
-  // A promotion may come before the commit, and then reports the rotation as lost.
-  if (written?.value && rootKeyInfoIn(written.value).retired.includes(present))
-    await noteRetired(barrier, { id: present, isLost: false });
+  const id = await noteRotation(deps, writes);
+  if (id === undefined) return commit(undefined);
   await reportLostRotation(deps, id, rootKeyIdsOf(barrier));
   const rootKey = barrier.heldRootKey(id) ?? (await requestRootKey(env.crypto, packageKey, id, ask));
   try {
@@ -54,6 +49,20 @@ export async function withRootKeyOf(
     wipe(rootKey);
     deps.waitsFor(undefined);
   }
+}
+
+/** The ID of the root key that `writes` need, if that is another one. A promotion before their commit reports the rotation as lost. */
+export async function noteRotation(
+  { barrier }: LostRotationDeps,
+  writes: readonly StoredWrite[],
+): Promise<string | undefined> {
+  const written = writes.findLast(({ key }) => key === ROOT_KEYS_KEY);
+  const present = barrier.rootKeyInfo().id;
+  const id = written === undefined ? present : rootKeyIdFor(barrier, written.value);
+  if (id === present) return undefined;
+  if (written?.value && rootKeyInfoIn(written.value).retired.includes(present))
+    await noteRetired(barrier, { id: present, isLost: false });
+  return id;
 }
 
 /** Tries the seal until the connection ends. */

@@ -77,6 +77,10 @@ export class Differences implements StagedRepair {
     return differences;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   node(keyClass: ReplicatedClass, path: string): TrieNode | undefined {
     const view = viewAt(this.#index.tries()[keyClass], path, this.#machine.sha256);
     return view && trieNode(keyClass, path, view);

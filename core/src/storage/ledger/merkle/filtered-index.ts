@@ -10,7 +10,7 @@ import { Mutex } from '../../../base/mutex.ts';
 import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { slabUtf8 } from '../../../base/slab.ts';
-import { type Key, keyAfter } from '../../engine/engine.ts';
+import { type Key, keyAfter, type Write } from '../../engine/engine.ts';
 import type { LedgerEnv } from '../env.ts';
 import type { Head, Ledger, TrieNode } from '../ledger.ts';
 import { lookup, type Trie, TrieEdit, viewAt } from './trie.ts';
@@ -32,6 +32,8 @@ export type IndexSnapshot = {
   readonly count: number;
   node(path: string): TrieNode | undefined;
 };
+
+type Staged = AsyncIterable<{ readonly writes: readonly Write[] }>;
 
 /** Up to this many excluded entries and ranges, deriving costs less than following. */
 const FEW_EXCLUDED = 256;
@@ -66,17 +68,17 @@ export class FilteredIndex {
     return this.#snapshots > 0;
   }
 
-  /** At the ledger's head at some moment of this call. Fault once the index is closed. */
-  snapshot(): Promise<IndexSnapshot> {
+  /** At the ledger's head at some moment of this call, with the `staged` writes on top. Fault once the index is closed. */
+  snapshot(staged?: Staged): Promise<IndexSnapshot> {
     this.#snapshots += 1;
     return this.#mutex
-      .run(() => this.#refresh())
+      .run(() => this.#refresh(staged))
       .finally(() => {
         this.#snapshots -= 1;
       });
   }
 
-  async #refresh(): Promise<IndexSnapshot> {
+  async #refresh(staged: Staged | undefined): Promise<IndexSnapshot> {
     const turn = paceOf(this.#env);
     const pace = async () => {
       await turn();
@@ -100,8 +102,21 @@ export class FilteredIndex {
       }
       const trie = edit.finish();
       if (this.#changed === next && (this.#follows || next.size === 0)) this.#trie = trie;
-      return this.#snapshotOf(trie, head);
+      return this.#snapshotOf(staged ? await this.#withStaged(trie, staged, pace) : trie, head);
     }
+  }
+
+  async #withStaged(trie: Trie, staged: Staged, pace: Pace): Promise<Trie> {
+    const edit = this.#edit(trie);
+    for await (const { writes } of staged) {
+      for (const { key, value } of writes.filter((write) => this.#selection.includes(write.key))) {
+        if (value === undefined) edit.delete(this.#hash(key));
+        else edit.set(this.#hash(key), this.#env.crypto.sha256(value));
+        await pace();
+      }
+    }
+    await inTurns(edit.digest(), pace);
+    return edit.finish();
   }
 
   /** The ledger's index has changed without a write, as in a reindex. */

@@ -22,7 +22,7 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
       committer.clock = clock;
     },
     idleSequence: () => machine.idleSequence(),
-    hasRoom: async () => (await machine.engine.folders?.hasRoom(4 * WRITE_TEST_BYTES)) ?? true,
+    hasRoom: async (bytes = 4 * WRITE_TEST_BYTES) => (await machine.engine.folders?.hasRoom(bytes)) ?? true,
     wasRefused: () => machine.wasRefused,
     diskWait: () => machine.diskWait(),
     writerAccess: () => writerAccess(machine, committer),
