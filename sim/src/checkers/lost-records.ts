@@ -1,4 +1,5 @@
 /** Which WAL entries count as lost when a cluster gives up a part of its history. */
+import { STAGED_WRITES_PREFIX } from '@holdfast/core/storage/barrier/set-keys';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Fact } from '../world/history.ts';
 import { ABSENCES_KEY, MEMBERS_KEY, PROGRESS_KEY } from '../world/performance-set.ts';
@@ -19,7 +20,10 @@ function isCopy({ record: { ops } }: Fact): boolean {
   return (
     ops.some(
       ({ key, value }) =>
-        key === MEMBERS_KEY || key === ABSENCES_KEY || (key === PROGRESS_KEY && value !== undefined),
+        key === MEMBERS_KEY ||
+        key === ABSENCES_KEY ||
+        key.startsWith(STAGED_WRITES_PREFIX) ||
+        (key === PROGRESS_KEY && value !== undefined),
     ) && !ops.some(({ key }) => OF_CLIENTS.test(key))
   );
 }
