@@ -103,6 +103,13 @@ export type Missing = {
   readonly summary: string;
 };
 
+export type ReportStep = {
+  /** With a `page`, it names no CLI command. */
+  readonly text: string;
+  /** Where the Web UI does this step. `path` is below /ui/, and `address` is '' for the cluster of the report. */
+  readonly page?: { readonly label: string; readonly address: string; readonly path: string };
+};
+
 export type Report = {
   readonly id: number;
   readonly verb: Workflow;
@@ -136,6 +143,8 @@ export type Report = {
   /** Only in the current report, and with `public_addr`. */
   readonly public_address?: PublicAddressCheck;
   readonly next: readonly string[];
+  /** The steps of `next`, in the same order, for the Web UI. Absent before 0.5.0. */
+  readonly next_steps?: readonly ReportStep[];
   /** All of it as plain text, to copy. */
   readonly text: string;
 };

@@ -1,6 +1,6 @@
 /** Renders a run as a report: when it happened, which clusters took part, what is missing, and what to do next. Pure. */
 
-import type { Missing, Report, Step } from '@holdfast/api/failover';
+import type { Missing, Report, ReportStep, Step } from '@holdfast/api/failover';
 import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
@@ -43,6 +43,12 @@ export type CurrentState = {
   readonly publicAddress?: PublicAddressCheck | undefined;
 };
 
+/** A next step that has its own words in the Web UI. `line` is what the CLI prints. */
+type UiStep = ReportStep & { readonly line: string };
+
+const LOST_WRITES_PAGE = 'replication/dr/recovery';
+const AUTO_FAILOVER_PAGE = 'dr/auto-failover';
+
 const NOTHING: Missing = {
   exact: true,
   records: 0,
@@ -65,6 +71,9 @@ export function reportOf(run: Run, present: CurrentState): Report {
   const { state, hooks, publicAddress } = present;
   const { finished, servedUntil } = run;
   const missing = state === 'done' ? missingOf(run) : null;
+  const next = nextOf(run, present, missing).map(
+    (step): UiStep => (typeof step === 'string' ? { line: step, text: step } : step),
+  );
   const report = {
     id: run.id,
     verb: run.workflow,
@@ -92,7 +101,8 @@ export function reportOf(run: Run, present: CurrentState): Report {
     steps: stepViews(run, CURRENT_STEP[state]),
     ...(hooks.length > 0 && { hooks }),
     ...(publicAddress && { public_address: publicAddress }),
-    next: nextOf(run, present, missing),
+    next: next.map(({ line }) => line),
+    next_steps: next.map(({ line: _, ...step }) => step),
   };
   return { ...report, text: textOf(run, report) };
 }
@@ -188,19 +198,44 @@ function lossOf(run: Run, { lastIndex, announcedIndex, forced }: Promotion): Mis
   };
 }
 
-function nextOf(run: Run, present: CurrentState, missing: Missing | null): readonly string[] {
+function nextOf(run: Run, present: CurrentState, missing: Missing | null): readonly (string | UiStep)[] {
   const { state, outdated, absent, shortfall, shares } = present;
   const command = (words: string) => `"holdfast operator dr ${words}"`;
+  const on = (
+    cluster: Peer | undefined,
+    path: string,
+    label: string,
+    text: string,
+    line: string,
+  ): string | UiStep => {
+    const address = cluster === run.self ? '' : cluster?.apiAddress || undefined;
+    return address === undefined ? line : { line, text, page: { label, address, path } };
+  };
   if (state === 'waiting' || state === 'interrupted') {
     const again = run.automatic
-      ? `It continues by itself, unless ${command('auto-failover status')} shows that it has stopped.`
-      : `Run ${command(run.workflow)} again to continue.`;
+      ? on(
+          run.self,
+          AUTO_FAILOVER_PAGE,
+          'Open automatic failover',
+          'It continues by itself, unless automatic failover reports that it has stopped.',
+          `It continues by itself, unless ${command('auto-failover status')} shows that it has stopped.`,
+        )
+      : on(
+          run.self,
+          `dr/${run.workflow}`,
+          'Continue',
+          'The operation resumes where it stopped.',
+          `Run ${command(run.workflow)} again to continue.`,
+        );
     return [...(shares && !outdated ? [shares] : []), again];
   }
   if (missing === null || outdated !== undefined) return [];
   const primary = run.promotion === undefined ? run.other : run.self;
+  const former = run.promotion === undefined ? run.self : run.other;
   const lost = present.lostWrites && (missing.exact ? missing.records !== 0 : run.claim?.maxLossMs !== 0);
   const formerAbsent = absent.some(({ clusterId }) => clusterId === run.other?.clusterId);
+  const cooldown =
+    present.cooldownUntil && `Automatic failover is not armed before ${utc(present.cooldownUntil)}.`;
   const unplanned = run.promotion?.planned === false && formerAbsent && !run.automatic;
   return [
     shares,
@@ -221,24 +256,74 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
       (id) =>
         `The DR secondary "${id}" follows by itself once it is up and unsealed. If it does not, ${command('auto-failover status')} there gives the reason. If it is gone for good, revoke it.`,
     ),
-    ...absent.map(
-      (peer) => `Run ${command('follow')} on ${nameAndAddressOf(peer)}, once it is up and unsealed.`,
+    ...absent.map((peer) =>
+      on(
+        peer,
+        'dr/follow',
+        `Rejoin ${nameOf(peer)}`,
+        `Once ${nameOf(peer)} is up and unsealed, make it a DR secondary.`,
+        `Run ${command('follow')} on ${nameAndAddressOf(peer)}, once it is up and unsealed.`,
+      ),
     ),
-    lost && `Revoke the revived credentials with ${command('revived -revoke')} on ${nameOf(primary)}.`,
-    lost && `List the missing writes with ${command('put-back')} on ${nameOf(primary)}.`,
-    lost && `Put them back with ${command('put-back -all')}, or by path, and resolve any conflicts.`,
     lost &&
-      `Only when a stranded set holds nothing that you still need, delete it permanently with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it. ${OR_BATCH_TOKEN}`,
-    present.cooldownUntil &&
-      `Automatic failover is not armed before ${utc(present.cooldownUntil)}. To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
-    run.workflow === 'follow' && `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
-  ].filter((line) => typeof line === 'string');
+      on(
+        primary,
+        LOST_WRITES_PAGE,
+        'Review revived credentials',
+        `Revoke the revived credentials on ${nameOf(primary)}.`,
+        `Revoke the revived credentials with ${command('revived -revoke')} on ${nameOf(primary)}.`,
+      ),
+    lost &&
+      on(
+        primary,
+        LOST_WRITES_PAGE,
+        'Review lost writes',
+        `List the missing writes on ${nameOf(primary)}.`,
+        `List the missing writes with ${command('put-back')} on ${nameOf(primary)}.`,
+      ),
+    lost &&
+      on(
+        primary,
+        LOST_WRITES_PAGE,
+        'Put back lost writes',
+        'Put them back, and resolve any conflicts.',
+        `Put them back with ${command('put-back -all')}, or by path, and resolve any conflicts.`,
+      ),
+    lost &&
+      on(
+        former,
+        'dr-secondary/stranded',
+        `Open the stranded sets of ${nameOf(former)}`,
+        'Only when a stranded set holds nothing that you still need, delete it permanently.',
+        `Only when a stranded set holds nothing that you still need, delete it permanently with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it. ${OR_BATCH_TOKEN}`,
+      ),
+    cooldown &&
+      on(
+        primary,
+        AUTO_FAILOVER_PAGE,
+        'End the cooldown',
+        cooldown,
+        `${cooldown} To end this cooldown, run ${command('auto-failover resume')} on ${nameOf(primary)}.`,
+      ),
+    run.workflow === 'follow' &&
+      on(
+        run.self,
+        'dr/switchover',
+        `Switch over to ${nameOf(run.self)}`,
+        `To serve from ${nameOf(run.self)}, swap the roles.`,
+        `To serve from ${nameOf(run.self)}, run ${command('switchover')} on it.`,
+      ),
+  ].flatMap((step) => step || []);
 }
 
-function clientsStep({ self }: Run, { publicUrl, publicAddress }: CurrentState): string | undefined {
+function clientsStep({ self }: Run, { publicUrl, publicAddress }: CurrentState): string | UiStep | undefined {
   if (publicUrl === undefined) return `Point clients at ${nameAndAddressOf(self)}.`;
   if (publicAddress?.state === 'reaches') return undefined;
-  return `Keep clients on ${publicUrl}, and check with "holdfast operator dr report" that it reaches ${nameOf(self)}. If no health check or hook moves it there, update the load balancer or DNS record.`;
+  const otherwise = 'If no health check or hook moves it there, update the load balancer or DNS record.';
+  return {
+    line: `Keep clients on ${publicUrl}, and check with "holdfast operator dr report" that it reaches ${nameOf(self)}. ${otherwise}`,
+    text: `Keep clients on ${publicUrl}, and check in this report that it reaches ${nameOf(self)}. ${otherwise}`,
+  };
 }
 
 function textOf(run: Run, report: Omit<Report, 'text'>): string {
