@@ -9,6 +9,7 @@ import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { assertAbsent } from './absence.ts';
 import { expect } from './expect.ts';
+import { card, seeIncident, unfold } from './incident.ts';
 import { givePrepared, logIn } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -64,8 +65,8 @@ async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): 
   await frankfurt.must('POST', 'auth/token/revoke', { token });
   await frankfurt.node.stop('SIGKILL');
   await Promise.all([dublin, lisbon].map((site) => site.node.start().then(() => site.unseal())));
-  const link = watcher.page.getByRole('link', { name: 'fail over to dublin' });
-  await expect(link).toHaveAttribute('href', `${dublin.node.address}/ui/dr/failover`);
+  const other = watcher.page.locator('.under-way p', { hasText: /^dublin .*DR secondary/ });
+  await expect(other.getByRole('link')).toHaveAttribute('href', `${dublin.node.address}/ui/`);
   await look('dead-primary', watcher);
   await watcher.close();
   return token;
@@ -78,7 +79,7 @@ async function order(visitor: Visitor, button: string, cluster: string): Promise
 
 async function openTheWrongStandby({ pair, lisbon, look }: Story): Promise<void> {
   const operator = await pair.visit(lisbon);
-  await operator.follow('Fail over to lisbon');
+  await operator.follow('Fail over');
   await operator.see('dublin is the better choice.');
   await look('failover-wrong-cluster', operator);
   await givePrepared(operator, await operationToken(lisbon));
@@ -91,9 +92,9 @@ async function openTheWrongStandby({ pair, lisbon, look }: Story): Promise<void>
 
 async function failOver({ pair, dublin, look }: Story): Promise<Visitor> {
   const operator = await pair.visit(dublin);
-  await operator.see('dublin can take over: yes.');
+  await seeIncident(operator, 'Critical', 'frankfurt', 'Fail over');
   await look('standby-first-page', operator);
-  await operator.follow('Fail over to dublin');
+  await card(operator).getByRole('link', { name: 'Fail over' }).click();
   await operator.press('Ask the key holders');
   const link = (await operator.copy('Copy link')).slice(`${dublin.node.address}/ui`.length);
   const holder = await pair.visit(dublin, '/dr/key?nonce=of-another-attempt');
@@ -111,6 +112,12 @@ async function failOver({ pair, dublin, look }: Story): Promise<Visitor> {
   await operator.see('dublin took over from frankfurt');
   assert.equal((await put(dublin, 'web/session', 'of dublin')).status, 200);
   await look('failover-report', operator);
+  const steps = operator.page.getByRole('region', { name: 'What to do next' });
+  await expect(steps.getByRole('link', { name: 'Rejoin frankfurt' })).toHaveAttribute(
+    'href',
+    `${pair.a.node.address}/ui/dr/follow`,
+  );
+  await assertAbsent(steps.getByText('holdfast operator'));
   assert.match(await operator.copy('Copy report'), /^From +frankfurt/m);
   await operator.follow('Log in');
   await logIn(operator, dublin.rootToken);
@@ -120,18 +127,23 @@ async function failOver({ pair, dublin, look }: Story): Promise<Visitor> {
 async function bringFrankfurtBack({ pair, frankfurt, dublin, look }: Story): Promise<Visitor> {
   await frankfurt.node.start();
   const operator = await pair.visit(frankfurt);
-  await operator.see('dublin is the active primary.');
-  await expect(operator.page.locator('.banners a')).toHaveAttribute('href', `${dublin.node.address}/ui/`);
+  await expect(
+    card(operator)
+      .locator('dd', { hasText: /^dublin \(/ })
+      .getByRole('link'),
+  ).toHaveAttribute('href', `${dublin.node.address}/ui/`);
   await look('sealed-old-primary', operator);
   await frankfurt.unseal();
-  await operator.follow('Rejoin dublin');
-  await operator.fill('Token of dublin', dublin.rootToken);
+  await seeIncident(operator, 'Warning', 'frankfurt', 'Rejoin');
+  await look('fenced', operator);
+  await card(operator).getByRole('link', { name: 'Rejoin' }).click();
   await givePrepared(operator, 'hvs.mistyped');
   await operator.see('This cluster refuses the token.');
-  await assertAbsent(operator.page.getByText('Operation token accepted'));
+  await assertAbsent(operator.page.getByText('Token accepted'));
   await operator.press('Use another');
   await givePrepared(operator, await operationToken(frankfurt));
-  await operator.see('Operation token accepted');
+  await operator.fill('Token of dublin', dublin.rootToken);
+  await operator.see('Token accepted');
   await look('follow', operator);
   await order(operator, 'Rejoin frankfurt to dublin', 'frankfurt');
   await operator.see('frankfurt became a secondary of dublin');
@@ -145,7 +157,7 @@ async function recover({ dublin, look }: Story, operator: Visitor, token: string
   );
   await operator.caughtUp();
   await operator.walk('/dr/reports');
-  await operator.follow('Recover lost writes');
+  await operator.follow('Put back lost writes');
   await operator.see('this cluster has changed it since the failover');
   await operator.press('Select all without a conflict');
   await look('recovery', operator);
@@ -169,7 +181,8 @@ async function recover({ dublin, look }: Story, operator: Visitor, token: string
 }
 
 async function goHome({ frankfurt }: Story, operator: Visitor): Promise<void> {
-  await operator.follow('Fail back to frankfurt');
+  await operator.follow('Guided operations');
+  await operator.follow('Show the failback plan');
   await order(operator, 'Make frankfurt the primary', 'frankfurt');
   await operator.see('frankfurt took over from dublin');
   assert.equal(await get(frankfurt, 'web/session'), 'of dublin');
@@ -218,7 +231,7 @@ async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: 
   await operator.follow('Readiness');
   await operator.see('The last drill passed');
   await look('verdict', operator);
-  await operator.follow('Switch over to dublin');
+  await operator.follow('Switch over');
   await order(operator, 'Make dublin the primary', 'dublin');
   await operator.see('Nothing is missing.');
   await settled(dublin, frankfurt);
@@ -230,6 +243,8 @@ async function loseASynchronousStandby({ frankfurt, dublin, look }: Story, opera
   await logIn(operator, dublin.rootToken);
   await operator.see(/^On$/);
   await frankfurt.node.stop('SIGKILL');
+  await expect(card(operator).locator('.tag')).toHaveText('Critical');
+  await unfold(operator);
   await operator.see('This cluster refuses writes');
   await look('write-safety', operator);
   await operator.press('Suspend write safety');

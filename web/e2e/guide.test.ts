@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { expect } from './expect.ts';
+import { seeIncident } from './incident.ts';
 import { initialise, type Keys, logIn, operationToken, unseal } from './pair.ts';
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
@@ -111,12 +112,14 @@ describe('the guide in a browser', () => {
   });
 
   test('step 4: the old primary is demoted and follows the new one', async () => {
+    await seeIncident(a, 'Warning', 'frankfurt', 'Rejoin');
+    await a.follow('Manage');
     await a.press('Demote cluster');
     await a.see('Demote frankfurt to a secondary?');
     await accessible(a);
     await a.confirm('Demote cluster', 'frankfurt');
     await a.heading('Disaster Recovery Secondary is enabled');
-    await a.see('This secondary has no primary.');
+    await seeIncident(a, 'Warning', 'frankfurt', 'Rejoin');
 
     await logIn(b, keys.rootToken);
     await b.follow('Replication');

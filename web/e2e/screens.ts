@@ -1377,12 +1377,19 @@ const FENCED: readonly Screen[] = [
   { name: 'fenced', route: '/fenced', at: 'fenced' },
   { name: 'fenced-operation-token', route: '/fenced/:tab', at: 'fenced', path: '/fenced/operation-token' },
   { name: 'fenced-lost-writes', route: '/fenced/:tab', at: 'fenced', path: '/fenced/lost-writes' },
-  { name: 'fenced-demote-dialog', route: '/fenced', at: 'fenced', ...opened('Demote cluster') },
+  { name: 'fenced-demote', route: '/dr/demote', at: 'fenced' },
+  {
+    name: 'fenced-demote-dialog',
+    route: '/fenced/:tab',
+    path: '/fenced/manage',
+    at: 'fenced',
+    ...opened('Demote cluster'),
+  },
   {
     name: 'fenced-disable-dialog',
-    route: '/fenced',
+    route: '/fenced/:tab',
+    path: '/fenced/manage',
     at: 'fenced',
-    ...STAY,
     ...opened('Disable replication'),
   },
 ];

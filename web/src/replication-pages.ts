@@ -103,6 +103,14 @@ const DR_PRIMARY: readonly Page[] = [
     needs: MANAGE,
   },
   {
+    to: '/dr/demote',
+    label: 'Stop a former primary',
+    words: 'split brain',
+    below: 'Manage',
+    modes: ['primary'],
+    needs: MANAGE,
+  },
+  {
     to: '/replication/dr/recovery',
     label: 'Lost writes',
     words: LOST_WORDS,

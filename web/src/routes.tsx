@@ -99,6 +99,7 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/dr/doctor', screen: 'unsealed', page: fetched(() => import('./pages/dr/doctor.tsx')) },
   { path: '/dr/source', screen: 'unsealed', page: fetched(() => import('./pages/source/source.tsx')) },
   { path: '/dr/key', screen: 'unsealed', page: fetched(() => import('./pages/dr/key.tsx')) },
+  { path: '/dr/demote', screen: 'unsealed', page: fetched(() => import('./pages/dr/demote.tsx')) },
   { path: '/dr/:tab', screen: 'unsealed', page: fetched(() => import('./pages/dr/guided.tsx')) },
 
   // Logged in.

@@ -61,7 +61,7 @@ test('an auto seal in the browser: init, rekey, a lost key service, a migration 
 
   await operator.follow('Seal');
   await operator.see('It passed its last check.');
-  await operator.page.getByRole('banner').getByText('Healthy').waitFor();
+  await expect(operator.page.locator('.health')).toHaveAttribute('title', 'DR replication is not enabled.');
   await operator.press('Rewrap the root key');
   await operator.see('The root key was rewrapped.');
   await operator.follow('Rekey');

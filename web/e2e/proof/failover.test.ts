@@ -7,6 +7,7 @@ import { operationToken, put } from '../../../tests/acceptance/site.ts';
 import { assertAbsent } from '../absence.ts';
 import { primaryButtons, violations } from '../accessibility.ts';
 import { expect } from '../expect.ts';
+import { seeIncident, unfold } from '../incident.ts';
 import { logIn, operationToken as makeToken } from '../pair.ts';
 import { settled } from '../pending.ts';
 import { roleTime, type Shown } from '../role-time.ts';
@@ -101,7 +102,7 @@ describe('a failover with open browsers', () => {
     await a.see(
       /This page is as of \d\d:\d\d:\d\d UTC, .* ago\. It keeps retrying and resumes automatically\./,
     );
-    await a.see('No reachable cluster is an active primary.');
+    await a.see(/^dublin \(.*\): DR secondary\.$/);
     await expect(suggestion(a), 'it says where to look now').toHaveAttribute(
       'href',
       `${pair.b.node.address}/ui/`,
@@ -114,13 +115,11 @@ describe('a failover with open browsers', () => {
     const runbook = a.page.getByRole('link', { name: 'Runbook', exact: true });
     await expect(runbook).toHaveAttribute('href', `${pair.b.node.address}/ui/manual/runbook.html`);
     await a.see('No response');
-    await b.see(/is not responding\. dublin last had contact with it at \d\d:\d\d:\d\d UTC, .* ago/);
-    await a.heading('Outage: the state of frankfurt is unknown');
-    await b.heading('Outage: frankfurt is unreachable');
+    await seeIncident(b, 'Critical', 'frankfurt', 'Fail over');
+    await unfold(b);
     await b.see(/^Unknown since \d\d:\d\d:\d\d UTC/);
     await assertAbsent(b.page.locator('.verdict.success'));
     await b.see('Interrupted');
-    await b.see('If the primary is permanently lost');
     await expect(b.page.locator('.figure', { hasText: 'RPO' }).locator('dd')).toHaveText(/^unknown/, {
       useInnerText: true,
     });
@@ -141,14 +140,14 @@ describe('a failover with open browsers', () => {
     await b.fill('DR Operation Token', token);
     await b.press('Promote cluster');
     const shown = Promise.all([
-      roleTime(b, 'primary', 'DR primary, unprotected'),
-      roleTime(other, 'primary', 'DR primary, unprotected'),
+      roleTime(b, 'primary', 'DR primary'),
+      roleTime(other, 'primary', 'DR primary'),
     ]);
     await b.confirm('Promote cluster', 'dublin');
     const [mine, others] = await shown;
     prompt('the new primary, where it was ordered', mine);
     prompt('the new primary, in another browser', others);
-    await a.see('dublin is the active primary.');
+    await a.see(/^dublin \(.*\): Primary, serving\.$/);
     await expect(suggestion(a)).toHaveAttribute('href', `${pair.b.node.address}/ui/`);
     await b.heading('Log in');
     await other.heading('Log in');
@@ -158,7 +157,9 @@ describe('a failover with open browsers', () => {
     await b.go('/secrets');
     await logIn(b, pair.b.rootToken);
     await b.see('secret/');
-    await b.see('Acknowledged writes may be lost.');
+    await b.follow('Health: Warning');
+    await seeIncident(b, 'Warning', /dublin took over .* frankfurt is not back/);
+    await b.see('may lack the last writes');
   });
 
   test('the old primary comes back: its page goes on by itself, from sealed to fenced', async () => {
@@ -174,6 +175,8 @@ describe('a failover with open browsers', () => {
     }
     prompt('the fenced primary', await shown);
     await a.heading('This cluster was replaced as primary');
+    await seeIncident(a, 'Warning', 'frankfurt', 'Rejoin');
+    await unfold(a);
     await a.see(/Reason: .* \(epoch 2\)/);
     assert.deepEqual(await violations(a), []);
     assert.ok((await walkTheArea(a)).includes('Lost writes'));
@@ -190,8 +193,7 @@ describe('a failover with open browsers', () => {
     await expect(a.dialog.getByLabel('Token', { exact: true })).toHaveValue(token);
     await a.confirm('Demote cluster', 'frankfurt');
     await a.heading('Disaster Recovery Secondary is enabled');
-    await a.see('This secondary has no primary.');
-    await a.see(/Do not promote it while another cluster of the set is the primary/);
+    await seeIncident(a, 'Warning', 'frankfurt', 'Rejoin');
     await settled(a);
     await expect(a.page.getByText('Compared with the primary'), 'there is none').toHaveCount(0);
 

@@ -106,24 +106,23 @@ describe('people in a hurry', () => {
 
   test('a primary whose secondaries are gone does not look protected', async () => {
     await a.go('/replication/dr');
-    const badge = a.page.locator('.cluster .tag');
-    await badge
-      .and(a.page.locator('.success'))
-      .filter({ hasText: /^DR primary$/ })
-      .waitFor();
+    const health = a.page.locator('.health');
+    await a.see('Streaming');
     await pair.b.node.stop('SIGKILL');
-    await badge.and(a.page.locator('.danger')).filter({ hasText: 'unprotected' }).waitFor();
-    await a.see('frankfurt is unprotected: no secondary is connected.');
+    await expect(health).toHaveAttribute('title', /^dublin is down/);
+    await expect(health).toHaveText('Health: Warning');
+    await a.see('so it cannot take over.');
     await settled(a);
     await expect(a.page.locator('main .tag.success')).toHaveCount(0);
     assert.deepEqual(await violations(a), []);
     await a.follow('Manage');
     await a.press('Demote cluster');
-    await a.see('No secondary is connected: after this, no cluster serves clients.');
+    await a.see('No secondary is connected, and no other cluster is known to serve.');
     await a.page.keyboard.press('Escape');
     await pair.b.node.start();
     await pair.b.unseal();
-    await badge.and(a.page.locator('.success')).waitFor();
+    await expect(health).not.toHaveAttribute('title', /^dublin/);
+    await until('it streams again', async () => (await pair.a.drStatus()).protection.protected);
   });
 
   test('a cluster without a name of its own is told apart by its address', async () => {
@@ -146,12 +145,13 @@ describe('people in a hurry', () => {
     await put(pair.a, 'before', 1);
     await promote(pair.b);
     await a.heading('This cluster was replaced as primary');
+    await a.follow('Manage');
     await a.press('Demote cluster');
     await expect(a.dialog).toBeVisible();
     const token = a.dialog.getByLabel('Token', { exact: true });
     if ((await token.count()) > 0) await token.fill(pair.a.rootToken);
     await a.confirm('Demote cluster', 'frankfurt');
-    await a.see('This secondary has no primary.');
+    await a.see('Fenced primary, demoted');
     await a.follow('Promote');
     await a.fill('DR Operation Token', await operationToken(pair.a));
     await expect(a.button('Promote cluster')).toHaveAttribute('aria-disabled', 'true');

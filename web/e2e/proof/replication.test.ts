@@ -7,6 +7,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { assertAbsent, assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
 import { expect, withPath } from '../expect.ts';
+import { seeIncident, unfold } from '../incident.ts';
 import { givePrepared, logIn } from '../pair.ts';
 import { SitePair } from '../site-pair.ts';
 import { runLine } from '../terminal.ts';
@@ -115,12 +116,16 @@ describe('replication', () => {
     await expect(button).toHaveAttribute('aria-disabled', 'true');
     await a.confirm('Revoke', 'dublin');
     await row('dublin').waitFor({ state: 'detached' });
-    await b.see('Server message');
+    await seeIncident(b, 'Warning', 'dublin', 'Diagnose');
+    await unfold(b);
+    await b.see('Last error');
     // It tries again and again: the words of the cut may give way to those of the refusal.
     await until('the page says what the secondary was told', async () => {
       const { last_error: told } = await pair.b.drStatus();
       return told !== '' && (await b.page.getByText(String(told)).count()) > 0;
     });
+    await b.follow('Promote');
+    await b.fill('DR Operation Token', 'any');
     await b.see(/ is running\. It revoked dublin as a secondary\./);
   });
 
@@ -437,6 +442,7 @@ describe('replication', () => {
   });
 
   test('the fenced primary leaves its set for good, by hand and by token', async () => {
+    await a.follow('Manage');
     await a.press('Disable replication');
     await a.see('Make frankfurt a second live cluster?');
     await a.see(/ is the active primary of this replication set\./);

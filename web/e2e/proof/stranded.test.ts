@@ -46,13 +46,13 @@ describe('stranded writes', () => {
   });
   after(() => pair[Symbol.asyncDispose]());
 
-  test('a primary lists the writes that its secondary keeps, below a banner', async () => {
+  test('a primary lists the writes that its secondary keeps, below the next step', async () => {
     const b = await pair.visit(pair.b);
     await logIn(b, pair.b.rootToken);
     await b.follow('Replication');
     await b.follow('Details');
     await b.see('stranded WAL entries are kept there');
-    await b.see('Lost writes need review.');
+    await b.see('Writes that a failover lost');
     await b.follow('Lost writes');
     await b.see(/^Stranded writes on \S/);
     assert.deepEqual(await violations(b), []);

@@ -1,6 +1,5 @@
 /** What this secondary knows of the cluster that serves: alive, silent, or gone from its post. Pure. */
 import type { DrStatus } from './facts.ts';
-import { linkEnd } from './link-end.ts';
 
 /** A primary says something every second. A link may stand for a while when nobody is at its other end any more. */
 const SILENT_SECONDS = 5;
@@ -27,10 +26,9 @@ export function contactOf(dr: DrStatus, now: number): Contact {
   if (dr.role === 'idle') return { kind: 'none' };
   // The source of a warm standby may serve while updates have stopped.
   const isHeard = dr.source?.serves ?? dr.connectionState === 'ready';
-  if (!isHeard) {
-    const end = linkEnd(dr);
-    if (end !== 'unknown') return { kind: end };
-  }
+  if (!isHeard && (dr.linkRefusal === 'revoked' || dr.linkRefusal === 'replaced'))
+    return { kind: dr.linkRefusal };
+  if (!isHeard && dr.primarySealed) return { kind: 'demoted' };
   const time = dr.lastContact;
   const secondsAgo =
     dr.secondsSinceContact ??

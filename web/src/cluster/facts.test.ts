@@ -87,8 +87,6 @@ test('a fence tells why, when and by which epoch', () => {
     isCopy: false,
     time,
     epoch: 2,
-    clusterId: '9f',
-    promoted: time,
   });
   assert.equal(parseDr({ mode: 'primary', fenced: null }).fenced, undefined);
 });

@@ -86,18 +86,15 @@ export type Fence = {
   readonly isCopy: boolean;
   /** RFC 3339. */
   readonly time: string;
-  /** Of the primary that replaced it, as are the ID and the time of its promotion. */
+  /** Of the primary that replaced it. */
   readonly epoch: number | undefined;
-  readonly clusterId: string;
-  readonly promoted: string | undefined;
 };
 
 export type DrMode = StatusFields['mode'] | 'unsupported';
 
 export type DrStatus = DrFacts & Situation;
 
-/** What servers of every release tell. */
-export type DrFacts = {
+type DrFacts = {
   readonly mode: DrMode;
   readonly role: DrRole;
   readonly state: string;
@@ -138,6 +135,8 @@ export type DrFacts = {
   readonly build: string;
   readonly primaryBuild: string;
   readonly lastError: string;
+  /** The code with which the primary refused the link; empty if it did not. */
+  readonly linkRefusal: string;
   readonly commands: readonly Command[];
   /** Only on the warm standby of a Vault or OpenBao. */
   readonly source?: SourceStatus;
@@ -310,6 +309,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     build: text(json.build),
     primaryBuild: text(json.primary_build),
     lastError: text(json.last_error),
+    linkRefusal: text(object(json)?.['link_refusal']),
     // Every release that has this field gives all of it.
     ...('source' in json && { source: json.source as SourceStatus }),
     commands: list(json.commands).map((row) => {
@@ -322,7 +322,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
       };
     }),
   };
-  return { ...facts, ...situationOf(json, facts) };
+  return { ...facts, ...situationOf(json) };
 }
 
 /** @param json the status of either type of replication. */
@@ -349,8 +349,6 @@ function parseFence(fence: Unchecked<FencedStatus> | undefined): Fence | undefin
     isCopy: fence.copy === true,
     time: text(fence.time),
     epoch: number(epoch?.counter),
-    clusterId: text(epoch?.cluster_id),
-    promoted: text(epoch?.time) || undefined,
   };
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nextPatience, PATIENCE_MS_MAX, PATIENCE_MS_MIN, pauseMs } from './patience.ts';
+import { nextPatience, PATIENCE_MS_MAX, PATIENCE_MS_MIN, pauseMs, unknownSince } from './patience.ts';
 
 test('a page that is looked at asks again within a second, so that a role shows within two', () => {
   assert.ok(pauseMs(false, false) <= 1_000);
@@ -28,4 +28,11 @@ test('patience has bounds, a refused connection uses none up, and quick answers 
   for (let i = 0; i < 10; i += 1) patience = nextPatience(patience, patience, false);
   assert.equal(patience, PATIENCE_MS_MAX);
   assert.equal(nextPatience(patience, 20, true), PATIENCE_MS_MIN);
+});
+
+test('the state is unknown without a response, or after five seconds without a status', () => {
+  const since = (more: object) => unknownSince({ reachable: true, at: 60_000, ...more });
+  assert.equal(since({ statusLostAt: 59_000 }), undefined);
+  assert.equal(since({ statusLostAt: 50_000 }), 50_000);
+  assert.equal(since({ reachable: false }), 60_000);
 });

@@ -29,3 +29,14 @@ export function nextPatience(before: number, tookMs: number, answered: boolean):
   const wanted = answered ? 2 * tookMs : tookMs < before ? before : 2 * before;
   return Math.min(Math.max(wanted, PATIENCE_MS_MIN), PATIENCE_MS_MAX);
 }
+
+/** A role change or one slow response does not make the state unknown. */
+const STATUS_LOST_MS_MAX = 5000;
+
+type Poll = { readonly reachable: boolean; readonly at: number; readonly statusLostAt?: number | undefined };
+
+/** When the page last knew the state of its cluster, in ms since it was opened; undefined while it knows. */
+export function unknownSince({ reachable, at, statusLostAt }: Poll): number | undefined {
+  if (!reachable) return statusLostAt ?? at;
+  return statusLostAt !== undefined && at - statusLostAt > STATUS_LOST_MS_MAX ? statusLostAt : undefined;
+}

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDr, parseSeal } from './facts.ts';
 import {
+  carriedToken,
   endsSession,
   type Facts,
   HOME,
-  keepsOperationToken,
   type Owner,
   redirectFor,
   type Screen,
@@ -116,9 +116,26 @@ test('a session ends with the role it belonged to, and not for a moment without 
   assert.equal(endsSession('connecting'), false);
 });
 
-test('only the step that an operation token was made for leaves it in the browser', () => {
-  const kept = SCREENS.flatMap((from) =>
-    SCREENS.filter((to) => keepsOperationToken(from, to)).map((to) => `${from} to ${to}`),
+const stepsThatCarry = (token: string): readonly string[] =>
+  SCREENS.flatMap((from) =>
+    SCREENS.filter((to) => carriedToken(from, to, token)).map((to) => `${from} to ${to}`),
   );
-  assert.deepEqual(kept, ['fenced to dr-secondary']);
+
+test('only the step that an operation token was made for leaves it in the browser', () => {
+  assert.deepEqual(stepsThatCarry('hvs.operation'), ['fenced to dr-secondary']);
+});
+
+test('a batch token outlives a change of role, but neither a seal nor a logout', () => {
+  const kept = stepsThatCarry('hvb.on-call');
+  for (const step of [
+    'app to dr-secondary',
+    'app to fenced',
+    'fenced to dr-secondary',
+    'dr-secondary to login',
+  ])
+    assert.ok(kept.includes(step), step);
+  assert.deepEqual(
+    kept.filter((step) => /to (sealed|uninitialized)|app to login/.test(step)),
+    [],
+  );
 });

@@ -2,6 +2,7 @@
  * Which part of the interface fits what the cluster is. The order is Vault's: initialise, unseal, DR secondary, log
  * in, everything else. Pure, and tested for all pairs.
  */
+import { isBatchToken } from '../session/secrets.ts';
 import type { DrStatus, Seal } from './facts.ts';
 
 export type Screen =
@@ -99,9 +100,11 @@ export function endsSession(to: Screen): boolean {
 }
 
 /**
- * Whether an operation token that was made here outlives the step: the one that demotes a replaced primary also connects it to
- * its successor, and key holders make it once.
+ * The token that stays in memory when the screen changes, so that nobody enters it twice. A batch token works in every role.
+ * An operation token demotes a fenced primary, and then connects it to its successor.
  */
-export function keepsOperationToken(from: Screen, to: Screen): boolean {
-  return from === 'fenced' && to === 'dr-secondary';
+export function carriedToken(from: Screen, to: Screen, token: string | undefined): string | undefined {
+  if (from === 'fenced' && to === 'dr-secondary') return token;
+  const isKept = to === 'fenced' || to === 'dr-secondary' || (from === 'dr-secondary' && to === 'login');
+  return from !== to && isKept && isBatchToken(token) ? token : undefined;
 }

@@ -4,15 +4,14 @@ import type { Json } from '../api/call.ts';
 import { contactOf } from './contact.ts';
 import { parseDr } from './facts.ts';
 import { otherClusters, servingLabel, thisCluster } from './names.ts';
-import { roleWords } from './words.ts';
+import { roleText } from './words.ts';
 
 const NOW = Date.parse('2026-12-17T03:12:48Z');
 const HEARD = '2026-12-17T03:12:08Z';
 
 const PRIMARY = { api_address: 'https://a:8200', cluster_address: 'https://a:8201', last_heartbeat: HEARD };
 
-/** A status as servers before the members `serving`, `protection` and `if_promoted` give it. */
-const older = (more: Json): Json => ({
+const secondary = (more: Json): Json => ({
   mode: 'secondary',
   role: 'secondary',
   primaries: [PRIMARY],
@@ -23,27 +22,7 @@ const older = (more: Json): Json => ({
   ...more,
 });
 
-test('a secondary of an older release tells where its primary is, and what is unknown stays unknown', () => {
-  const dr = parseDr(older({ lag_records: null, lag_seconds: null }));
-  assert.equal(servingLabel(dr.serving, 'the primary'), 'the primary a:8200');
-  assert.deepEqual(dr.ifPromoted, {
-    possible: 'yes',
-    reason: '',
-    missingRecords: undefined,
-    missingSeconds: undefined,
-    losesNothing: false,
-  });
-  assert.deepEqual(dr.checks, []);
-});
-
-test('force is offered where an older release would take it', () => {
-  const refused = { commands: [{ command: 'promote', allowed: false, reason: 'no' }] };
-  const possible = (role: string): string | undefined =>
-    parseDr(older({ role, ...refused })).ifPromoted?.possible;
-  assert.deepEqual(['secondary', 'syncing', 'replaced'].map(possible), ['no', 'force', 'force']);
-});
-
-test('a newer release is taken at its word', () => {
+test('the status says who serves, and what a command needs', () => {
   const dr = parseDr({
     mode: 'primary',
     role: 'fenced',
@@ -63,47 +42,29 @@ test('a newer release is taken at its word', () => {
   assert.equal(parseDr({ mode: 'secondary', role: 'idle', serving: null }).serving, undefined);
 });
 
-test('a primary is green only while another cluster could take over', () => {
-  const seal = { initialized: true, sealed: false } as Parameters<typeof roleWords>[0];
-  const row = { node_id: 'b', connection_status: 'connected', state: 'stream', lag_records: 0 };
-  const table: readonly (readonly [Json, string, string])[] = [
-    [{ known_secondaries: ['b'], secondaries: [row] }, 'DR primary', 'success'],
-    [{ known_secondaries: ['b'], secondaries: [] }, 'DR primary, unprotected', 'danger'],
-    [
-      { known_secondaries: ['b'], secondaries: [{ ...row, connection_status: 'disconnected' }] },
-      'DR primary, unprotected',
-      'danger',
-    ],
-    [{ known_secondaries: [], secondaries: [] }, 'DR primary, unprotected', 'warning'],
-    [
-      { known_secondaries: ['b'], secondaries: [{ ...row, state: 'compare' }] },
-      'DR primary, not protected yet',
-      'warning',
-    ],
-    [{ protection: { protected: true, known: 1, connected: 1 } }, 'DR primary', 'success'],
-    [{ protection: { protected: false, known: 1, connected: 0 } }, 'DR primary, unprotected', 'danger'],
-  ];
-  for (const [status, text, tone] of table) {
-    assert.deepEqual(roleWords(seal, parseDr({ mode: 'primary', role: 'primary', ...status })), {
-      text,
-      tone,
-    });
+test('the role of a primary does not rate its protection', () => {
+  const seal = { initialized: true, sealed: false } as Parameters<typeof roleText>[0];
+  for (const connected of [0, 1]) {
+    const protection = { protected: connected > 0, known: 1, connected };
+    assert.equal(roleText(seal, parseDr({ mode: 'primary', role: 'primary', protection })), 'DR primary');
   }
 });
 
 test('a primary is alive, silent, or gone from its post', () => {
-  const kind = (more: Json): string => contactOf(parseDr(older(more)), NOW).kind;
-  assert.deepEqual(contactOf(parseDr(older({ seconds_since_contact: 0.4 })), NOW), {
+  const kind = (more: Json): string => contactOf(parseDr(secondary(more)), NOW).kind;
+  assert.deepEqual(contactOf(parseDr(secondary({ seconds_since_contact: 0.4 })), NOW), {
     kind: 'alive',
     secondsAgo: 0.4,
   });
   // The link stands, and nobody has said anything for 40 seconds.
-  assert.deepEqual(contactOf(parseDr(older({})), NOW), { kind: 'silent', time: HEARD, secondsAgo: 40 });
+  assert.deepEqual(contactOf(parseDr(secondary({})), NOW), { kind: 'silent', time: HEARD, secondsAgo: 40 });
   const cut = { connection_state: 'transient_failure' };
   assert.equal(kind({ ...cut, seconds_since_contact: 0.4 }), 'silent');
   assert.equal(kind({ ...cut, last_contact: null }), 'never');
   assert.equal(kind({ ...cut, primary_sealed: true }), 'demoted');
-  assert.equal(kind({ ...cut, last_error: 'this secondary was revoked' }), 'revoked');
+  assert.equal(kind({ ...cut, link_refusal: 'revoked' }), 'revoked');
+  assert.equal(kind({ ...cut, link_refusal: 'replaced', primary_sealed: true }), 'replaced');
+  assert.equal(kind({ ...cut, last_error: 'this secondary was revoked' }), 'silent', 'no message decides');
   assert.equal(kind({ role: 'replaced' }), 'replaced');
   assert.equal(kind({ role: 'idle' }), 'none');
 });

@@ -1,15 +1,10 @@
-/**
- * The cluster that serves the clients of a replication set now, what the loss of this one would cost, and what a promotion
- * would do. A server of an older release does not tell it in so many words: then it follows from the rest of its status,
- * and stays unknown where that says nothing. Pure.
- */
+/** The cluster that serves now, what the loss of this one would cost, and what a promotion would do, as the server reports it. Pure. */
 import type {
   PromotionOutlook,
   ProtectionStatus,
   ServingStatus,
   StatusFields,
 } from '@holdfast/api/dr-status';
-import type { DrFacts } from './facts.ts';
 import { list, number, object, text, type Unchecked } from './members.ts';
 
 export type Serving = {
@@ -63,27 +58,17 @@ export type Situation = {
   /** Of a secondary. */
   readonly ifPromoted: IfPromoted | undefined;
   readonly checks: readonly Check[];
-  /** Of a primary: keys that no secondary has, and data that a secondary cannot serve. */
-  readonly gaps: readonly Check[];
 };
 
-/** @param json the same status as `dr`, for the members that older releases do not have. */
-export function situationOf(json: Unchecked<StatusFields>, dr: DrFacts): Situation {
+export function situationOf(json: Unchecked<StatusFields>): Situation {
   const serving = object(json.serving);
   const protection = object(json.protection);
   const promoted = object(json.if_promoted);
   return {
-    serving: 'serving' in json ? serving && parseServing(serving) : servingFrom(dr),
-    protection: protection === undefined ? protectionFrom(dr) : parseProtection(protection),
-    ifPromoted: promoted === undefined ? ifPromotedFrom(dr) : parseIfPromoted(promoted),
+    serving: serving && parseServing(serving),
+    protection: protection && parseProtection(protection),
+    ifPromoted: promoted && parseIfPromoted(promoted),
     checks: list(json.checks).map((row) => parseCheck(object(row) ?? {})),
-    gaps: list(object(json.verdict)?.['checks'])
-      .map((row) => parseCheck(object(row) ?? {}))
-      .filter(
-        ({ name, state }) =>
-          dr.role === 'primary' &&
-          ((name === 'keys' && state !== 'go') || (name === 'version' && state === 'stop')),
-      ),
   };
 }
 
@@ -101,59 +86,12 @@ function parseServing(json: Unchecked<ServingStatus>): Serving {
   };
 }
 
-const NOT_TOLD: Serving = {
-  isThis: false,
-  name: '',
-  id: '',
-  apiAddress: '',
-  clusterAddress: '',
-  since: undefined,
-  lastHeard: undefined,
-  secondsSinceHeard: undefined,
-  isSilent: false,
-};
-
-function servingFrom(dr: DrFacts): Serving | undefined {
-  switch (dr.role) {
-    case 'primary':
-      return { ...NOT_TOLD, isThis: true };
-    case 'fenced':
-      return { ...NOT_TOLD, id: dr.fenced?.clusterId ?? '', since: dr.fenced?.promoted };
-    case 'secondary':
-    case 'syncing':
-    case 'bootstrapping': {
-      const primary = dr.primaries[0];
-      if (primary === undefined || dr.primarySealed) return undefined;
-      const { apiAddress, clusterAddress, lastHeartbeat } = primary;
-      return { ...NOT_TOLD, apiAddress, clusterAddress, lastHeard: lastHeartbeat };
-    }
-    case 'replaced':
-      return NOT_TOLD;
-    default:
-      return undefined;
-  }
-}
-
 function parseProtection(json: Unchecked<ProtectionStatus>): Protection {
   return {
     isProtected: json.protected === true,
     known: number(json.known) ?? 0,
     connected: number(json.connected) ?? 0,
     unconfirmedRecords: number(json.unconfirmed_records),
-  };
-}
-
-function protectionFrom(dr: DrFacts): Protection | undefined {
-  if (dr.mode !== 'primary') return undefined;
-  const connected = dr.secondaries.filter((row) => row.connected);
-  const lags = connected.flatMap((row) =>
-    row.state === 'stream' && row.lagRecords !== undefined ? [row.lagRecords] : [],
-  );
-  return {
-    isProtected: dr.role === 'primary' && lags.length > 0,
-    known: dr.knownSecondaries.length,
-    connected: connected.length,
-    unconfirmedRecords: lags.length === 0 ? undefined : Math.min(...lags),
   };
 }
 
@@ -165,21 +103,6 @@ function parseIfPromoted(json: Unchecked<PromotionOutlook>): IfPromoted {
     missingRecords: number(json.missing_records_at_least ?? json.missing_records),
     missingSeconds: number(json.missing_seconds),
     losesNothing: json.loses_nothing === true,
-  };
-}
-
-function ifPromotedFrom(dr: DrFacts): IfPromoted | undefined {
-  if (dr.mode !== 'secondary') return undefined;
-  const order = dr.commands.find((row) => row.command === 'promote');
-  const isForcible = dr.role === 'syncing' || dr.role === 'replaced';
-  const isWhole = dr.primarySealed && dr.lagRecords === 0;
-  return {
-    possible: order === undefined || order.allowed ? 'yes' : isForcible ? 'force' : 'no',
-    reason: order?.reason ?? '',
-    // During a sync, the WAL index may count the writes of another branch.
-    missingRecords: dr.role === 'syncing' ? undefined : dr.lagRecords,
-    missingSeconds: dr.lagSeconds,
-    losesNothing: isWhole && dr.role === 'secondary',
   };
 }
 

@@ -1,11 +1,49 @@
-/** The summary of the deployment, while a page shows it. The rest of the page reads it here, without loading the code that collects it. */
+/** The summary of the deployment. `summary-watch.ts` collects it, and the pages only display it. */
 import type { Summary } from '@holdfast/api/summary/summarize';
+import { useLayoutEffect } from 'react';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
+import type { Words } from './words.ts';
 
+/** Undefined before the first round, and while the server does not respond. */
 export const summaryStore: Store<Summary | undefined> = createStore<Summary | undefined>(undefined);
 
-/** Whether the summary sees a primary serve. The page must not suggest a failover then. */
-export function useSeenServing(): boolean {
-  return Boolean(useStore(summaryStore)?.serving);
+/** Whether the open page displays the summary. It is then collected more often, and no banner repeats it. */
+export const summaryShownStore: Store<boolean> = createStore(false);
+
+const HEALTH: Readonly<Record<Summary['health'], Words>> = {
+  ok: { text: 'OK', tone: 'success' },
+  unknown: { text: 'Unknown', tone: 'neutral' },
+  warning: { text: 'Warning', tone: 'warning' },
+  critical: { text: 'Critical', tone: 'danger' },
+};
+
+/** The warnings of a site that is lost or has yet to return. Other warnings can last, and must not hide the page. */
+const INCIDENTS: readonly Summary['problems'][number]['kind'][] = [
+  'secondary-down',
+  'link-down',
+  'old-primary-away',
+  'fenced',
+  'lost-writes',
+  'quorum',
+  'sealed',
+];
+
+export function useShownSummary(): Summary | undefined {
+  useLayoutEffect(() => {
+    summaryShownStore.set(true);
+    return () => summaryShownStore.set(false);
+  }, []);
+  return useStore(summaryStore);
+}
+
+/** A browser sends no token to another site, so a healthy pair always has unchecked parts. That alone is no problem. */
+export function healthOf({ health, serving, problems }: Summary): Words {
+  return HEALTH[serving !== null && problems.length === 0 ? 'ok' : health];
+}
+
+/** Whether a first page shows only the first problem, and folds the rest. */
+export function isIncident(summary: Summary | undefined): boolean {
+  const first = summary?.problems[0];
+  return first !== undefined && (first.severity === 'critical' || INCIDENTS.includes(first.kind));
 }

@@ -1,5 +1,8 @@
+import { clockText } from '../components/time.ts';
+import { serverNow } from '../session/server-clock.ts';
 import { useStore } from '../session/use-store.ts';
 import { type ThisCluster, thisCluster } from './names.ts';
+import { unknownSince } from './patience.ts';
 import { type Awaited, awaitedStore, type Cluster, clusterStore } from './watch.ts';
 
 /** The cluster as it was a moment ago; renders again with every round. */
@@ -9,6 +12,12 @@ export function useCluster(): Cluster {
 
 export function useThisCluster(): ThisCluster {
   return thisCluster(useCluster().seal, location.origin);
+}
+
+/** `05:42:32 UTC`, while the page does not know the state of its cluster. */
+export function useUnknownSince(): string | undefined {
+  const since = unknownSince(useCluster());
+  return since === undefined ? undefined : clockText(serverNow() - Math.round(performance.now() - since));
 }
 
 export function useAwaited(): Awaited | undefined {

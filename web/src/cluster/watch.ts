@@ -11,10 +11,11 @@ import { STATUS_CLOSED } from '@holdfast/api/who-serves';
 import { type Answer, call, type Json } from '../api/call.ts';
 import { isUnanswered, ServerError } from '../api/server-error.ts';
 import { resumeCeremony } from '../session/ceremony.ts';
+import { loginWithToken } from '../session/login.ts';
 import { chrootStore, learnChroot } from '../session/namespace.ts';
-import { clearSecrets, keepSecret, secretsStore } from '../session/secrets.ts';
+import { clearSecrets, isBatchToken, keepSecret, secretsStore } from '../session/secrets.ts';
 import { learnServerTime } from '../session/server-clock.ts';
-import { forgetSession, sessionStore } from '../session/session.ts';
+import { currentToken, forgetSession, sessionStore } from '../session/session.ts';
 import { hardenedStore, statusToken } from '../session/status-token.ts';
 import { createStore, type Store } from '../session/store.ts';
 import {
@@ -29,7 +30,7 @@ import {
 import { addLag, type LagHistory } from './lag.ts';
 import { nextPatience, PATIENCE_MS_MIN, pauseMs } from './patience.ts';
 import { joinedAsSecondary, performanceIn } from './performance.ts';
-import { endsSession, keepsOperationToken, type Locked, type Screen, screenFor } from './screen.ts';
+import { carriedToken, endsSession, type Locked, type Screen, screenFor } from './screen.ts';
 import { RESTORED } from './words.ts';
 
 export type Cluster = {
@@ -225,15 +226,17 @@ async function ask(question: () => Promise<Answer>): Promise<Outcome> {
 function publish(next: Cluster): void {
   const before = clusterStore.get();
   const screen = screenFor(next, sessionStore.get().session !== undefined);
-  const token = keepsOperationToken(before.screen, screen)
-    ? secretsStore.get()['operation-token']
-    : undefined;
+  // A cluster that joins a set loses its own tokens.
+  const login = before.dr?.mode === 'primary' && isBatchToken(currentToken()) ? currentToken() : undefined;
+  const token = carriedToken(before.screen, screen, secretsStore.get()['operation-token'] ?? login);
   const held = secretsStore.get()['operation-token'] ?? secretsStore.get()['status-token'];
   const isNewRole = roleChanged(before, next);
   if (isNewRole) clearSecrets();
   if (screen !== before.screen && endsSession(screen)) forgetSession(screen === 'sealed' ? 'sealed' : 'role');
   if (isNewRole && held && hardenedStore.get()) keepSecret('status-token', held);
-  if (token !== undefined) keepSecret('operation-token', token);
+  // If the new primary refuses the token, the login page asks for another.
+  if (token !== undefined && screen === 'login') loginWithToken(token, false).catch(() => undefined);
+  else if (token !== undefined) keepSecret('operation-token', token);
   if (screen !== 'connecting') resumeCeremony(screen === 'dr-secondary' || screen === 'fenced');
   clusterStore.set({ ...next, screen });
   if (joinedAsSecondary(before.performance, next.performance)) forgetSession('role');

@@ -13,44 +13,23 @@ export const RESTORED = 'The snapshot is restored. Log in with a credential of i
 export const NO_FENCING =
   'A warm standby cannot fence its source. Keep every node of the source stopped, or both clusters accept writes (split brain).';
 
-const ROLE: Readonly<Record<DrRole, Words>> = {
-  disabled: { text: 'Not replicated', tone: 'neutral' },
-  primary: { text: 'DR primary', tone: 'success' },
-  fenced: { text: 'Fenced primary', tone: 'danger' },
-  secondary: { text: 'DR secondary', tone: 'info' },
-  syncing: { text: 'DR secondary, syncing', tone: 'warning' },
-  idle: { text: 'DR secondary, idle', tone: 'warning' },
-  replaced: { text: 'Fenced primary, demoted', tone: 'warning' },
-  bootstrapping: { text: 'Becoming a DR secondary', tone: 'warning' },
+const ROLE: Readonly<Record<DrRole | Locked['role'], string>> = {
+  disabled: 'Not replicated',
+  primary: 'DR primary',
+  fenced: 'Fenced primary',
+  secondary: 'DR secondary',
+  syncing: 'DR secondary, syncing',
+  idle: 'DR secondary, idle',
+  replaced: 'Fenced primary, demoted',
+  bootstrapping: 'Becoming a DR secondary',
+  other: 'Role unknown',
 };
 
-export function roleWords(seal: Seal, dr: DrStatus | undefined, locked?: Locked): Words {
-  if (!seal.initialized) return { text: 'Not initialized', tone: 'warning' };
-  if (seal.sealed) return { text: 'Sealed', tone: 'warning' };
-  if (dr === undefined) return WITHOUT_STATUS[locked?.role ?? 'other'];
-  if (dr.source !== undefined) {
-    const state = dr.source.state === 'starting' || dr.mode === 'bootstrapping' ? 'syncing' : 'not updating';
-    return dr.source.state === 'following'
-      ? { text: 'Warm standby', tone: 'info' }
-      : { text: `Warm standby, ${state}`, tone: 'warning' };
-  }
-  return dr.role === 'primary' ? primaryWords(dr) : ROLE[dr.role];
-}
-
-const WITHOUT_STATUS: Readonly<Record<Locked['role'], Words>> = {
-  primary: { text: 'DR primary', tone: 'neutral' },
-  secondary: { text: 'DR secondary', tone: 'neutral' },
-  fenced: ROLE.fenced,
-  other: { text: 'Role unknown', tone: 'neutral' },
-};
-
-/** Green says that another cluster could take over. */
-function primaryWords({ protection, gaps }: DrStatus): Words {
-  if (protection?.isProtected && gaps.length > 0)
-    return { text: 'DR primary, partly protected', tone: 'warning' };
-  if (protection === undefined || protection.isProtected) return ROLE.primary;
-  if (protection.connected > 0) return { text: 'DR primary, not protected yet', tone: 'warning' };
-  return { text: 'DR primary, unprotected', tone: protection.known > 0 ? 'danger' : 'warning' };
+/** The role has no colour and no judgment: the summary alone rates the health. */
+export function roleText(seal: Seal, dr: DrStatus | undefined, locked?: Locked): string {
+  if (!seal.initialized) return 'Not initialized';
+  if (seal.sealed) return 'Sealed';
+  return dr?.source ? 'Warm standby' : ROLE[(dr ?? locked)?.role ?? 'other'];
 }
 
 export type StateWords = Words & { readonly help: string };

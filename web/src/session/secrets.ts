@@ -1,6 +1,6 @@
 /**
  * Secrets that several pages share: one-time passwords, operation tokens, keys that are shown once. In memory,
- * and all gone at logout and at every change of the cluster's role. `ceremony.ts` says which of them outlive a reload.
+ * and gone at logout and at a change of the cluster's role, except for `carriedToken`. `ceremony.ts` says which outlive a reload.
  */
 import { createStore, type Store } from './store.ts';
 
@@ -23,6 +23,11 @@ export const secretsStore: Store<Readonly<Partial<Record<SecretName, string>>>> 
 
 export function keepSecret(name: SecretName, value: string): void {
   secretsStore.set({ ...secretsStore.get(), [name]: value });
+}
+
+/** A batch token, such as the on-call token, is valid on every cluster of the set and in every role. */
+export function isBatchToken(token: string | undefined): token is `hvb.${string}` {
+  return token?.startsWith('hvb.') === true;
 }
 
 export function dropSecrets(...names: readonly SecretName[]): void {
@@ -62,7 +67,7 @@ export function holdsTheOnly(
 ): boolean {
   const { otp, 'otp-nonce': nonce, 'encoded-token': encoded, 'operation-token': token } = secrets;
   const only = (secret: string | undefined): boolean =>
-    secret !== undefined && secret !== '' && !isCopied(copied, secret);
+    secret !== undefined && secret !== '' && !isBatchToken(secret) && !isCopied(copied, secret);
   // The holder of the PGP key can decrypt the encoded token again.
   const isOwn = (secrets['pgp-fingerprint'] ?? '') === '';
   if (token !== undefined && token !== '' && isOwn) return only(token);

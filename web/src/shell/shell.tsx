@@ -1,12 +1,15 @@
 /** The frame around every page: who this cluster is, where one can go, who is logged in, what is awaited. */
 
+import type { WhoServes } from '@holdfast/api/failover';
 import { BookOpen, Menu as MenuIcon, SunMoon } from 'lucide-react';
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
+import { aclStore } from '../api/acl-store.ts';
 import { useLookout } from '../cluster/lookout.ts';
-import { unknownSince } from '../cluster/outage.ts';
-import { useAwaited, useCluster } from '../cluster/use-cluster.ts';
-import { useUnknownSince } from '../cluster/use-outage.ts';
+import { unknownSince } from '../cluster/patience.ts';
+import { HOME } from '../cluster/screen.ts';
+import { summaryShownStore, summaryStore } from '../cluster/summary-store.ts';
+import { useAwaited, useCluster, useUnknownSince } from '../cluster/use-cluster.ts';
 import { saidStore, stopAwaiting } from '../cluster/watch.ts';
 import { Button } from '../components/button.tsx';
 import { ManualLink } from '../components/manual-link.tsx';
@@ -45,16 +48,12 @@ const AutoFailoverBanner = lazy<ComponentType>(() =>
   patiently(() => import('./auto-failover-banner.tsx')).catch(() => ({ default: () => null })),
 );
 
-const LostWritesBanner = lazy<ComponentType>(() =>
-  patiently(() => import('./lost-writes-banner.tsx')).catch(() => ({ default: () => null })),
-);
-
 const PerformanceBanner = lazy<ComponentType>(() =>
   patiently(() => import('./performance-banner.tsx')).catch(() => ({ default: () => null })),
 );
 
-const ServingNow = lazy<ComponentType>(() =>
-  patiently(() => import('./serving-now.tsx')).catch(() => ({ default: () => null })),
+const SummaryWatch = lazy<ComponentType<{ readonly seen: WhoServes | undefined }>>(() =>
+  patiently(() => import('../cluster/summary-watch.ts')).catch(() => ({ default: () => null })),
 );
 
 export function Shell({ children }: { readonly children: ReactNode }) {
@@ -159,8 +158,8 @@ function publishHeight(header: HTMLElement): () => void {
 function Banners() {
   const [path] = useLocation();
   const { screen, seal, dr, performance, reachable } = useCluster();
-  const isOut =
-    screen === 'sealed' || dr?.role === 'fenced' || dr?.role === 'replaced' || dr?.role === 'idle';
+  const isSummaryShown = useStore(summaryShownStore);
+  const problem = useStore(summaryStore)?.problems[0];
   const since = useUnknownSince();
   const isOperator = useOffered()(REPLICATION);
   const isReturned = useStore(returnedStore) === currentPath();
@@ -196,20 +195,15 @@ function Banners() {
           <Link href="/dr/source">Show the progress, or enter a key share</Link>
         </Notice>
       )}
+      {!isSummaryShown && problem?.severity === 'critical' && path !== `/${problem.next.page?.path}` && (
+        <Notice tone="danger" title={problem.text}>
+          <Link href={HOME[screen]}>Show the next step</Link>
+        </Notice>
+      )}
       <Suspense>
-        {isOut && <ServingNow />}
-        {performance?.mode === 'secondary' && <PerformanceBanner />}
+        {!isSummaryShown && performance?.mode === 'secondary' && <PerformanceBanner />}
+        {!isSummaryShown && isOperator && dr?.autoFailover?.last_failover && <AutoFailoverBanner />}
       </Suspense>
-      {isOperator && dr?.autoFailover?.last_failover && (
-        <Suspense>
-          <AutoFailoverBanner />
-        </Suspense>
-      )}
-      {screen === 'app' && isOperator && dr?.lostWrites !== undefined && (
-        <Suspense>
-          <LostWritesBanner />
-        </Suspense>
-      )}
       {isReturned && (
         <Notice tone="info" live title="Your text from before the session expired was restored." />
       )}
@@ -222,10 +216,22 @@ function UnderWay() {
   const cluster = useCluster();
   const awaited = useAwaited();
   const said = useStore(saidStore);
-  const who = useLookout();
+  const isOperator = useOffered()(REPLICATION);
+  const hasAcl = useStore(aclStore) !== undefined;
+  const { screen, dr, reachable } = cluster;
+  const watches =
+    useStore(summaryShownStore) ||
+    (screen === 'app' ? hasAcl && isOperator : screen === 'dr-secondary' || screen === 'fenced');
+  // The browser may reach a cluster that this one has no link to, and find that it serves.
+  const isLinked =
+    dr?.role === 'primary'
+      ? dr.protection?.connected === dr.protection?.known && dr.lostWrites?.state !== 'unknown'
+      : dr?.connectionState === 'ready' && !dr.serving?.isSilent;
+  const who = useLookout(watches && !isLinked);
   return (
     <div className="under-way">
-      {!cluster.reachable && <Silent who={who} />}
+      {!reachable && <Silent who={who} />}
+      <Suspense>{reachable && watches && <SummaryWatch seen={who} />}</Suspense>
       {said.length > 0 && (
         <>
           <Warnings lines={said} />

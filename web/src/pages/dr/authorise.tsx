@@ -21,6 +21,7 @@ import {
   copiedStore,
   dropSecrets,
   holdsTheOnly,
+  isBatchToken,
   keepSecret,
   noteCopied,
   secretsStore,
@@ -36,7 +37,7 @@ export function Authorise() {
   if (token) {
     return (
       <div className="card-head">
-        <p role="status">This page holds an operation token.</p>
+        <p role="status">This page holds {isBatchToken(token) ? 'your batch' : 'an operation'} token.</p>
         <span className="with-action">
           <CopyButton kind="quiet" text={token} label="Copy the token" copied="Copied!" secret />
           <Button

@@ -41,7 +41,7 @@ import { Authorised } from './authorised.tsx';
 import { checksOf, needsToken } from './drill-checks.ts';
 import { PrepareDrill } from './drill-prepare.tsx';
 import { CheckList, Findings, outcomeWords } from './findings.tsx';
-import { useVerdict } from './verdict.tsx';
+import { useReadiness } from './use-readiness.ts';
 
 type Access = { readonly options: CallOptions };
 
@@ -134,7 +134,7 @@ function Start({
   const [checks, setChecks] = useState('');
   const [token, setToken] = useState('');
   const failing =
-    useVerdict().data?.checks.filter(({ name, state }) => state === 'stop' && name !== 'drill') ?? [];
+    useReadiness().data?.checks.filter(({ name, state }) => state === 'stop' && name !== 'drill') ?? [];
   if (running !== null) {
     // The key drops the focus: a second Enter on the button that started the drill would cancel it.
     return (

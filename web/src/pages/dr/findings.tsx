@@ -5,6 +5,7 @@ import type { PerformanceCheckName } from '@holdfast/api/performance-readiness';
 import type { Words } from '../../cluster/words.ts';
 import { Tag } from '../../components/page.tsx';
 import { msText } from '../../components/time.ts';
+import { StepLink, type StepPage } from '../../components/ui-link.tsx';
 
 export type Finding = {
   readonly state: Words;
@@ -12,6 +13,7 @@ export type Finding = {
   readonly subject?: string;
   readonly reason: string;
   readonly remedy?: string;
+  readonly page?: StepPage | undefined;
 };
 
 export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', Words>> = {
@@ -29,7 +31,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
   if (findings.length === 0) return null;
   return (
     <ul className="findings">
-      {findings.map(({ state, title, subject, reason, remedy }, at) => (
+      {findings.map(({ state, title, subject, reason, remedy, page }, at) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: rows hold no state, and two may read alike
         <li key={at}>
           <Tag tone={state.tone}>{state.text}</Tag>
@@ -40,6 +42,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
           <p>
             {reason}
             {remedy && <span className="help block">{remedy}</span>}
+            {remedy && page && <StepLink page={page} />}
           </p>
         </li>
       ))}
@@ -72,7 +75,13 @@ const CHECKS: Readonly<Record<CheckName | PerformanceCheckName, string>> = {
 };
 
 /** The worst come first. */
-export function CheckList({ checks }: { readonly checks: readonly Check<keyof typeof CHECKS>[] }) {
+export function CheckList({
+  checks,
+  pages,
+}: {
+  readonly checks: readonly Check<keyof typeof CHECKS>[];
+  readonly pages?: Readonly<Partial<Record<keyof typeof CHECKS, StepPage>>>;
+}) {
   const sorted = ['stop', 'warn', 'go'].flatMap((state) => checks.filter((check) => check.state === state));
   return (
     <Findings
@@ -80,6 +89,7 @@ export function CheckList({ checks }: { readonly checks: readonly Check<keyof ty
         ...check,
         state: CHECK_STATE[check.state],
         title: CHECKS[check.name],
+        page: pages?.[check.name],
       }))}
     />
   );

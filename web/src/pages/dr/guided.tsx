@@ -27,6 +27,7 @@ import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
+import { isBatchToken } from '../../session/secrets.ts';
 import { useSecret } from '../../session/use-store.ts';
 import { usePlace } from '../../use-place.ts';
 import { NotFound } from '../not-found.tsx';
@@ -44,7 +45,6 @@ import { RunsElsewhere } from './runs-elsewhere.tsx';
 import { Doubts, Sightings } from './sightings.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReports } from './use-reports.ts';
-import { WorkflowLinks } from './verdict.tsx';
 import { WithoutWitness, WitnessWarning } from './without-witness.tsx';
 import { type WorkflowTexts, workflowTexts } from './workflows.ts';
 
@@ -114,7 +114,7 @@ function Act({ verb }: { readonly verb: Workflow }) {
   };
   const isOpen = plan?.possible === 'yes' || plan?.possible === 'force';
   return (
-    <ReplicationFrame title={isPrimary && !isOpen ? PURPOSES[verb].title : words.title} quiet>
+    <ReplicationFrame title={isPrimary && !isOpen ? PURPOSES[verb].title : words.title}>
       {isOpen && (
         <p className="lead">
           {words.lead} <ManualLink runbook={PURPOSES[verb].runbook} />
@@ -152,7 +152,6 @@ function Closed({ plan, isPrimary }: { readonly plan: Plan; readonly isPrimary: 
         </Notice>
       )}
       <div className="form-actions">
-        <WorkflowLinks without={plan.verb} />
         <ButtonLink to="/dr/operations">Compare the operations</ButtonLink>
       </div>
       <TopologyCard />
@@ -175,7 +174,9 @@ function Steps(props: StepsProps) {
   const who = useWhoServes();
   const now = useNow();
   const token = useSecret('operation-token');
-  const [admission, setAdmission] = useState(NO_ADMISSION);
+  const [typed, setTyped] = useState(NO_ADMISSION);
+  // The current primary accepts a batch token too.
+  const admission = typed.token === '' && isBatchToken(token) ? { ...typed, token } : typed;
   const isFailover = plan.verb === 'failover';
   const isWarmStandby = useCluster().dr?.source !== undefined;
   const { autoFailover } = useCluster().dr ?? {};
@@ -196,7 +197,7 @@ function Steps(props: StepsProps) {
   const isRefused = trial.error instanceof ServerError && trial.error.status === 403;
   const lacks =
     !token || isRefused
-      ? `Step 2 needs the key holders or ${isRefused ? 'another' : 'a'} token.`
+      ? `Step 2 needs ${isRefused ? 'another' : 'a'} token, or the key holders.`
       : needsAdmission && admission.token === ''
         ? `Step 2 needs a token of ${there}.`
         : undefined;
@@ -221,24 +222,26 @@ function Steps(props: StepsProps) {
                 : `If ${there} is still serving, it keeps accepting writes until it learns of the failover (split brain).`}
           </p>
         )}
-        {doubts.length > 0 && (
-          <div className="form-actions">
-            <WorkflowLinks without={plan.verb} />
-          </div>
-        )}
+        {doubts.length > 0 && <Link href="/dr/operations">Compare the operations</Link>}
       </Card>
       <Card
-        title={needsAdmission ? 'Authorize on both clusters' : 'Get the key shares'}
+        title="Authorize"
         actions={
-          lacks === undefined &&
-          trial.answer !== undefined && (
-            <Tag tone="success">{needsAdmission ? 'Operation token accepted' : 'Ready'}</Tag>
-          )
+          lacks === undefined && trial.answer !== undefined && <Tag tone="success">Token accepted</Tag>
         }
       >
-        {needsAdmission && <AdmissionFields there={there} value={admission} onChange={setAdmission} />}
-        {!needsAdmission && <p className="help">With the on-call token, you need no key shares.</p>}
+        {!token && <p className="help">With the on-call token, you need no key shares.</p>}
         <Authorise />
+        {needsAdmission && token && (
+          <details className="more" open={!isBatchToken(token)}>
+            <summary>
+              {isBatchToken(token) ? `Use another token on ${there}` : `Authorize on ${there} too`}
+            </summary>
+            <div className="stack">
+              <AdmissionFields there={there} value={typed} onChange={setTyped} />
+            </div>
+          </details>
+        )}
         {isRefused ? (
           <Notice tone="danger" live title="This cluster refuses the token." runbook="the-on-call-token">
             It requires its own DR operation token, or an orphan batch token whose policy grants the{' '}
@@ -302,7 +305,9 @@ function Order({
     lacks ??
     (lacksWitness && !isOverridden ? 'Restore the witness, or choose to promote without it.' : undefined);
   const label =
-    plan.resumes === null ? `${words.order}${force ? ' by force' : ''}` : `Continue the ${plan.verb}`;
+    plan.resumes === null
+      ? `${words.order}${force ? ' by force' : ''}`
+      : `Continue the ${PURPOSES[plan.verb].noun}`;
   const agree = agreementTo(plan, doubts);
   const objections = force && (
     <Notice tone="danger" title="Force overrides these blockers:">

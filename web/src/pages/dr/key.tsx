@@ -6,7 +6,7 @@ import { keyName } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { WhichCluster } from '../replication/role-button.tsx';
-import { contactTitle } from '../secondary/contact-title.ts';
+import { contactTitle } from '../secondary/promotion-words.ts';
 import { needsToken, PreparedToken } from './authorise.tsx';
 import { KeyForm, useAttempt } from './key-form.tsx';
 

@@ -1,17 +1,13 @@
 /** The four guided operations: what each is for, and on which cluster it runs. */
 import { WORKFLOWS, type Workflow } from '@holdfast/api/failover';
-import { contactOf } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
-import { otherClusters, shortLabel } from '../../cluster/names.ts';
-import { useThisCluster } from '../../cluster/use-cluster.ts';
+import { otherClusters } from '../../cluster/names.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
-import { useNow } from '../../components/use-now.ts';
 import { DrLayout } from '../replication/layout.tsx';
 import { PURPOSES } from './purposes.ts';
 import { SecondaryLinks } from './runs-elsewhere.tsx';
-import { applicableWorkflows, workflowTexts } from './workflows.ts';
 
 /** Nothing else applies to it. */
 const OF_WARM_STANDBY: Readonly<Partial<Record<Workflow, string>>> = {
@@ -44,23 +40,9 @@ export default function Operations() {
 }
 
 function Start({ workflow, dr }: { readonly workflow: Workflow; readonly dr: DrStatus }) {
-  const here = useThisCluster().label;
-  const rank = applicableWorkflows(dr, contactOf(dr, useNow())).indexOf(workflow);
-  const { runsOn } = PURPOSES[workflow];
-  if (rank >= 0) {
-    return (
-      <ButtonLink to={`/dr/${workflow}`} kind={rank === 0 ? 'primary' : 'secondary'}>
-        {workflowTexts(workflow, here, shortLabel(dr.serving, 'the primary')).title}
-      </ButtonLink>
-    );
-  }
-  if (dr.mode === 'secondary') {
-    return (
-      <ButtonLink to={`/dr/${workflow}`} kind="quiet">
-        Show the {PURPOSES[workflow].noun} plan
-      </ButtonLink>
-    );
-  }
+  const { runsOn, noun } = PURPOSES[workflow];
+  if (dr.mode === 'secondary' || (dr.role === 'fenced' && runsOn === 'former primary'))
+    return <ButtonLink to={`/dr/${workflow}`}>Show the {noun} plan</ButtonLink>;
   const hasLinks = dr.role === 'primary' && runsOn === 'DR secondary' && otherClusters(dr).length > 0;
   return hasLinks ? <SecondaryLinks workflow={workflow} /> : <p className="help">Runs on a {runsOn}</p>;
 }

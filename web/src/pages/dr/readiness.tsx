@@ -1,19 +1,38 @@
-import { useUnknownSince } from '../../cluster/use-outage.ts';
+import './dr.css';
+import { useUnknownSince } from '../../cluster/use-cluster.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Card, ErrorNotice } from '../../components/page.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
-import { CheckList } from './findings.tsx';
+import { CHECK_STATE, CheckList } from './findings.tsx';
 import { SafetyCard } from './safety.tsx';
 import { TopologyCard } from './topology.tsx';
-import { useVerdict, VerdictBanner } from './verdict.tsx';
+import { useReadiness } from './use-readiness.ts';
+
+/** Where the Web UI does what the remedy of a check says. */
+const PAGES = {
+  link: { label: 'Diagnose', address: '', path: 'dr/doctor' },
+  drill: { label: 'Open drills', address: '', path: 'dr/drills' },
+  backup: { label: 'Open backups', address: '', path: 'backups' },
+  witness: { label: 'Diagnose', address: '', path: 'dr/doctor' },
+  'auto-failover': { label: 'Open automatic failover', address: '', path: 'dr/auto-failover' },
+};
 
 export default function Readiness() {
-  const { data: verdict, error } = useVerdict();
+  const { data: verdict, error } = useReadiness();
   const isKnown = useUnknownSince() === undefined;
   return (
     <ReplicationFrame>
       {isKnown && <ErrorNotice error={error} title="The readiness cannot be read" />}
-      {(error === undefined || !isKnown) && <VerdictBanner verdict={verdict} />}
+      {error === undefined && isKnown && (
+        <section
+          className={`verdict ${CHECK_STATE[verdict?.state ?? 'skipped'].tone}`}
+          aria-label="Failover readiness"
+        >
+          <p>
+            <strong>{verdict?.summary ?? 'Checking this cluster'}</strong>
+          </p>
+        </section>
+      )}
       <TopologyCard />
       <SafetyCard />
       {verdict !== undefined && verdict.checks.length > 0 && (
@@ -27,7 +46,7 @@ export default function Readiness() {
             )
           }
         >
-          <CheckList checks={verdict.checks} />
+          <CheckList checks={verdict.checks} pages={PAGES} />
         </Card>
       )}
     </ReplicationFrame>

@@ -1,6 +1,6 @@
 /** The reports that this cluster keeps of its promotions, failovers, switchovers, failbacks and follows. */
 
-import type { Report } from '@holdfast/api/failover';
+import type { Report, ReportStep } from '@holdfast/api/failover';
 import { Link, useSearchParams } from 'wouter';
 import { clusterLabel } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
@@ -8,10 +8,10 @@ import { Button, ButtonLink } from '../../components/button.tsx';
 import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { Card, Empty, ErrorNotice, Loading, Rows, Table, Tag, type Tone } from '../../components/page.tsx';
 import { msText, utcText } from '../../components/time.ts';
-import { UiLink } from '../../components/ui-link.tsx';
-import { lostWritesAreas } from '../../replication-pages.ts';
+import { StepLink } from '../../components/ui-link.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { StepList } from './findings.tsx';
+import { PURPOSES } from './purposes.ts';
 import { HooksCard, TimelineCard } from './report-cards.tsx';
 import { useReports } from './use-reports.ts';
 
@@ -82,7 +82,7 @@ function OneReport({ report }: { readonly report: Report }) {
         <div className="form-actions">
           {isUnfinished && (
             <ButtonLink to={`/dr/${verb}`} kind="primary">
-              Continue the {verb}
+              Continue the {PURPOSES[verb].noun}
             </ButtonLink>
           )}
           {screen === 'login' && (
@@ -124,51 +124,23 @@ function OneReport({ report }: { readonly report: Report }) {
   );
 }
 
-/** The server names commands. The pages that do the same stand below them. */
-function Next({
-  report: { verb, state, cluster, other, missing, next, source, automatic },
-}: {
-  readonly report: Report;
-}) {
-  // The source of a warm standby cannot rejoin, so its writes cannot be put back.
-  const lost = source === undefined && missing !== null && (!missing.exact || missing.records !== 0);
+/** An active node of an older release sends only `next`. */
+function Next({ report }: { readonly report: Report }) {
+  const steps: readonly ReportStep[] = report.next_steps ?? report.next.map((text) => ({ text }));
   return (
     <Card title="What to do next">
       <ol className="numbered">
-        {next.map((line) => (
-          <li key={line}>
+        {steps.map(({ text, page }) => (
+          <li key={text}>
             <p>
-              {line
+              {text
                 .split(/"(holdfast [^"]+)"/)
-                .map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>))}
+                .map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>))}{' '}
+              {page && <StepLink page={page} />}
             </p>
           </li>
         ))}
       </ol>
-      {state === 'done' && lost && (
-        <p className="help">You put back lost writes on the current primary, under Lost writes.</p>
-      )}
-      {state === 'done' && (lost || verb === 'follow') && (
-        <div className="form-actions">
-          {verb === 'follow' ? (
-            <ButtonLink to="/dr/failback">Fail back to {clusterLabel(cluster)}</ButtonLink>
-          ) : (
-            <ButtonLink to="/replication/dr/recovery" needs={lostWritesAreas('dr')}>
-              Recover lost writes
-            </ButtonLink>
-          )}
-          {other !== null && verb === 'follow' && lost && (
-            <UiLink address={other.api_address} page="replication/dr/recovery">
-              Recover lost writes on {clusterLabel(other)}
-            </UiLink>
-          )}
-          {other !== null && verb === 'failover' && !automatic && !missing?.exact && (
-            <UiLink address={other.api_address} page="dr/follow">
-              When {clusterLabel(other)} is back, rejoin it
-            </UiLink>
-          )}
-        </div>
-      )}
     </Card>
   );
 }

@@ -4,8 +4,7 @@ import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replicatio
 import type { Topology, TopologyCluster } from '@holdfast/api/history';
 import { Link, useLocation } from 'wouter';
 import { useAnswer } from '../../api/use-answer.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
-import { useUnknownSince } from '../../cluster/use-outage.ts';
+import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { SIGHTING } from '../../cluster/words.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';

@@ -2,8 +2,7 @@
 import './dr.css';
 import type { AutoFailoverStatus, WitnessStatus } from '@holdfast/api/auto-failover';
 import { Link } from 'wouter';
-import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
-import { useUnknownSince } from '../../cluster/use-outage.ts';
+import { useCluster, useThisCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Tag } from '../../components/page.tsx';
 import { sentence, stateWords } from './auto-failover/words.ts';

@@ -1,7 +1,5 @@
-/** The four DR workflows: their texts, and which of them apply to a cluster now. Pure. */
+/** The four DR workflows: their texts. Pure. */
 import type { Workflow } from '@holdfast/api/failover';
-import type { Contact } from '../../cluster/contact.ts';
-import type { DrStatus } from '../../cluster/facts.ts';
 
 export type WorkflowTexts = {
   readonly title: string;
@@ -48,20 +46,4 @@ export function workflowTexts(
         order: `Rejoin ${here} to ${there}`,
       };
   }
-}
-
-const BY_CONTACT: Readonly<Record<Contact['kind'], readonly Workflow[]>> = {
-  alive: ['switchover'],
-  silent: ['failover'],
-  never: ['failover'],
-  demoted: ['failover'],
-  revoked: ['follow'],
-  replaced: ['follow', 'failback'],
-  none: ['follow'],
-};
-
-/** The most likely comes first. */
-export function applicableWorkflows(dr: DrStatus, contact: Contact): readonly Workflow[] {
-  if (dr.role === 'fenced') return BY_CONTACT.replaced;
-  return dr.mode === 'secondary' ? BY_CONTACT[contact.kind] : [];
 }

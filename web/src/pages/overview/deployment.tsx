@@ -1,60 +1,86 @@
-/** What the first page of every role begins with: who serves, what is wrong, what is at risk, and the one next step. */
+/** What the first page of every role begins with: one problem, what is at risk, and one next step. */
 import './deployment.css';
-import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
+import type { Summary } from '@holdfast/api/summary/summarize';
+import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
-import type { Topic } from '../../api/explanation.ts';
-import { useSummary } from '../../cluster/use-summary.ts';
-import type { Words } from '../../cluster/words.ts';
-import { ButtonLink } from '../../components/button.tsx';
+import { clusterLabel } from '../../cluster/names.ts';
+import { healthOf, isIncident, useShownSummary } from '../../cluster/summary-store.ts';
+import { useCluster } from '../../cluster/use-cluster.ts';
 import { ManualLink } from '../../components/manual-link.tsx';
-import { Card, type Row, Rows, Tag } from '../../components/page.tsx';
+import { Card, Loading, type Row, Rows, Tag } from '../../components/page.tsx';
+import { StepLink, UiLink } from '../../components/ui-link.tsx';
 
-const HEALTH: Readonly<Record<Summary['health'], Words>> = {
-  ok: { text: 'No problem found', tone: 'success' },
-  unknown: { text: 'Partly checked', tone: 'neutral' },
-  warning: { text: 'Warning', tone: 'warning' },
-  critical: { text: 'Critical', tone: 'danger' },
-};
+/** `children` is the rest of the page, which is folded during an incident. */
+export function Deployment({ children }: { readonly children?: ReactNode }) {
+  const summary = useShownSummary();
+  const { reachable } = useCluster();
+  return (
+    <>
+      {summary && <SummaryCard summary={summary} />}
+      {!summary && reachable && (
+        <Card title="Deployment">
+          <Loading what="Waiting for the nodes to respond" />
+        </Card>
+      )}
+      {children && (
+        <Fold label="Details of this cluster" isFolded={isIncident(summary)}>
+          {children}
+        </Fold>
+      )}
+    </>
+  );
+}
 
-/** Some checks were out of reach, as those of another site are: a browser sends no token there. */
-const WELL_FROM_HERE: Words = { text: 'No problem found from here', tone: 'neutral' };
-
-export default function Deployment() {
-  const summary = useSummary();
-  if (summary === undefined)
-    return (
-      <Card title="Deployment">
-        <p className="muted">Waiting for the nodes to respond.</p>
-      </Card>
-    );
-  const [first, ...others] = summary.problems;
-  const isWellFromHere = summary.health === 'unknown' && summary.serving !== null && first === undefined;
-  const { text, tone } = isWellFromHere ? WELL_FROM_HERE : HEALTH[summary.health];
+function SummaryCard({ summary }: { readonly summary: Summary }) {
+  const { serving, problems } = summary;
+  const [first, ...others] = problems;
+  const { text, tone } = healthOf(summary);
   const ofProblem: readonly Row[] = first
     ? [
         { term: 'Problem', value: <strong>{first.text}</strong> },
         { term: 'At risk', value: first.risk },
         { term: 'Next step', value: <Step problem={first} /> },
       ]
-    : [];
+    : [{ term: 'Problem', value: 'No problem found from here.' }];
+  const primary = serving && (
+    <>
+      {clusterLabel(serving)} (<UiLink address={serving.api_address} />)
+    </>
+  );
+  const also = others
+    .filter((problem) => !('caused_by' in problem && problem.caused_by))
+    .map((problem) => problem.text);
   return (
     <div className={`deployment ${tone}`}>
       <Card title="Deployment" actions={<Tag tone={tone}>{text}</Tag>}>
         <Rows
           rows={[
-            { term: 'Serving', value: servingLine(summary) },
-            ...listed('Sites', summary.sites),
             ...ofProblem,
-            ...listed(
-              'Also',
-              others.map((problem) => problem.text),
-            ),
+            { term: 'Serving', value: primary ?? 'No cluster is known to serve.' },
             ...listed('Unchecked', summary.unchecked),
-            ...listed('Note', summary.notes),
           ]}
         />
+        <Fold label="Sites and other findings" isFolded={isIncident(summary)}>
+          <Rows
+            rows={[
+              ...listed('Sites', summary.sites),
+              ...listed('Also', also),
+              ...listed('Note', summary.notes),
+            ]}
+          />
+        </Fold>
       </Card>
     </div>
+  );
+}
+
+/** The element stays the same when an incident begins or ends, so its content keeps its state. */
+function Fold(props: { readonly label: string; readonly isFolded: boolean; readonly children: ReactNode }) {
+  return (
+    <details className="fold" open={!props.isFolded}>
+      <summary hidden={!props.isFolded}>{props.label}</summary>
+      <div>{props.children}</div>
+    </details>
   );
 }
 
@@ -62,35 +88,17 @@ function listed(term: string, lines: readonly string[]): readonly Row[] {
   return lines.length === 0 ? [] : [{ term, value: lines.map((line) => <p key={line}>{line}</p>) }];
 }
 
-function Step({ problem }: { readonly problem: Summary['problems'][number] }) {
-  const { text, command, page } = problem.next;
-  const target: Topic = problem.alert
-    ? { page: 'alerts', anchor: problem.alert.toLowerCase() }
-    : { runbook: problem.section };
+function Step({ problem: { next, alert, section } }: { readonly problem: Summary['problems'][number] }) {
+  const { text, command, page } = next;
   const [path] = useLocation();
-  const isElsewhere = page !== undefined && /^https?:\/\//.test(page.address);
-  const isOtherPage = page?.address === '' && page.path !== '' && path !== `/${page.path}`;
+  const isHere = page?.address === '' && (page.path === '' || path === `/${page.path}`);
   return (
     <>
       <p>{text}</p>
       {command !== undefined && page === undefined && <code>holdfast {command}</code>}
       <div className="form-actions">
-        {isOtherPage && (
-          <ButtonLink to={`/${page.path}`} kind="primary">
-            {page.label}
-          </ButtonLink>
-        )}
-        {isElsewhere && (
-          <a
-            className="button primary"
-            href={`${page.address}/ui/${page.path}`}
-            target="_blank"
-            rel="noreferrer noopener"
-          >
-            {page.label}
-          </a>
-        )}
-        <ManualLink className="button secondary" {...target}>
+        {page && !isHere && <StepLink page={page} className="button primary" />}
+        <ManualLink {...(alert ? { page: 'alerts', anchor: alert.toLowerCase() } : { runbook: section })}>
           Open the runbook
         </ManualLink>
       </div>

@@ -1,22 +1,22 @@
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
+import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { aclStore } from '../../api/acl-store.ts';
 import { type Area, reaches } from '../../api/reach.ts';
 import { useRead } from '../../api/use-read.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
-import { useOutageTitle, useUnknownSince } from '../../cluster/use-outage.ts';
+import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { newestVersion } from '../../cluster/version.ts';
-import { roleWords, stateWords, type Words } from '../../cluster/words.ts';
+import { stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Loading, PageHeader, Rows, Tag } from '../../components/page.tsx';
+import { Card, Loading, PageHeader, Rows } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 import { fetched } from '../../fetched.tsx';
 import { CLUSTER_ENTRIES, REPLICATION } from '../../navigation.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOffered } from '../../shell/use-offered.ts';
-import { Gaps } from '../replication/gaps.tsx';
+import { Deployment } from './deployment.tsx';
 import type { UserOverviewProps } from './of-user.tsx';
-import { furthestBehindText, protectionText } from './protection.ts';
+import { furthestBehindText } from './protection.ts';
 
 /** Only some clusters and tokens have these cards. */
 const SafetyCard = fetched(() =>
@@ -28,19 +28,12 @@ const TopologyCard = fetched(() =>
 const ReplicationTopologyCard = fetched(() =>
   import('../performance/topology.tsx').then((module) => ({ default: module.ReplicationTopologyCard })),
 );
-const SealNotice = fetched(() =>
-  import('../seal/notice.tsx').then((module) => ({ default: module.SealNotice })),
-);
 const BackupSummary = fetched(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
-const Deployment = fetched(() => import('./deployment.tsx'));
 const TaskSection = fetched(() => import('./task-section.tsx'));
 const UserOverview = fetched<UserOverviewProps>(() => import('./of-user.tsx'));
 const Granted = fetched(() => import('./granted.tsx'));
-
-/** A cluster of a performance replication set is not standalone. */
-const NO_DR: Words = { text: 'No DR replication', tone: 'neutral' };
 
 /** What changes the cluster as a whole. */
 const OPERATING = ['replication/', 'storage/raft/', 'rekey', 'rotate', 'seal', 'step-down', 'audit/'].map(
@@ -55,47 +48,49 @@ export default function Overview() {
   const seesCluster = CLUSTER_ENTRIES.some(isOffered);
   // A warning about protection is for those who can act on it, or who are here only to watch the cluster.
   const isOperator = seesCluster && isOffered({ needs: OPERATING });
+  if (isOperator)
+    return (
+      <ClusterOverview>
+        {acl['root'] !== true && <Granted />}
+        <TaskSection />
+      </ClusterOverview>
+    );
   return (
     <>
-      {isOperator ? (
-        <ClusterOverview />
-      ) : (
-        <UserOverview instead={seesCluster && <ClusterOverview />}>
-          {seesCluster && <ClusterCard />}
-        </UserOverview>
-      )}
-      {isOperator && acl['root'] !== true && <Granted />}
+      <UserOverview instead={seesCluster && <ClusterOverview />}>
+        {seesCluster && <ClusterCard />}
+      </UserOverview>
       <TaskSection />
     </>
   );
 }
 
 /** What this cluster is and whether it is protected. */
-function ClusterOverview() {
-  const { seal, dr, performance } = useCluster();
+function ClusterOverview({ children }: { readonly children?: ReactNode }) {
+  const { dr, performance } = useCluster();
   const acl = useStore(aclStore);
   const may = (path: string): boolean => acl !== undefined && reaches(acl, { path, can: 'read' });
   const replicates = useOffered()(REPLICATION);
   const since = useUnknownSince();
-  const outage = useOutageTitle();
-  if (seal === undefined) return null;
   const isInSet = performance?.mode === 'primary' || performance?.mode === 'secondary';
-  const role = isInSet && dr?.mode === 'disabled' ? NO_DR : roleWords(seal, dr);
-  return (
+  const details = (
     <>
-      <PageHeader title={since === undefined ? 'Overview' : (outage ?? '')} />
-      {replicates && <Deployment />}
-      {seal.auto !== undefined && <SealNotice />}
-      {replicates && dr !== undefined && <Gaps dr={dr} />}
       {replicates && dr?.mode === 'primary' && <SafetyCard />}
       <div className="grid even">
         {replicates && (
-          <Card title="Protection" actions={<Tag tone={role.tone}>{role.text}</Tag>}>
-            <p>{since === undefined ? protectionText(dr) : `Unknown since ${since}.`}</p>
+          <Card title="Protection">
+            {since !== undefined && <p>Unknown since {since}.</p>}
+            {dr?.mode === 'disabled' && (
+              <p>A DR secondary keeps a copy that can take the place of this cluster.</p>
+            )}
             {dr?.mode === 'primary' && since === undefined && (
               <Rows
                 rows={[
                   { term: 'State', value: stateWords(dr.state).text },
+                  {
+                    term: 'DR secondaries',
+                    value: `${dr.protection?.connected ?? 0} of ${dr.knownSecondaries.length} connected`,
+                  },
                   { term: 'Last WAL entry', value: numberText(dr.lastWal) },
                   { term: 'Maximum lag', value: furthestBehindText(dr) },
                 ]}
@@ -112,6 +107,13 @@ function ClusterOverview() {
         <ClusterCard />
       </div>
       {replicates && (isInSet ? <ReplicationTopologyCard /> : dr?.mode === 'primary' && <TopologyCard />)}
+      {children}
+    </>
+  );
+  return (
+    <>
+      <PageHeader title="Overview" />
+      {replicates ? <Deployment>{details}</Deployment> : details}
     </>
   );
 }

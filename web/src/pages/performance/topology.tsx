@@ -3,7 +3,7 @@ import '../dr/dr.css';
 import { sysReplicationTopology } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import type { ReplicationCluster, ReplicationLink, ReplicationTopology } from '@holdfast/api/history';
 import { useAnswer } from '../../api/use-answer.ts';
-import { useUnknownSince } from '../../cluster/use-outage.ts';
+import { useUnknownSince } from '../../cluster/use-cluster.ts';
 import { SIGHTING, type Words } from '../../cluster/words.ts';
 import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { Site } from '../dr/site.tsx';

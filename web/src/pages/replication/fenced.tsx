@@ -4,28 +4,27 @@
  */
 
 import type { ComponentType } from 'react';
-import { Link, useParams } from 'wouter';
+import { useParams } from 'wouter';
 import type { DrStatus } from '../../cluster/facts.ts';
+import { shortLabel } from '../../cluster/names.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
+import { clockText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { fetched } from '../../fetched.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
 import { useSession, useStore } from '../../session/use-store.ts';
-import { WorkflowLinks } from '../dr/verdict.tsx';
 import { NotFound } from '../not-found.tsx';
+import { Deployment } from '../overview/deployment.tsx';
 import { ReplicationFrame } from './frame.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { StatusRows } from './status-rows.tsx';
-import { successorWords } from './successor.tsx';
 
 const OperationToken = fetched(() =>
   import('../secondary/operation-token.tsx').then((module) => ({ default: module.OperationToken })),
 );
-
-const TOKEN_PLACE = '/fenced/operation-token';
 
 const PAGES: ReadonlyMap<string | undefined, ComponentType<Props>> = new Map([
   [undefined, Details],
@@ -53,6 +52,10 @@ function Manage() {
   const askToken = useSession().session === undefined;
   return (
     <Card title="Role of this cluster">
+      <p className="help">
+        Rejoin does all of this in one step. To rejoin manually, demote this cluster, add a secondary on the
+        primary, and enter its activation token here under Update Primary.
+      </p>
       <div className="actions-list">
         <DemoteAction askToken={askToken} />
         <DisablePrimaryAction askToken={askToken} />
@@ -63,7 +66,7 @@ function Manage() {
 
 function LostWrites({ dr }: Props) {
   const here = useThisCluster().label;
-  const { there } = successorWords(dr);
+  const there = shortLabel(dr.serving, 'the primary');
   const address = dr.serving?.apiAddress ?? '';
   return (
     <Card title="Lost writes are listed after the rejoin">
@@ -72,7 +75,9 @@ function LostWrites({ dr }: Props) {
         keeps those as stranded writes. You can then review them and put them back on {there}.
       </p>
       <div className="form-actions">
-        <WorkflowLinks without="failback" />
+        <ButtonLink to="/dr/follow" kind="primary">
+          Rejoin {there}
+        </ButtonLink>
         {address !== '' && (
           <UiLink address={address} page="replication/dr/recovery">
             Lost writes on {there}
@@ -84,47 +89,14 @@ function LostWrites({ dr }: Props) {
 }
 
 function Details({ dr }: Props) {
-  const { session } = useSession();
-  const here = useThisCluster().label;
-  const { there } = successorWords(dr);
-  const askToken = session === undefined;
+  const { fenced } = dr;
+  const epoch = fenced?.epoch === undefined ? '' : ` (epoch ${fenced.epoch})`;
+  const value = fenced && `At ${clockText(fenced.time)}. Reason: ${fenced.reason}${epoch}.`;
   return (
-    <>
-      <Card
-        title={
-          dr.fenced?.isCopy === true ? `Rejoin ${here} to ${there}` : `Bring ${here} back as a secondary`
-        }
-      >
-        <div className="form-actions">
-          <WorkflowLinks />
-          <ButtonLink to="/dr/history">What happened</ButtonLink>
-        </div>
-        <p className="help">A guided workflow does this in one step. Manually it takes four steps:</p>
-        <ol className="numbered">
-          <li>
-            Key holders generate an <Link href={TOKEN_PLACE}>operation token</Link> here, with the unseal
-            keys.
-          </li>
-          <li>Demote {here} with it. Its data is kept.</li>
-          <li>On {there}, add a secondary. This generates an activation token for this cluster.</li>
-          <li>Back on this cluster, enter both tokens under Update Primary.</li>
-        </ol>
-        <p>
-          Only the differences are transferred. Writes that exist only on {here} are kept as stranded writes:
-          you can review them and put them back on {there}.
-        </p>
-        <div className="actions-list">
-          <DemoteAction askToken={askToken} />
-        </div>
-      </Card>
+    <Deployment>
       <Card title="Replication set">
-        <StatusRows dr={dr} />
+        <StatusRows dr={dr} more={[{ term: 'Fenced', value }]} />
       </Card>
-      <Card title={`Or run ${here} as a separate cluster`}>
-        <div className="actions-list">
-          <DisablePrimaryAction askToken={askToken} />
-        </div>
-      </Card>
-    </>
+    </Deployment>
   );
 }

@@ -2,39 +2,28 @@
 import './frame.css';
 import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
-import { HOME } from '../../cluster/screen.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { useOutageTitle } from '../../cluster/use-outage.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import { PageHeader, Tag } from '../../components/page.tsx';
-import { fetched } from '../../fetched.tsx';
-import { PrimaryOutage } from '../secondary/primary-outage.tsx';
 import { AreaNavigation, TypeSwitch } from './area-navigation.tsx';
 import { pageAt } from './area-pages.ts';
-import { Successor } from './successor.tsx';
 import type { ReplicationType } from './types.ts';
-
-const Deployment = fetched(() => import('../overview/deployment.tsx'));
 
 export function ReplicationFrame({
   type = 'dr',
   title,
-  quiet = false,
   children,
 }: {
   readonly type?: ReplicationType;
   /** Of an operation that takes over the page; the state of the cluster when absent. */
   readonly title?: string;
-  /** The page itself says what became of the primary. */
-  readonly quiet?: boolean;
   readonly children: ReactNode;
 }) {
   const cluster = useCluster();
   const [path] = useLocation();
-  const outage = useOutageTitle();
   const page = pageAt(path, type);
   const isInSidebar = cluster.screen === 'dr-secondary' || cluster.screen === 'fenced';
-  const state = type === 'dr' ? (outage ?? drTitle(cluster)) : 'Performance Replication';
+  const state = type === 'dr' ? drTitle(cluster) : 'Performance Replication';
   return (
     <>
       <PageHeader
@@ -45,16 +34,7 @@ export function ReplicationFrame({
       />
       <div className="area">
         {!isInSidebar && <AreaNavigation type={type} page={page} />}
-        <div className="area-page">
-          {isInSidebar && path === HOME[cluster.screen] && <Deployment />}
-          {type === 'dr' && !quiet && (
-            <>
-              <PrimaryOutage />
-              <Successor />
-            </>
-          )}
-          {children}
-        </div>
+        <div className="area-page">{children}</div>
       </div>
     </>
   );
@@ -70,20 +50,16 @@ function drTitle({ screen, dr }: Cluster): string {
 }
 
 function RoleTags({ type }: { readonly type: ReplicationType }) {
-  const { dr, performance } = useCluster();
-  if (type === 'performance') {
-    if (performance === undefined || performance.mode === 'disabled') return null;
-    return <Tags mode={performance.mode} setId={performance.cluster_id} />;
-  }
-  if (dr === undefined || dr.mode === 'disabled' || dr.mode === 'unsupported') return null;
-  return <Tags mode={dr.role === 'fenced' ? dr.role : dr.mode} setId={dr.setId} />;
-}
-
-function Tags({ mode, setId }: { readonly mode: string; readonly setId: string }) {
+  const { dr, performance, screen } = useCluster();
+  const [mode, setId] =
+    type === 'dr'
+      ? [dr?.mode, dr?.setId]
+      : [performance?.mode, performance?.mode !== 'disabled' && performance?.cluster_id];
+  if (mode === undefined || mode === 'disabled' || mode === 'unsupported') return null;
   return (
     <>
-      <Tag tone={mode === 'fenced' ? 'danger' : 'info'}>{mode}</Tag>
-      {setId !== '' && <Tag>set {setId.split('-')[0]}</Tag>}
+      {screen !== 'fenced' && <Tag tone="info">{mode}</Tag>}
+      {setId && <Tag>set {setId.split('-')[0]}</Tag>}
     </>
   );
 }

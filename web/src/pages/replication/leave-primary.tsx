@@ -3,14 +3,18 @@ import {
   sysReplicationDrPrimaryDemote,
   sysReplicationDrPrimaryDisable,
 } from '@holdfast/api/endpoints/sys-replication';
+import type { Cluster } from '@holdfast/api/failover';
 import type { ReactNode } from 'react';
 import { call } from '../../api/call.ts';
-import { servingLabel } from '../../cluster/names.ts';
+import { clusterLabel, servingLabel } from '../../cluster/names.ts';
+import { summaryStore } from '../../cluster/summary-store.ts';
 import { useCluster, useOrder, useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { TokenField } from '../../components/field.tsx';
 import { Notice } from '../../components/page.tsx';
+import { isBatchToken, keepSecret } from '../../session/secrets.ts';
+import { useStore } from '../../session/use-store.ts';
 import { useOperationToken } from '../secondary/operation-token-field.tsx';
 import { demotionWords, disablingWords } from './leaving-words.ts';
 import { RoleButton } from './role-button.tsx';
@@ -22,31 +26,47 @@ type Props = {
   readonly askToken?: boolean;
 };
 
-export function DemoteAction({ mayNot, askToken = false }: Props) {
-  const { dr } = useCluster();
+/** The cluster that serves according to the summary, unless it is this one. */
+export function useSuccessor(): Cluster | undefined {
+  const { id } = useThisCluster();
+  const serving = useStore(summaryStore)?.serving;
+  return serving && serving.cluster_id !== id ? serving : undefined;
+}
+
+export function DemoteAction({
+  mayNot,
+  askToken = false,
+  label = 'Demote cluster',
+}: Props & { readonly label?: string }) {
+  const { dr, seal } = useCluster();
+  const successor = useSuccessor();
   const { whyNot } = useOrder('demote');
   const here = useThisCluster().label;
   const [token, setToken] = useOperationToken();
   if (dr === undefined) return null;
-  const words = demotionWords(dr, here, !askToken);
+  const words = demotionWords(dr, here, !askToken, successor && clusterLabel(successor));
   return (
     <ActionRow
       title="Demote cluster"
       text="Makes this primary a secondary. It keeps its data, and waits for the address of the new primary."
     >
       <RoleButton
-        label="Demote cluster"
+        label={label}
         kind={dr.role === 'fenced' ? 'secondary' : 'danger'}
         why={whyNot ?? mayNot?.('sys/replication/dr/primary/demote')}
         title={(name) => `Demote ${name} to a secondary?`}
-        confirm="Demote cluster"
+        confirm={label}
         blocked={
           askToken && token === ''
             ? 'A DR operation token or a token of this cluster is required.'
             : undefined
         }
         act={async () => {
-          const answer = await call(sysReplicationDrPrimaryDemote, 'update', {}, askToken ? { token } : {});
+          // The rejoin needs it too, and the role may change before the response arrives.
+          if (askToken && isBatchToken(token)) keepSecret('operation-token', token);
+          // A load balancer may lead this address to another cluster by now: that one refuses the name.
+          const body = { cluster: seal?.clusterName };
+          const answer = await call(sysReplicationDrPrimaryDemote, 'update', body, askToken ? { token } : {});
           awaitChange(
             'This cluster is being demoted to a secondary.',
             ({ dr }) => dr?.mode === 'secondary',
@@ -138,7 +158,7 @@ function AskedToken({
       label="Token"
       value={value}
       onChange={onChange}
-      help="A DR operation token, which key holders generate under Operation Token. A token of this cluster with the required permission also works."
+      help="The on-call token, or another token of this cluster with the required permission. A fenced primary also accepts a DR operation token."
     />
   );
 }

@@ -28,6 +28,13 @@ test('the demotion of a primary that nobody can follow is warned of', () => {
   assert.match(demotionWords(alone, 'frankfurt', true).warning ?? '', /No secondary is connected/);
 });
 
+test('in a split brain the demotion names the cluster that serves, and warns of no outage', () => {
+  const alone = status({ protection: { protected: false, known: 1, connected: 0 } });
+  const { warning, lines } = demotionWords(alone, 'frankfurt', false, 'dublin');
+  assert.equal(warning, undefined);
+  assert.match(lines.join('\n'), /stops serving clients.*rejoin dublin/s);
+});
+
 test('ending replication on a replaced primary names the cluster that serves, and has to be agreed to', () => {
   const words = disablingWords(FENCED, 'frankfurt');
   assert.equal(words.warning, 'dublin is the active primary of this replication set.');

@@ -9,15 +9,20 @@ export type LeavingWords = {
   readonly lines: readonly string[];
 };
 
-/** @param here how this cluster is called. */
-export function demotionWords(dr: DrStatus, here: string, loggedIn: boolean): LeavingWords {
+/** `here` is how this cluster is called, and `successor` another cluster that is known to serve. */
+export function demotionWords(
+  dr: DrStatus,
+  here: string,
+  loggedIn: boolean,
+  successor?: string,
+): LeavingWords {
   const loggedOut = loggedIn ? ['You are logged out.'] : [];
-  if (dr.role === 'fenced') {
+  if (dr.role === 'fenced' || successor !== undefined) {
     return {
       warning: undefined,
       lines: [
-        `${here} keeps its data. It still serves no clients.`,
-        `It can then rejoin ${servingLabel(dr.serving, 'the new primary')} without being wiped.`,
+        `${here} keeps its data. It ${dr.role === 'fenced' ? 'still serves no' : 'stops serving'} clients.`,
+        `It can then rejoin ${successor ?? servingLabel(dr.serving, 'the new primary')} without being wiped.`,
         `Writes that exist only on ${here} are then kept as stranded writes.`,
         ...loggedOut,
       ],
@@ -38,7 +43,7 @@ function demotionWarning(dr: DrStatus, here: string): string | undefined {
   const { protection } = dr;
   if (protection === undefined || protection.isProtected) return undefined;
   return protection.connected === 0
-    ? 'No secondary is connected: after this, no cluster serves clients.'
+    ? 'No secondary is connected, and no other cluster is known to serve. Unless one was promoted, clients then get no secrets.'
     : `No secondary has caught up with ${here} yet. Wait until one has.`;
 }
 

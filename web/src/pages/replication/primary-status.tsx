@@ -12,12 +12,11 @@ import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { addSecondaryArea } from '../../replication-pages.ts';
 import { SafetyCard } from '../dr/safety.tsx';
+import { Deployment } from '../overview/deployment.tsx';
 import { Figures } from './figures.tsx';
-import { Gaps } from './gaps.tsx';
 import { LagCharts } from './lag-chart.tsx';
 import { secondaryRows } from './secondary-rows.ts';
 import { Damaged, Running, StatusRows } from './status-rows.tsx';
-import { Unprotected } from './unprotected.tsx';
 
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
@@ -25,9 +24,8 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const connected = dr.secondaries.filter((row) => row.connected).length;
   return (
     <>
+      <Deployment />
       {dr.corrupted && <Damaged />}
-      <Unprotected dr={dr} />
-      <Gaps dr={dr} />
       <SafetyCard />
       <Card title="State">
         <Running dr={dr} />

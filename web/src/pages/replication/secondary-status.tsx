@@ -4,16 +4,13 @@ import { Link } from 'wouter';
 import { secondaryAgreement } from '../../cluster/agreement.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { OWN_LAG } from '../../cluster/lag.ts';
-import { atStart, servingLabel } from '../../cluster/names.ts';
-import { useCluster } from '../../cluster/use-cluster.ts';
-import { useUnknownSince } from '../../cluster/use-outage.ts';
+import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
 import { connectionWords, type StateWords, stateWords } from '../../cluster/words.ts';
 import { Card, Notice, type Row, Rows, Tag } from '../../components/page.tsx';
 import { agoText, clockText, durationText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { fetched } from '../../fetched.tsx';
-import { Checks } from '../secondary/checks.tsx';
 import { Figures } from './figures.tsx';
 import type { Chart } from './lag-chart.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
@@ -22,9 +19,6 @@ import { Running, StatusRows } from './status-rows.tsx';
 const LagCharts = fetched<{ readonly charts: readonly Chart[] }>(() =>
   import('./lag-chart.tsx').then((module) => ({ default: module.LagCharts })),
 );
-
-const OPERATION_TOKEN = <Link href="/dr-secondary/operation-token">operation token</Link>;
-const UPDATE_PRIMARY = <Link href="/dr-secondary/update-primary">Update Primary</Link>;
 
 const SILENT: StateWords = {
   text: 'No heartbeat',
@@ -41,46 +35,9 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
   const state = hangs ? SILENT : stateWords(dr.state);
   const connection = hangs ? SILENT : connectionWords(dr.connectionState);
   const without = dr.role === 'idle' || dr.role === 'replaced';
-  const { serving } = dr;
-  const isHeard = dr.connectionState === 'ready';
   const since = useUnknownSince() ?? (dr.lagUnknownSince && clockText(dr.lagUnknownSince, now));
   return (
     <>
-      {without && (
-        <Notice tone="warning" title="This secondary has no primary.">
-          {dr.role === 'replaced' && (
-            <p>
-              {atStart(servingLabel(dr.serving, 'the new primary'))} was promoted
-              {!serving?.isSilent && ' and is serving clients'}
-              {serving !== undefined && serving.apiAddress !== '' && (
-                <>
-                  : <UiLink address={serving.apiAddress} />
-                </>
-              )}
-              .
-            </p>
-          )}
-          <p>
-            To rejoin: add a secondary on the primary, generate an {OPERATION_TOKEN} here, and enter both
-            tokens under {UPDATE_PRIMARY}. The data of this cluster is kept. Do not promote it while another
-            cluster of the set is the primary.
-          </p>
-        </Notice>
-      )}
-      {dr.lastError !== '' && (
-        <Notice
-          tone={isHeard ? 'danger' : 'info'}
-          title="Server message"
-          runbook="the-dr-secondary-is-behind-or-not-ready"
-        >
-          <p>
-            Replication reported an error. If it lasts, run the Doctor, which tests each step of the
-            connection to the primary.
-          </p>
-          <p className="api-text">{dr.lastError}</p>
-        </Notice>
-      )}
-      <Checks checks={dr.checks.filter(({ state }) => state === 'stop')} />
       {dr.strandedSets > 0 && (
         <Notice tone="warning" title="This cluster has stranded writes that the primary lacks.">
           <p>
@@ -121,6 +78,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
                 ]),
           ]}
         />
+        {dr.lastError !== '' && <Rows rows={[{ term: 'Last error', value: <samp>{dr.lastError}</samp> }]} />}
         {mine !== undefined && !without && (
           <LagCharts charts={[{ title: 'Last five minutes', samples: mine, omitsLatest: true }]} />
         )}

@@ -1,11 +1,10 @@
 /** What a promotion does to the other cluster and to the writes, said before it is ordered. Pure. */
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
-import { shortLabel } from '../../cluster/names.ts';
+import { atStart, servingLabel, shortLabel } from '../../cluster/names.ts';
 import { NO_FENCING } from '../../cluster/words.ts';
 import { clockText, countedText, durationText, numberText } from '../../components/time.ts';
 import type { Tone } from '../../components/tone.ts';
-import { contactTitle, partOf } from './contact-title.ts';
 
 export type PromotionWords = {
   readonly tone: Tone;
@@ -45,18 +44,11 @@ export function promotionWords(dr: DrStatus, contact: Contact, here: string): Pr
         agree: stop,
       };
     case 'silent':
-      return {
-        tone: 'warning',
-        title,
-        text: `This cluster cannot tell an outage from a network partition. Check from a third location that ${there} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`,
-        losses: [...losses, ...siblingLines(dr)],
-        agree: undefined,
-      };
     case 'never':
       return {
         tone: 'warning',
         title,
-        text: `Check from another location that ${there} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`,
+        text: `This cluster cannot tell an outage from a network partition. Check from a third location that ${there} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`,
         losses: [...losses, ...siblingLines(dr)],
         agree: undefined,
       };
@@ -93,6 +85,34 @@ export function promotionWords(dr: DrStatus, contact: Contact, here: string): Pr
         agree: undefined,
       };
   }
+}
+
+/** The last contact with the primary, for those who authorize a promotion. `here` is how this cluster is called. */
+export function contactTitle(dr: DrStatus, contact: Contact, here: string): string {
+  const label = servingLabel(dr.serving, partOf(contact));
+  const there = atStart(label);
+  switch (contact.kind) {
+    case 'alive':
+      return `${there} is running: ${here} had contact with it ${durationText(Math.max(0.1, contact.secondsAgo))} ago.`;
+    case 'silent':
+      return `${there} is not responding. ${here} last had contact with it at ${clockText(contact.time)}, ${durationText(contact.secondsAgo)} ago.`;
+    case 'never':
+      return `${here} has had no contact with ${label} since it started.`;
+    case 'revoked':
+      return `${there} is running. It revoked ${here} as a secondary.`;
+    case 'replaced':
+      return dr.serving?.isSilent
+        ? `${there} was promoted. Whether it is still serving is unknown.`
+        : `${there} was promoted and is serving clients.`;
+    case 'demoted':
+      return `${there} was demoted. No cluster is serving clients.`;
+    case 'none':
+      return `${here} has no primary.`;
+  }
+}
+
+function partOf(contact: Contact): string {
+  return contact.kind === 'replaced' ? 'the new primary' : 'the primary';
 }
 
 /** What is not known is said to be unknown. */

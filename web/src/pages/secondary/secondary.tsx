@@ -6,8 +6,8 @@ import { fetched } from '../../fetched.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { copiedStore, holdsTheOnly, secretsStore } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
-import { useVerdict, VerdictBanner } from '../dr/verdict.tsx';
 import { NotFound } from '../not-found.tsx';
+import { Deployment } from '../overview/deployment.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { SecondaryStatus } from '../replication/secondary-status.tsx';
 import { usePagesOf } from '../replication/use-pages-of.ts';
@@ -44,10 +44,12 @@ export default function Secondary() {
   if (dr === undefined) return null;
   if (tab !== undefined && !pages.some(({ to }) => to === `/dr-secondary/${tab}`)) return <NotFound />;
   return (
-    <ReplicationFrame quiet={tab === 'promote'}>
-      {tab === undefined && <FirstWord />}
-      {tab === undefined &&
-        (dr.source ? <WarmStandbyDetails source={dr.source} /> : <SecondaryStatus dr={dr} />)}
+    <ReplicationFrame>
+      {tab === undefined && (
+        <Deployment>
+          {dr.source ? <WarmStandbyDetails source={dr.source} /> : <SecondaryStatus dr={dr} />}
+        </Deployment>
+      )}
       {tab === 'operation-token' && <OperationToken />}
       {tab === 'promote' && <Promote />}
       {tab === 'update-primary' && <LostRekeyCard />}
@@ -57,9 +59,4 @@ export default function Secondary() {
       {tab === 'raft' && <SecondaryRaft />}
     </ReplicationFrame>
   );
-}
-
-function FirstWord() {
-  const { data, error } = useVerdict();
-  return <VerdictBanner verdict={error === undefined ? data : undefined} />;
 }

@@ -18,7 +18,7 @@ const OF_SECONDARY: TokenUses = {
 
 const OF_FENCED: TokenUses = {
   text: 'With an operation token you can demote this cluster, and connect it to the new primary afterwards. The same token works for both.',
-  uses: [{ label: 'Use it to demote', to: '/fenced' }],
+  uses: [{ label: 'Use it to demote', to: '/fenced/manage' }],
 };
 
 const OF_WARM_STANDBY: TokenUses = {

@@ -7,8 +7,7 @@ import {
 } from '@holdfast/api/endpoints/sys-replication-auto-failover';
 import { call } from '../../../api/call.ts';
 import { useWhyNotMay } from '../../../api/use-may.ts';
-import { useCluster } from '../../../cluster/use-cluster.ts';
-import { useUnknownSince } from '../../../cluster/use-outage.ts';
+import { useCluster, useUnknownSince } from '../../../cluster/use-cluster.ts';
 import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
 import { ActionButton } from '../../../components/dialog.tsx';

@@ -1,36 +1,40 @@
-/** The summary of the deployment, from the server of this page. */
+/** Collects the summary of the deployment, from the server of this page and from what the browser sees of the peers. */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { WhoServes } from '@holdfast/api/failover';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
 import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';
-import { type Summary, summarize } from '@holdfast/api/summary/summarize';
+import { summarize } from '@holdfast/api/summary/summarize';
 import { useEffect, useRef } from 'react';
 import { readerUntil } from '../api/reader.ts';
 import { currentToken } from '../session/session.ts';
 import { useStore } from '../session/use-store.ts';
-import { useLookout } from './lookout.ts';
-import { summaryStore } from './summary-store.ts';
+import { settlingStore } from './settling.ts';
+import { summaryShownStore, summaryStore } from './summary-store.ts';
 import { useCluster } from './use-cluster.ts';
 
 const ROUND_MS = 3_000;
+/** While only the header shows the health. A change of the replication status starts a round at once. */
+const HEADER_ROUND_MS = 20_000;
 const HEALTH_MS_MAX = 6_000;
 
-/** Undefined before the first round, and while the server does not respond. */
-export function useSummary(): Summary | undefined {
-  const { reachable, dr, screen } = useCluster();
-  useEffect(() => () => summaryStore.set(undefined), []);
-  // The browser may reach a primary that this cluster does not.
-  const seen = useLookout(dr?.serving?.isSilent === true)?.clusters;
-  const sightings = useRef(seen);
-  sightings.current = seen;
+export default function SummaryWatch({ seen }: { readonly seen: WhoServes | undefined }): null {
+  const { dr, screen, locked } = useCluster();
+  const isShown = useStore(summaryShownStore);
+  const isDenied = locked !== undefined;
+  const sightings = useRef(seen?.clusters);
+  sightings.current = seen?.clusters;
   const situation = JSON.stringify([
+    useStore(settlingStore),
     dr?.role,
+    dr?.connectionState === 'ready',
     dr?.lostWrites,
     dr?.protection?.connected,
-    seen?.map(({ serves }) => serves),
+    seen?.clusters.map(({ serves }) => serves),
   ]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the next step of one role is wrong for another
+  useEffect(() => () => summaryStore.set(undefined), [screen, dr?.mode]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new situation needs new audited reads
   useEffect(() => {
-    if (!reachable) return summaryStore.set(undefined);
     const abort = new AbortController();
     const read = auditedOnce(readerUntil(abort.signal));
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -40,7 +44,7 @@ export function useSummary(): Summary | undefined {
         screen === 'sealed' ? undefined : await read<ReportedStatus>('sys/replication/dr/status');
       const facts = await collectFacts({
         now: Date.now(),
-        isDenied: false,
+        isDenied,
         asked,
         status,
         read,
@@ -48,15 +52,15 @@ export function useSummary(): Summary | undefined {
       });
       if (abort.signal.aborted) return;
       summaryStore.set(summarize(facts));
-      timer = setTimeout(() => void round(), ROUND_MS);
+      timer = setTimeout(() => void round(), isShown ? ROUND_MS : HEADER_ROUND_MS);
     };
     void round();
     return () => {
       abort.abort();
       clearTimeout(timer);
     };
-  }, [reachable, screen, situation]);
-  return useStore(summaryStore);
+  }, [screen, isShown, isDenied, situation]);
+  return null;
 }
 
 /** An idle page must not fill the audit log. */
