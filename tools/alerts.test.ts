@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { manualPath } from '@holdfast/api/manual';
 import { anchorOf } from './documents.ts';
 import { ROOT } from './layers.ts';
+import { alertRules, alertRulesText } from './reference/alert-rules.ts';
 
 const read = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'utf8');
 const metricsIn = (text: string): readonly string[] => text.match(/\b(?:vault|holdfast)_\w+/g) ?? [];
@@ -35,11 +37,22 @@ test('each metric that the manual says to alert on has a rule', () => {
     .filter((passage) => /\balert (?:on|at|above|below|before|when|if)\b/i.test(passage))
     .flatMap(metricsIn);
   assert.ok(advised.includes('vault_storage_lost_records'));
-  const used = read('alerts.yml')
-    .match(/expr: .*/g)
-    ?.flatMap(metricsIn);
+  const used = alertRules().flatMap(({ expr }) => metricsIn(expr));
   assert.deepEqual(
-    advised.filter((name) => !used?.includes(name)),
+    advised.filter((name) => !used.includes(name)),
     [],
   );
+});
+
+test('the rules are those of the table of conditions', () => {
+  assert.equal(read('alerts.yml'), alertRulesText(), 'run "npm run reference"');
+  assert.doesNotMatch(alertRulesText(), /(?:summary|next_step): .*(?<!\{)\{\w+\}/);
+});
+
+test('every critical condition pages, and has a runbook section of its own', () => {
+  const critical = Object.entries(CONDITIONS).filter(([, { severity }]) => severity === 'critical');
+  for (const [code, { alerts, section }] of critical) {
+    assert.equal(alerts?.[0]?.level, 'page', code);
+    assert.equal(critical.filter(([, other]) => section && other.section === section).length, 1, code);
+  }
 });

@@ -5,7 +5,7 @@ import { adviceIn } from './advice/extract.ts';
 import { INCIDENTS, SECTIONS } from './runbook.ts';
 
 const COMMON = RUNBOOK_SECTIONS.slice(0, 10);
-const STATUS = 'operator dr status';
+const STATUS = 'operator dr status -brief';
 const COMMANDS = [
   STATUS,
   'operator dr doctor',

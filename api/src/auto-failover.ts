@@ -12,6 +12,8 @@ export type AutoFailoverStatus = {
   readonly max_loss: number;
   readonly ttl: number;
   readonly cooldown: number;
+  /** Null unless a cooldown is running. Absent up to 0.4.0. */
+  readonly cooldown_until?: string | null;
   readonly stop_reads: boolean;
   /** A server of 0.3.0 omits it, which means true. */
   readonly lossless_renewals?: boolean;

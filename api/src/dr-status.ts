@@ -96,6 +96,8 @@ export type SecondaryStatus = CommonStatus &
     readonly primary_merkle_root: string | null;
     /** The primary was demoted and has sent its last WAL entry. */
     readonly primary_sealed: boolean;
+    /** Why the primary refused the last connection. `replaced`: it is fenced. Absent up to 0.4.0. */
+    readonly link_refusal: 'busy' | 'rejected' | 'revoked' | 'replaced' | null;
     readonly lag_records: number | null;
     /** The last contact with a primary that is unreachable now. */
     readonly lag_unknown_since: string | null;

@@ -1,5 +1,6 @@
 /** The responses of the readiness check and of the four DR workflows. Times are RFC 3339; null is unknown. */
 import type { AutomaticFailover } from './auto-failover.ts';
+import type { Code } from './conditions/table.ts';
 import type { HookDelivery, PublicAddressCheck } from './hooks.ts';
 import type { SourcePromotion } from './warm-standby.ts';
 
@@ -39,6 +40,8 @@ export type Check<Name extends string = CheckName> = {
   readonly reason: string;
   /** What to do about it; '' for `go`. */
   readonly remedy: string;
+  /** The condition of a check that has not passed. Absent up to 0.4.0. */
+  readonly code?: Code;
 };
 
 export type Readiness<Name extends string = CheckName> = {
@@ -81,6 +84,8 @@ export type Plan = {
   readonly other: Cluster | null;
   /** Why it is not `yes`. With `force`, these are what force skips. */
   readonly obstacles: readonly string[];
+  /** IDs of the clusters that are among the obstacles because they serve. Absent up to 0.4.0. */
+  readonly serving_obstacles?: readonly string[];
   readonly loss: string;
   /** `primary_token` stands for that field or an activation `token`. `without_witness`: the witness is unreachable. */
   readonly needs: readonly ('dr_operation_token' | 'primary_token' | 'without_witness')[];
@@ -176,6 +181,3 @@ export type LostWrites = {
   readonly records: number;
   readonly summary: string;
 };
-
-/** How the remedy of the link check begins when the primary has refused the link. */
-export const PRIMARY_IS_UP = 'The primary is up';

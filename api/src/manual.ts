@@ -23,6 +23,14 @@ export const RUNBOOK_SECTIONS = [
   'requests-fail',
   'permission-is-denied',
   'the-on-call-token',
+  'an-automatic-failover-is-pending',
+  'revoked-credentials-are-valid-again',
+  'the-primary-refuses-writes',
+  'the-public-address-is-down',
+  'a-certificate-has-expired',
+  'a-cluster-has-no-active-node',
+  'no-audit-device-works',
+  'commits-fail-or-hang',
 ] as const;
 
 export type RunbookSection = (typeof RUNBOOK_SECTIONS)[number];

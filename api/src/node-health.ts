@@ -1,11 +1,12 @@
 /** What a node says in sys/health, which needs no token. The connection may be unverified, so none of its text is kept. */
+import { isQuorumLost } from './conditions/released.ts';
 import { hostOf, onHostOf } from './doctor/report.ts';
 import { isObject } from './values.ts';
 
 const UNFIT = ['audit', 'commits', 'storage', 'disk', 'witness', 'secondary', 'primary'] as const;
 const SEAL_STATES = ['waiting', 'sealed-by-operator', 'migration', 'misconfigured'] as const;
 
-/** What `sys/health?faults=true` can list. */
+/** What `sys/health?faults=true` can list. Each is the code of a condition. */
 export const NODE_FAULTS = [
   'etcd-corrupt',
   'size-limit',
@@ -20,6 +21,9 @@ export const NODE_FAULTS = [
   'requests',
   'not-ready',
   'backup',
+  'public-address',
+  'load-balancer',
+  'certificate-expired',
 ] as const;
 
 export type NodeFault = (typeof NODE_FAULTS)[number];
@@ -104,7 +108,7 @@ function stateOf(status: number, health: Fields): NodeHealth['state'] {
   const problem = health['storage_problem'];
   if (typeof health['sealed'] !== 'boolean') return 'down';
   // A node that starts without a quorum is sealed too, and no key would help.
-  if (typeof problem === 'string') return problem.includes('quorum') ? 'no-quorum' : 'no-storage';
+  if (typeof problem === 'string') return isQuorumLost(health) ? 'no-quorum' : 'no-storage';
   if (health['initialized'] === false || health['removed_from_cluster'] === true) return 'not-joined';
   if (health['sealed']) return 'sealed';
   if (status === 474 || health['ha_connection_healthy'] === false) return 'no-active-node';

@@ -38,7 +38,8 @@ test('a rebuilt site is not its own rival at the addresses of its other nodes', 
 
 test('a cluster that serves outside the replication set counts as a writer', () => {
   const cluster = { cluster_name: 'a', cluster_id: '1', api_address: 'https://a' };
-  const writes = (answer: StatusAnswer) => writersIn([sightingOf(cluster, answer, 'set')]).length === 1;
+  const writes = (answer: StatusAnswer | 'sealed') =>
+    writersIn([sightingOf(cluster, answer, 'set')]).length === 1;
   assert.equal(writes({ data: { mode: 'disabled' } }), true);
   assert.equal(writes({ data: { mode: 'primary', cluster_id: 'another set' } }), true);
   assert.equal(writes({ data: { mode: 'secondary', cluster_id: 'another set' } }), false);

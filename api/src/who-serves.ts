@@ -1,4 +1,5 @@
 /** Who serves now, by what each cluster says of itself. The server and the CLI ask, and both conclude here. */
+import { isSealedResponse } from './conditions/released.ts';
 import type { StatusFields } from './dr-status.ts';
 import type { Cluster, Sighting, WhoServes } from './failover.ts';
 
@@ -36,8 +37,7 @@ export function sightingOf(
     contact_address: '',
     last_index: null,
   };
-  if (answer === 'sealed' || String(answer?.errors).includes('is sealed'))
-    return { ...unseen, state: 'sealed' };
+  if (answer === 'sealed' || isSealedResponse(answer?.errors)) return { ...unseen, state: 'sealed' };
   const data = answer?.data ?? {};
   // Behind a load balancer the address of one cluster may lead to another.
   const another = cluster_name !== '' && (data.cluster_name || cluster_name) !== cluster_name;
@@ -68,8 +68,8 @@ export function statusOfHealth(
   cluster: Cluster,
   status: number,
   health: Readonly<Record<string, unknown>>,
-): StatusAnswer {
-  if (health['sealed'] === true) return { errors: 'it is sealed' };
+): StatusAnswer | 'sealed' {
+  if (health['sealed'] === true) return 'sealed';
   const { replication_dr_mode: mode, cluster_name, cluster_id } = health;
   const isLapsed = health['write_lease_lapsed'] === true;
   const refuses = mode === 'primary' && status === 503;
@@ -140,14 +140,23 @@ export function placeOf({ cluster_name, cluster_id, api_address }: Cluster): str
   return `${cluster_name || cluster_id}${api_address && ` (${api_address})`}`;
 }
 
+/** The DR secondary with the newest data. A higher index of an older epoch may belong to a branch that was given up. */
+export function bestFailoverTarget<T extends Pick<Sighting, 'epoch' | 'last_index'>>(
+  secondaries: readonly T[],
+): T | undefined {
+  return secondaries.toSorted(
+    (one, other) =>
+      (other.epoch ?? 0) - (one.epoch ?? 0) || (other.last_index ?? -1) - (one.last_index ?? -1),
+  )[0];
+}
+
 function failoverAdvice(secondaries: readonly Sighting[]): string {
-  const [best, ...others] = secondaries.toSorted(
-    (one, other) => (other.last_index ?? 0) - (one.last_index ?? 0),
-  );
+  const best = bestFailoverTarget(secondaries);
   if (best === undefined) return '';
-  return others.some(({ last_index }) => last_index === null)
+  const ofEpoch = secondaries.some(({ epoch }) => epoch !== best.epoch) ? ' in the latest epoch' : '';
+  return secondaries.some((other) => other !== best && other.last_index === null)
     ? ' It is unknown which DR secondary has the highest WAL index: read the status of each.'
-    : ` The DR secondary with the highest WAL index is ${placeOf(best)}.`;
+    : ` The DR secondary with the highest WAL index${ofEpoch} is ${placeOf(best)}.`;
 }
 
 function isSameWriterAs({ cluster_id, state }: Sighting): (other: Sighting) => boolean {

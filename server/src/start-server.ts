@@ -41,6 +41,7 @@ import { causeOf, configChanges, examineDisk, RELOADED, successorOf } from './pr
 import { measureCpuFactor } from './process/cpu-factor.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
 import { faultReader } from './process/faults.ts';
+import { watchLoadBalancers } from './process/load-balancers.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
 import { memoryLimit } from './process/memory-limit.ts';
@@ -211,9 +212,19 @@ export async function startServer(options: {
   };
   try {
     for (const [index, listener] of config.listeners.entries()) {
-      const deps = { front, log: log.named('http'), clock, pool, ...workers?.forListener(index) };
+      const deps = {
+        front,
+        log: log.named('http'),
+        clock,
+        metrics: registry,
+        pool,
+        ...workers?.forListener(index),
+      };
       listeners.push(await openListener(listener, deps));
     }
+    watchLoadBalancers(registry, env, () =>
+      config.publicAddr ? listeners.flatMap((one) => one.settings().config.proxyProtocol?.proxies ?? []) : [],
+    );
     await register(config.registration);
     if (config.telemetry.collectors.length > 0) {
       const { pushMetrics } = await import('./process/statsd/push.ts');

@@ -1,4 +1,6 @@
 /** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
+import { fill } from '../conditions/condition.ts';
+import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
 import type { Sighting } from '../failover.ts';
 import { whoServes } from '../who-serves.ts';
 import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
@@ -39,7 +41,13 @@ const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
 /** No single node reports on these. */
 const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'files', 'clocks'];
 
-const END_SPLIT_BRAIN = 'Keep clients away from the former primary, and rejoin it.';
+const SPLIT_BRAIN = {
+  name: 'nodes',
+  subject: '',
+  state: 'stop',
+  code: 'split-brain',
+  remedy: `${fill(CONDITIONS['split-brain'].next.text, { site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
+} as const;
 
 /** `sightings` says which clusters serve, including those that gave no report. Files are checked only with `generated`. */
 export function assessDeployment(
@@ -74,7 +82,7 @@ export function assessDeployment(
     ...ownChecks(survey),
     ...publicChecks(survey),
   ];
-  const findings = merged(all.filter(isFinding)).map((finding) =>
+  const findings = merged(all.filter(isFinding).map(withCode)).map((finding) =>
     isSplit && finding.name === 'public-name'
       ? {
           ...finding,
@@ -179,7 +187,7 @@ function unvisitedRivals(visits: Visits, sightings: readonly Sighting[]): readon
     .map(({ api_address, cluster_name }) => ({
       node: authorityOf(api_address),
       cluster_name,
-      problem: { name: 'nodes', subject: '', state: 'stop', reason, remedy: END_SPLIT_BRAIN },
+      problem: { ...SPLIT_BRAIN, reason },
     }));
 }
 
@@ -196,17 +204,23 @@ function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
 }
 
 function roleChecks({ visits, missing }: Survey): readonly Located[] {
-  const at = (nodes: Visits, state: DoctorState, reason: string, remedy: string) =>
-    nodes.map(({ node }): Located => ({ name: 'nodes', subject: '', node, state, reason, remedy }));
+  const at = (nodes: Visits, code: Code, reason: string, remedy: string) =>
+    nodes.map(
+      ({ node }): Located => ({ name: 'nodes', subject: '', node, state: 'warn', code, reason, remedy }),
+    );
   const primaries = primariesOf(visits);
   if (clustersOf(primaries).length > 1)
-    return at(primaries, 'stop', 'Split brain: several clusters serve as the primary.', END_SPLIT_BRAIN);
+    return primaries.map(({ node }) => ({
+      ...SPLIT_BRAIN,
+      node,
+      reason: 'Split brain: several clusters serve as the primary.',
+    }));
   if (missing.length > 0) return [];
   const leaderless = clustersOf(visits).filter((nodes) => !nodes.some(({ report }) => report.active));
   if (leaderless.length > 0)
     return at(
       leaderless.flat(),
-      'warn',
+      'no-active-node',
       'The cluster has no active node.',
       'Run the doctor again after the election. If this persists, "holdfast status" gives the cause.',
     );
@@ -214,7 +228,7 @@ function roleChecks({ visits, missing }: Survey): readonly Located[] {
     ? []
     : at(
         visits,
-        'warn',
+        'primary-down',
         'No cluster serves as the primary.',
         'Promote a secondary, or rejoin this one to its primary.',
       );

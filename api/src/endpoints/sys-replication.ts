@@ -148,7 +148,14 @@ export const sysReplicationDrPrimaryDemote = declare({
 cluster becomes a secondary that serves no clients and has no primary. It keeps its data and the ID of its
 replication set: update-primary connects it to the new primary without a wipe. Use it before a planned promotion, and on an old primary that
 comes back. A fenced primary accepts a DR operation token as well as its own tokens.`,
-  fields: DR_OPERATION_TOKEN,
+  fields: {
+    ...DR_OPERATION_TOKEN,
+    cluster: {
+      type: 'string',
+      default: '',
+      description: 'Name or ID of the cluster that is meant. Any other refuses.',
+    },
+  },
   operations: { update: { summary: 'Demote this primary.', ...LEAVING } },
 });
 

@@ -1,85 +1,52 @@
 /** The readiness checks of a site as problems, and the backups and the token, which only the primary knows. Pure. */
+import { THRESHOLDS } from '../conditions/condition.ts';
+import { isCoolingDown } from '../conditions/released.ts';
+import { CONDITIONS, codeOf } from '../conditions/table.ts';
 import type { Reported } from '../dr-status.ts';
-import type { Check, CheckName } from '../failover.ts';
+import type { Check } from '../failover.ts';
 import { utc } from '../time.ts';
-import { addressOf, checksOf, type Facts, nameOf, type Site } from './facts.ts';
-import { commandAt, type NextStep, type Problem, type ProblemKind, stepOn } from './problem.ts';
+import { checksOf, type Facts, nameOf, type Site } from './facts.ts';
+import { found, type Occurrence } from './problem.ts';
 
-/** As in the doctor and the alert. */
-const TOKEN_LIFETIME_MS_MIN = 7 * 86_400_000;
-const NO_RECOVERY = 'Replication also copies a deletion, and only a backup can undo one.';
-const BY_HAND = 'If the primary is lost, an operator may have to fail over.';
-
-const KINDS: { readonly [name in CheckName]?: readonly [kind: ProblemKind, risk: string] } = {
-  seal: ['seal', 'A node that restarts may stay sealed.'],
-  disk: ['disk', 'Writes fail once the disk is full.'],
-  audit: ['audit', 'A node without a working audit device fails every request.'],
-  storage: ['storage', 'Requests may be slow, or fail.'],
-  certificate: ['readiness', 'Clients refuse a certificate that is not valid.'],
-  backup: ['backups', NO_RECOVERY],
-  witness: ['witness', BY_HAND],
-  'auto-failover': ['not-armed', BY_HAND],
-};
-
-export function checkProblems(site: Site, primary: Site | undefined, facts: Facts): readonly Problem[] {
+export function checkProblems(site: Site, primary: Site | undefined, facts: Facts): readonly Occurrence[] {
   const failed = failedBackups(facts).map(({ name }) => name);
+  const auto = site.status?.auto_failover ?? {};
+  const isHeld = site.state === 'serving' && (auto.paused || isCoolingDown(auto));
   return checksOf(site)
     .filter(({ name, subject }) => name !== 'backup' || !failed.includes(subject))
     .filter((check) => check.state !== 'go' && isNews(check, site, primary))
-    .map((check) => {
-      const isCritical = check.state === 'stop' && site.state === 'serving' && check.name !== 'version';
-      const [kind, risk] =
-        check.name === 'link' && isCritical
-          ? (['writes-blocked', 'Writes and logins fail.'] as const)
-          : ((check.name && KINDS[check.name]) ??
-            (['readiness', 'A failover may fail, or lose data.'] as const));
-      return {
-        kind,
-        severity: isCritical ? 'critical' : 'warning',
-        text: `${nameOf(site)}${check.subject ? ` (${check.subject})` : ''}: ${check.reason}`,
-        risk,
-        next: stepFor(check, site),
-      };
-    });
+    .map(
+      ({
+        name = '',
+        subject = '',
+        state = '',
+        reason,
+        remedy = '',
+        code = codeOf({ name, subject, state }),
+      }) => ({
+        // A later release may have a condition that this one lacks.
+        code: Object.hasOwn(CONDITIONS, code) ? code : 'not-ready',
+        variant: name === 'auto-failover' && isHeld ? 'held' : 'check',
+        site,
+        text: `${nameOf(site)}${subject && ` (${subject})`}: ${reason}`,
+        values: { remedy },
+        isMinor: state !== 'stop' || site.state !== 'serving',
+      }),
+    );
 }
 
-export function primaryProblems(primary: Site, facts: Facts): readonly Problem[] {
-  const { backups, tokenExpires, tokenRole = 'on-call', now } = facts;
-  const address = addressOf(primary);
-  const problems = failedBackups(facts).map(
-    ({ name, last_error, proof }): Problem => ({
-      kind: 'backups',
-      severity: 'warning',
-      text: `The ${last_error ? 'backup' : 'restore test of'} "${name}" has failed: ${last_error || proof?.error}`,
-      risk: NO_RECOVERY,
-      next: {
-        text: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
-      },
+export function primaryProblems(site: Site, facts: Facts): readonly Occurrence[] {
+  const { backups, tokenExpires = Number.POSITIVE_INFINITY, tokenRole = 'on-call', now } = facts;
+  return [
+    ...failedBackups(facts).map(({ name = '', last_error, proof }) => {
+      const what = last_error ? 'backup' : 'restore test of';
+      return found('backup', { site, values: { what, name, reason: last_error || proof?.error || '' } });
     }),
-  );
-  if (backups?.length === 0)
-    problems.push({
-      kind: 'no-backup',
-      severity: 'warning',
-      text: 'Nothing is backed up.',
-      risk: NO_RECOVERY,
-      next: {
-        text: 'Have an administrator schedule backups to a destination that all nodes share.',
-        page: { label: 'Schedule backups', address: primary.isAsked ? '' : address, path: 'tasks/backups' },
-      },
-    });
-  if (tokenExpires !== undefined && tokenExpires - now < TOKEN_LIFETIME_MS_MIN)
-    problems.push({
-      kind: 'token',
-      severity: 'warning',
-      text: `Your on-call token expires at ${utc(tokenExpires)}.`,
-      risk: 'After that, a failover needs a quorum of key holders.',
-      next: {
-        text: 'Have an administrator create a new one with their own token, and with your name in -display-name.',
-        command: commandAt(address, 'token create', `-role=${tokenRole}`, '-ttl=720h', '-field=token'),
-      },
-    });
-  return problems;
+    ...(backups?.length === 0 ? [found('no-backup', { site })] : []),
+    ...(tokenExpires - now < THRESHOLDS.tokenSeconds * 1000
+      ? [found('token', { site, values: { time: utc(tokenExpires), role: tokenRole } })]
+      : []),
+  ];
 }
 
 /** One slow write, or a verification that is under way, must not displace the next step of an incident. */
@@ -112,26 +79,6 @@ function isNews({ name, subject, state }: Reported<Check>, site: Site, primary: 
       return !isEcho && site.status?.auto_failover?.mode === 'on';
     default:
       return true;
-  }
-}
-
-function stepFor({ name, remedy = '' }: Reported<Check>, site: Site): NextStep {
-  const { paused, reason } = site.status?.auto_failover ?? {};
-  switch (name) {
-    case 'seal':
-      return stepOn(
-        site,
-        'Do not restart a node. Find the affected nodes, and repair their key service.',
-        'doctor',
-      );
-    case 'witness':
-      return stepOn(site, `${remedy} The doctor tries it from each node.`, 'doctor');
-    case 'auto-failover':
-      return site.state === 'serving' && (paused || reason?.includes('cooldown'))
-        ? stepOn(site, 'Once both sites are stable, arm it again.', 'auto-failover resume')
-        : stepOn(site, 'It arms itself once that cause is gone. Read the details.', 'auto-failover status');
-    default:
-      return { text: `On ${addressOf(site)}: ${remedy}` };
   }
 }
 

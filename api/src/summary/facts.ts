@@ -2,7 +2,7 @@
 import type { BackupRow } from '../backup.ts';
 import type { Reported, ReportedStatus } from '../dr-status.ts';
 import type { Cluster, Sighting } from '../failover.ts';
-import type { NodeHealth } from '../node-health.ts';
+import { isUp, type NodeHealth } from '../node-health.ts';
 
 export type Site = Cluster & {
   /** The node that was asked belongs to it. */
@@ -76,4 +76,25 @@ export function checksOf({ status }: Site) {
 
 export function hasStrandedWrites({ status }: Site): boolean {
   return status?.lost_writes?.state === 'stranded';
+}
+
+export function responds({ nodes, status }: Site): boolean {
+  return status !== undefined || nodes.some(({ state }) => state !== 'down');
+}
+
+export function isRunning({ nodes, status }: Site): boolean {
+  return status !== undefined || nodes.some(isUp);
+}
+
+export function inState({ nodes }: Site, wanted: NodeHealth['state']): readonly NodeHealth[] {
+  return nodes.filter(({ state }) => state === wanted);
+}
+
+export function listOf(nodes: readonly NodeHealth[]): string {
+  return nodes.map(({ api_address }) => api_address).join(', ');
+}
+
+/** Why a DR secondary cannot take over. */
+export function failedCheckOf(site: Site) {
+  return checksOf(site).find(({ state }) => state === 'stop');
 }

@@ -1,45 +1,25 @@
-/** The problems that a summary can name, their order, and their next steps. */
-import type { RunbookSection } from '../manual.ts';
+/** An occurrence of a condition, and the problem that a summary shows for it. Pure. */
+import { type Advice, fill, KINDS, type Scope, type Severity } from '../conditions/condition.ts';
+import { CONDITIONS, type Code, type Variant } from '../conditions/table.ts';
+import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
+import type { NodeHealth } from '../node-health.ts';
 import { shellWord } from '../shell-word.ts';
-import { addressOf, type Site } from './facts.ts';
+import { addressOf, isRunning, listOf, nameOf, type Site } from './facts.ts';
 
-export type Severity = 'critical' | 'warning' | 'unknown';
-
-/** Within a severity this is the order: the worst first, and a cause before its effects. */
-export const PROBLEM_SECTIONS = {
-  'two-primaries': 'two-clusters-are-primary',
-  'failover-pending': 'after-an-automatic-failover',
-  'primary-down': 'the-primary-is-down',
-  revived: 'the-old-primary-is-back',
-  audit: 'requests-fail',
-  disk: 'a-disk-is-full',
-  damage: 'data-corruption',
-  sealed: 'a-server-is-sealed',
-  quorum: 'a-cluster-has-lost-its-quorum',
-  storage: 'requests-fail',
-  'secondary-down': 'the-dr-secondary-is-behind-or-not-ready',
-  fenced: 'the-old-primary-is-back',
-  'old-primary-away': 'the-old-primary-is-back',
-  'link-down': 'the-dr-secondary-is-behind-or-not-ready',
-  'writes-blocked': 'requests-fail',
-  'lost-writes': 'the-old-primary-is-back',
-  seal: 'a-seal-is-failing',
-  'node-down': 'a-node-is-down',
-  address: 'a-node-is-down',
-  'secondary-behind': 'the-dr-secondary-is-behind-or-not-ready',
-  backups: 'backups-are-failing',
-  witness: 'automatic-failover-is-not-armed',
-  'not-armed': 'automatic-failover-is-not-armed',
-  readiness: 'the-dr-secondary-is-behind-or-not-ready',
-  // Some of these outlast their cause, so they must not displace a step of an incident.
-  alert: 'requests-fail',
-  token: 'the-on-call-token',
-  'no-secondary': 'the-dr-secondary-is-behind-or-not-ready',
-  'no-backup': 'backups-are-failing',
-  unchecked: 'the-on-call-token',
-} as const satisfies Readonly<Record<string, RunbookSection>>;
-
-export type ProblemKind = keyof typeof PROBLEM_SECTIONS;
+export type Occurrence = {
+  readonly code: Code;
+  readonly variant?: string | undefined;
+  /** Where it shows. That is also where its alert fires. */
+  readonly site?: Site | undefined;
+  readonly nodes?: readonly NodeHealth[];
+  /** Where the next step is taken, if not at `site`. */
+  readonly target?: Site | NodeHealth | undefined;
+  readonly values?: Readonly<Record<string, string | number>>;
+  /** In place of the condition's text. */
+  readonly text?: string;
+  /** No client is affected. */
+  readonly isMinor?: boolean;
+};
 
 export type NextStep = {
   readonly text: string;
@@ -49,41 +29,106 @@ export type NextStep = {
   readonly page?: { readonly label: string; readonly address: string; readonly path: string };
 };
 
-export type Problem = {
-  readonly kind: ProblemKind;
-  readonly severity: Severity;
-  readonly text: string;
-  readonly risk: string;
+export type Problem = Pick<Advice, 'kind' | 'severity' | 'text' | 'risk' | 'alert'> & {
+  readonly code: Code;
+  /** The code of another problem that explains this one. */
+  readonly caused_by?: Code;
   readonly next: NextStep;
-  /** In place of the section of its kind. */
-  readonly section?: RunbookSection;
-  /** Its entry in docs/alerts.md is linked in place of a section. */
-  readonly alert?: string;
+  readonly section: RunbookSection;
+  /** A URL, or only its path if no node responds. */
+  readonly runbook: string;
 };
 
-/** The `operator dr` commands that a summary advises, each with the label and the path of its page. */
-const PAGES = {
-  status: ['Open its status', ''],
-  doctor: ['Diagnose', 'dr/doctor'],
-  failover: ['Fail over', 'dr/failover'],
-  follow: ['Rejoin', 'dr/follow'],
-  revived: ['Review revived credentials', 'replication/dr/recovery'],
-  'put-back': ['Put back lost writes', 'replication/dr/recovery'],
-  'auto-failover status': ['Open automatic failover', 'dr/auto-failover'],
-  'auto-failover resume': ['Open automatic failover', 'dr/auto-failover'],
-} as const;
+const SEVERITIES: readonly Severity[] = ['critical', 'warning', 'unknown'];
 
-export function stepOn(site: Site, text: string, name: keyof typeof PAGES, ...flags: string[]): NextStep {
-  const [label, path] = PAGES[name];
-  const address = addressOf(site);
-  return {
-    text,
-    command: commandAt(address, `operator dr ${name}`, ...flags),
-    page: { label, path, address: site.isAsked ? '' : address },
+export function found<C extends Code>(
+  code: C,
+  more: Omit<Occurrence, 'code' | 'variant'> & { readonly variant?: Variant<C> | undefined },
+): Occurrence {
+  return { code, ...more };
+}
+
+/** Causes first, and of those the worst. A cause is as severe as its worst consequence. */
+export function problemsOf(
+  all: readonly Occurrence[],
+  asked: string,
+  manualHost: string,
+): readonly Problem[] {
+  const rank = (one: Occurrence) => SEVERITIES.indexOf(adviceOf(one).severity);
+  const causeOf = (one: Occurrence): Occurrence | undefined => {
+    const cause = all.find((other) => isIn(CONDITIONS[one.code].causes?.[other.code], other, one));
+    return cause && (causeOf(cause) ?? cause);
   };
+  return all
+    .map((one): Problem => {
+      const cause = causeOf(one);
+      const worst = Math.min(...all.filter((other) => other === one || causeOf(other) === one).map(rank));
+      return {
+        ...problemOf(one, asked, manualHost),
+        severity: SEVERITIES[worst] ?? 'unknown',
+        ...(cause && { caused_by: cause.code }),
+      };
+    })
+    .toSorted(
+      (one, other) =>
+        Number('caused_by' in one) - Number('caused_by' in other) ||
+        SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity) ||
+        KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind),
+    );
 }
 
 /** Addresses and IDs come from servers, and the operator pastes the result into a shell. */
 export function commandAt(address: string, name: string, ...args: readonly string[]): string {
   return [name, ...[`-address=${address}`, ...args].map(shellWord)].join(' ');
+}
+
+function isIn(scope: Scope | undefined, cause: Occurrence, { site, nodes = [] }: Occurrence): boolean {
+  switch (scope) {
+    case 'node':
+      return cause.site === site && (!cause.nodes || nodes.every((node) => cause.nodes?.includes(node)));
+    case 'site':
+      return cause.site === site;
+    case 'stopped-cause':
+      return cause.site !== undefined && !isRunning(cause.site);
+    case 'stopped-consequence':
+      return site !== undefined && !isRunning(site);
+    default:
+      return scope === 'set';
+  }
+}
+
+function adviceOf({ code, variant = '', isMinor }: Occurrence): Advice {
+  const advice = { ...CONDITIONS[code], ...CONDITIONS[code].variants?.[variant] };
+  return isMinor && advice.severity === 'critical' ? { ...advice, severity: 'warning' } : advice;
+}
+
+function problemOf(occurrence: Occurrence, asked: string, manualHost: string): Problem {
+  const { code, site, nodes = [], target = site } = occurrence;
+  const { severity, kind, text, risk, next, section, alert } = adviceOf(occurrence);
+  const address = target && 'nodes' in target ? addressOf(target) : (target?.api_address ?? asked);
+  const isAsked = target && 'nodes' in target ? target.isAsked : address === asked;
+  const name = site ? nameOf(site) : '';
+  const where = `on ${listOf(nodes)} (${name})`;
+  const values = { site: name, nodes: listOf(nodes), where, address, asked, ...occurrence.values };
+  const filled = (template: string) => fill(template, values).trim();
+  const [command, ...args] = next.command?.split(/ (?=[-{])/) ?? [];
+  const entry = alert ?? (section ? undefined : `Holdfast${CONDITIONS[code].alerts?.[0]?.name}`);
+  return {
+    code,
+    kind,
+    severity,
+    text: occurrence.text ?? filled(text),
+    risk: filled(risk),
+    next: {
+      text: filled(next.text),
+      ...(command && { command: commandAt(address, command, ...args.map(filled).filter(Boolean)) }),
+      ...(next.page && {
+        page: { label: next.page[0], path: next.page[1], address: isAsked ? '' : address },
+      }),
+    },
+    ...(entry && { alert: entry }),
+    section: section ?? 'requests-fail',
+    runbook:
+      manualHost + (section && !entry ? runbookPath(section) : manualPath('alerts', entry?.toLowerCase())),
+  };
 }

@@ -90,17 +90,17 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   'seal of a standby node failing': [
     of(a({}, {}, { faults: ['seal'] }), b()),
     'warning seal',
-    /^Do not restart/,
+    /doctor \S+a1/,
   ],
   'an unread secondary cannot take over': [
     of(a(), site('b', 'standby', undefined, { faults: ['not-ready'] })),
     'warning readiness',
-    /status -address=https:..b1/,
+    /status .*-address=https:..b1/,
   ],
   'backups of an unread primary fail': [
     of(site('a', 'serving', undefined, { faults: ['backup'] }), b()),
     'warning backups',
-    /status -address=https:..a1/,
+    /status .*-address=https:..a1/,
   ],
   'a status that was read replaces those faults': [
     of(a({}, { faults: ['backup'] }), b({}, { faults: ['not-ready'] })),
@@ -148,7 +148,7 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   'primary down, secondary unread': [
     of(dead('a'), site('b', 'standby')),
     'critical primary-down',
-    /dr status \S+b1/,
+    /dr status \S+b1 -brief/,
   ],
   'primary hidden, link up': [
     of(dead('a'), b({ connection_state: 'ready', serving: { silent: false } })),
@@ -195,7 +195,11 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'warning fenced',
     /follow \S+b1/,
   ],
-  'two primaries': [of(site('b', 'serving'), a(PROMOTED)), 'critical two-primaries', /away from b/],
+  'two primaries': [
+    of(site('b', 'serving'), a(PROMOTED)),
+    'critical two-primaries',
+    /^operator dr demote \S+b1$/,
+  ],
   'revived credentials': [
     lost({ revocable: 1 }, { ready: 1 }),
     'critical revived lost-writes',

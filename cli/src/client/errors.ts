@@ -1,5 +1,6 @@
 /** An error answer of the server in the words of Vault's client, and failures of the network in Go's. */
 
+import { isSealedResponse } from '@holdfast/api/conditions/released';
 import { messageOf } from '@holdfast/api/values';
 import { RequestError } from '../failure.ts';
 import { isMap, parseTree, type Tree, textsOf } from '../output/tree.ts';
@@ -33,6 +34,8 @@ export class ApiError extends RequestError {
   }
 }
 
+type TlsFailure = 'expired' | 'unverified' | 'plain';
+
 /** There was no answer. */
 export class TransportError extends RequestError {
   /** A second try may succeed (false for certificates and protocol mismatches). */
@@ -40,12 +43,22 @@ export class TransportError extends RequestError {
   readonly reason: string;
   /** No connection came about, so the server has not seen the request. */
   readonly isUnsent: boolean;
+  /** Why the TLS handshake has failed, if the server responded to it. */
+  readonly tls: TlsFailure | undefined;
 
-  constructor(method: string, url: string, cause: string, retryable: boolean, isUnsent = false) {
+  constructor(
+    method: string,
+    url: string,
+    cause: string,
+    retryable: boolean,
+    isUnsent = false,
+    tls?: TlsFailure,
+  ) {
     super(`${method.slice(0, 1)}${method.slice(1).toLowerCase()} ${JSON.stringify(url)}: ${cause}`);
     this.retryable = retryable;
     this.reason = cause;
     this.isUnsent = isUnsent;
+    this.tls = tls;
   }
 }
 
@@ -59,7 +72,7 @@ export class Redirected extends RequestError {
 }
 
 export function isSealedError(error: unknown): boolean {
-  return error instanceof RequestError && error.message.includes('Vault is sealed');
+  return error instanceof RequestError && isSealedResponse(error.message);
 }
 
 /** The `errors` of an error body; undefined when the body is not JSON. */
@@ -82,8 +95,12 @@ function failedItems(data: Tree | undefined): readonly string[] {
   });
 }
 
-/** Go's text for a failure that Node names by code, and whether trying again makes sense. */
-export function transportCause(error: unknown, host: string, port: string): readonly [string, boolean] {
+/** Go's text for a failure that Node names by code, whether trying again makes sense, and its kind if it is one of TLS. */
+export function transportCause(
+  error: unknown,
+  host: string,
+  port: string,
+): readonly [string, boolean, TlsFailure?] {
   const code = error instanceof Error && 'code' in error ? String(error.code ?? '') : '';
   const message = messageOf(error);
   switch (code) {
@@ -107,17 +124,25 @@ export function transportCause(error: unknown, host: string, port: string): read
     case 'ERR_SSL_WRONG_VERSION_NUMBER':
     case 'ERR_SSL_PACKET_LENGTH_TOO_LONG':
     case 'EPROTO':
-      return ['http: server gave HTTP response to HTTPS client', false];
+      return ['http: server gave HTTP response to HTTPS client', false, 'plain'];
     case 'DEPTH_ZERO_SELF_SIGNED_CERT':
     case 'SELF_SIGNED_CERT_IN_CHAIN':
     case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
     case 'UNABLE_TO_GET_ISSUER_CERT':
     case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
-      return ['tls: failed to verify certificate: x509: certificate signed by unknown authority', false];
+      return [
+        'tls: failed to verify certificate: x509: certificate signed by unknown authority',
+        false,
+        'unverified',
+      ];
     case 'CERT_HAS_EXPIRED':
-      return ['tls: failed to verify certificate: x509: certificate has expired or is not yet valid', false];
+      return [
+        'tls: failed to verify certificate: x509: certificate has expired or is not yet valid',
+        false,
+        'expired',
+      ];
     case 'ERR_TLS_CERT_ALTNAME_INVALID':
-      return [`tls: failed to verify certificate: x509: ${message}`, false];
+      return [`tls: failed to verify certificate: x509: ${message}`, false, 'unverified'];
     default:
       return [message === '' ? code : message, !code.startsWith('ERR_')];
   }

@@ -155,8 +155,8 @@ function transportError(request: Exchange, error: unknown): TransportError {
   const url = new URL(request.url);
   const host = request.socketPath ?? url.hostname;
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
-  const [cause, again] = transportCause(error, host, port);
-  return new TransportError(request.method, request.url, cause, again, error instanceof DialError);
+  const [cause, again, tls] = transportCause(error, host, port);
+  return new TransportError(request.method, request.url, cause, again, error instanceof DialError, tls);
 }
 
 type Way = { readonly tls: Trust | undefined; readonly agent: Agent | undefined };

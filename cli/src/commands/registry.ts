@@ -82,6 +82,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr drill': () => import('./operator/dr/drill.ts').then((m) => m.drill),
   'operator dr drill list': () => import('./operator/dr/drill/list.ts').then((m) => m.drillList),
   'operator dr drill verify': () => import('./operator/dr/drill/verify.ts').then((m) => m.drillVerify),
+  'operator dr demote': () => import('./operator/dr/demote.ts').then((m) => m.drDemote),
   'operator dr doctor': () => import('./operator/dr/doctor.ts').then((m) => m.drDoctor),
   'operator dr failback': () => import('./operator/dr/failback.ts').then((m) => m.drFailback),
   'operator dr failover': () => import('./operator/dr/failover.ts').then((m) => m.drFailover),

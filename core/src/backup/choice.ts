@@ -31,7 +31,7 @@ export async function withAnyBackup<T>(
   );
 }
 
-/** Adds the cause and its remedy to the refusal of a time that was in the recovery window. */
+/** Adds the cause and its remedy to the refusal of a time that was in the recovery window, or that a failing backup has not reached. */
 export async function withCause<T>(
   schedule: Schedule | undefined,
   moment: number | undefined,
@@ -43,7 +43,12 @@ export async function withCause<T>(
     if (!(error instanceof Refusal) || error.status !== 400 || moment === undefined) throw error;
     await schedule?.refresh();
     const loss = schedule?.window.lossAt(moment);
-    throw loss ? badRequest(`${error.message}. ${lossText(loss)} ${lossRemedy(loss)}`) : error;
+    if (loss) throw badRequest(`${error.message}. ${lossText(loss)} ${lossRemedy(loss)}`);
+    const failure = schedule?.lastError();
+    if (!failure || schedule?.window.spans().some((span) => span.to > moment)) throw error;
+    throw badRequest(
+      `${error.message}. The backup is failing, so it lacks the latest changes: ${failure}. Repair its destination, and try again. "operator dr backup status" has the details.`,
+    );
   }
 }
 

@@ -99,7 +99,8 @@ export interface ReplicationControl {
   health(): Readonly<Record<string, unknown>>;
 
   enablePrimary(options: { readonly primaryClusterAddr: string }): Promise<Response>;
-  demote(): Promise<Response>;
+  /** Refusal 400 if `cluster` is the name or ID of another cluster. */
+  demote(cluster?: string): Promise<Response>;
   /** `force`: also where another cluster serves in place of this one. */
   disable(options?: { readonly force: boolean }): Promise<Response>;
   secondaryToken(tx: Tx, options: SecondaryTokenOptions): Promise<Response>;

@@ -28,6 +28,7 @@ import { ownEntries } from './dr/snapshot.ts';
 import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
 import { examineNode } from './operations/doctor/node.ts';
+import { selfOf } from './operations/facts/peers.ts';
 import { snapshotOf } from './operations/facts/snapshot.ts';
 import { sourceDetails } from './operations/facts/source.ts';
 import { createOperations } from './operations/operations.ts';
@@ -35,6 +36,7 @@ import { drSecondariesOf } from './operations/status/topology.ts';
 import { surveyStranded } from './operations/stranded-survey.ts';
 import { promoteDirectly } from './operations/workflows/direct-promote.ts';
 import { follows } from './operations/workflows/steps.ts';
+import { checkCluster } from './operations/workflows/workflows.ts';
 import type { NodeDeps } from './performance/deps.ts';
 import { disablingDr, enablingDr, promotingDr } from './performance/dr-commands.ts';
 import { Performance } from './performance/performance.ts';
@@ -153,7 +155,10 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     nodeHealth: (address) => locator.nodes.health(address),
     workflows: operations.workflows,
     enablePrimary: (options) => enablingDr(performance.roles, 'primary', () => enablePrimary(dr, options)),
-    demote: () => demote(dr),
+    async demote(cluster = '') {
+      if (cluster !== '') checkCluster(selfOf(dr), cluster);
+      return demote(dr);
+    },
     disable: (options) => disablingDr(performance.roles, () => disable(dr, options)),
     secondaryToken: (tx, options) => secondaryToken(dr, tx, options),
     revokeSecondary: (options) => revokeSecondary(dr, options),

@@ -1,5 +1,5 @@
 /** Whose word about the real client of a connection a listener takes (`proxy_protocol_*`), with Vault's names. */
-import { BlockList } from 'node:net';
+import { BlockList, isIP, SocketAddress } from 'node:net';
 import { parseAddressSet } from './address.ts';
 import type { BlockReader } from './block-reader.ts';
 import type { Findings } from './place.ts';
@@ -7,6 +7,8 @@ import type { Findings } from './place.ts';
 export type ProxyProtocolConfig = {
   /** Proxies that are believed; undefined is everybody. */
   readonly authorized: BlockList | undefined;
+  /** Those of them that are given as one IP address, in its shortest form. */
+  readonly proxies: readonly string[];
   /** What happens to connections from elsewhere: they end, or count as those of their sender. */
   readonly others: 'refused' | 'direct';
 };
@@ -29,7 +31,7 @@ export function readProxyProtocol(reader: BlockReader, findings: Findings): Prox
     }
     return undefined;
   }
-  if (behavior.value === 'use_always') return { authorized: undefined, others: 'direct' };
+  if (behavior.value === 'use_always') return { authorized: undefined, proxies: [], others: 'direct' };
   if (addresses === undefined || addresses.value.length === 0) {
     findings.problem(
       behavior.place,
@@ -45,5 +47,9 @@ export function readProxyProtocol(reader: BlockReader, findings: Findings): Prox
     );
     return undefined;
   }
-  return { authorized, others: behavior.value === 'deny_unauthorized' ? 'refused' : 'direct' };
+  const proxies = addresses.value
+    .map((entry) => entry.trim().replace(/^([\d.]+)\/32$|^(.*:.*)\/128$/, '$1$2'))
+    .filter((address) => isIP(address) !== 0)
+    .map((address) => new SocketAddress({ address, family: isIP(address) === 4 ? 'ipv4' : 'ipv6' }).address);
+  return { authorized, proxies, others: behavior.value === 'deny_unauthorized' ? 'refused' : 'direct' };
 }

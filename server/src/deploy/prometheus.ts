@@ -8,7 +8,8 @@ import { GENERATED_NOTICE, HELM, LAYOUT } from './layout.ts';
 
 /** The expression of the rule in alerts.yml that gives each node its URL, and its indentation. */
 const NODE_URLS = /(?<=record: holdfast:node\n +expr: \|\n)( +).*\n(?:\1.*\n)*/;
-const STATUS_ADVICE = /'(holdfast operator dr status)'(?: against the API port of a node that is up)?/g;
+const STATUS_ADVICE =
+  /'(holdfast operator dr status -brief)'(?: against the API port of a node that is up)?/g;
 const LIVE_NODE = '{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}';
 
 export function prometheusFiles(description: Description): Readonly<Record<string, string>> {

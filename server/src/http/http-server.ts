@@ -8,7 +8,7 @@ import {
 } from 'node:http';
 import { createServer as createHttps, Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import type { Clock, Log } from '@holdfast/core/base/env';
+import type { Clock, Log, Metrics } from '@holdfast/core/base/env';
 import { HTTP_HEAD_BYTES_MAX, HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { ListenerConfig } from '../config/listener-stanza.ts';
@@ -40,6 +40,7 @@ export type HttpServerDeps = {
   readonly front: Pick<Front, 'serve'>;
   readonly log: Log;
   readonly clock: Clock;
+  readonly metrics?: Pick<Metrics, 'gauge'>;
   readonly pool: ConnectionPool;
   /** Absent where no other thread serves the listener. */
   readonly chains?: Chains;

@@ -7,7 +7,7 @@
  *   -    A connection that never brings a whole header, or breaks while it does, ends by itself.
  */
 import { type Server, Socket } from 'node:net';
-import type { Clock, Log } from '@holdfast/core/base/env';
+import type { Clock, Log, Metrics } from '@holdfast/core/base/env';
 import { addressIn } from '../config/address.ts';
 import type { ProxyProtocolConfig } from '../config/proxy-protocol.ts';
 import { type Peer, readProxyHeader } from './proxy-header.ts';
@@ -20,6 +20,9 @@ export type ProxiedConnections = {
   client(end: End): Peer;
 };
 
+/** When each single authorized address last connected, in seconds since 1970. */
+export const PROXY_CONTACT = 'holdfast.listener.proxy_contact_time';
+
 /** Vault's. */
 const HEADER_MS_MAX = 10_000;
 /** Between two lines in the log about refused connections, ms: a balancer tries again every second. */
@@ -29,7 +32,7 @@ const TELL_MS = 60_000;
 export function unwrapProxied(
   server: Server,
   rules: () => ProxyProtocolConfig | undefined,
-  deps: { readonly log: Log; readonly clock: Clock },
+  deps: { readonly log: Log; readonly clock: Clock; readonly metrics?: Pick<Metrics, 'gauge'> },
 ): ProxiedConnections {
   /** By the real other end: the socket of TLS is another one than that below it. */
   const clients = new Map<string, Peer>();
@@ -50,8 +53,10 @@ export function unwrapProxied(
     const goOn = (): void => {
       for (const listener of listeners) Reflect.apply(listener, server, [socket]);
     };
-    const { authorized, others } = rules() ?? {};
+    const { authorized, proxies, others } = rules() ?? {};
     if (others === undefined || !(socket instanceof Socket)) return goOn();
+    const proxy = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
+    if (proxies?.includes(proxy)) deps.metrics?.gauge(PROXY_CONTACT, deps.clock.now() / 1000, { proxy });
     const believed = authorized === undefined || addressIn(authorized, socket.remoteAddress ?? '');
     if (!believed && others === 'refused') {
       refuse(socket, 'refused a connection from an address that is not in proxy_protocol_authorized_addrs');

@@ -47,6 +47,7 @@ function sealedHealth(code: string): HttpAnswer {
     sealed: true,
     standby: true,
     storage_problem: 'the storage is being converted to a new format',
+    storage_problem_code: 'converting',
   };
   const status = /^[2-5]\d\d$/.test(code) ? Number(code) : 503;
   return { status, headers: {}, body: utf8(`${JSON.stringify(health)}\n`) };

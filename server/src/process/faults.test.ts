@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { CERTIFICATE_MS_MIN, ERROR_SHARE_MAX, ETCD_SHARE_MAX, faultReader } from './faults.ts';
+import { PROXY_CONTACT } from '../http/proxied-connections.ts';
+import { faultReader } from './faults.ts';
+import { watchLoadBalancers } from './load-balancers.ts';
 import { createMetrics } from './metrics.ts';
 
 test('a fault begins and ends with its metric, under any prefix', async () => {
@@ -29,14 +30,27 @@ test('a fault begins and ends with its metric, under any prefix', async () => {
   metrics.gauge('vault.seal.can_unseal', 1);
   await clock.advance(310_000);
   assert.deepEqual(faults(), ['certificate']);
+  await clock.advance(86_400_000);
+  metrics.gauge('holdfast.listener.certificate_expiry_time', clock.now() / 1000 - 1);
+  assert.deepEqual(faults(), ['certificate', 'certificate-expired']);
 });
 
-test('the thresholds are those of the alert rules', () => {
-  const rules = readFileSync(new URL('../../../docs/alerts.yml', import.meta.url), 'utf8');
-  for (const term of [
-    `certificate_expiry_time - time() < ${CERTIFICATE_MS_MIN / 1000}\n`,
-    `status_code[5m])) > ${ERROR_SHARE_MAX} `,
-    `etcd_limit_bytes > ${ETCD_SHARE_MAX} `,
-  ])
-    assert.ok(rules.includes(term), term);
+test('a load balancer that stops connecting, or has never connected, is a fault until a reload removes it', async () => {
+  const env = testEnv();
+  const { clock } = env;
+  const metrics = createMetrics({ clock });
+  const faults = faultReader(metrics, clock);
+  let proxies = ['10.0.0.1', '10.0.0.2'];
+  watchLoadBalancers(metrics, env, () => proxies);
+  const after = async (ms: number, ...connected: readonly string[]) => {
+    await clock.advance(ms);
+    for (const proxy of connected) metrics.gauge(PROXY_CONTACT, clock.now() / 1000, { proxy });
+    return faults();
+  };
+  assert.deepEqual(await after(20_000, '10.0.0.1'), []);
+  assert.deepEqual(await after(20_000, '10.0.0.1'), ['load-balancer']);
+  assert.deepEqual(await after(20_000, ...proxies), []);
+  assert.deepEqual(await after(40_000, '10.0.0.2'), ['load-balancer']);
+  proxies = ['10.0.0.2'];
+  assert.deepEqual(await after(2000), []);
 });

@@ -54,6 +54,8 @@ export type MetricsFilter = {
 export type MetricsRegistry = Metrics & {
   /** All live series, by name and then labels, with intervals moved on to now. */
   series(): readonly Series[];
+  /** The series that were reported as `source`, for a function of `onRead`. */
+  peek(source: string): readonly Series[];
   /** Number of the running interval since 1970. */
   interval(): number;
   /** Shows a series from now on, before its first report and however long it has none. */
@@ -188,6 +190,7 @@ export function createMetrics(options: {
       collectors.push(collector);
     },
     collect,
+    peek: (source) => [...all.values()].filter((series) => series.source === source),
     onRecord: (receiver) => {
       push = receiver;
     },

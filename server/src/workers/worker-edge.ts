@@ -113,7 +113,14 @@ export class WorkerEdge {
       },
     });
     const chains = new SharedChains(listener);
-    const http = createHttpServer(settings, { front, log, clock: env.clock, pool: this.#pool, chains });
+    const http = createHttpServer(settings, {
+      front,
+      log,
+      clock: env.clock,
+      metrics: env.metrics,
+      pool: this.#pool,
+      chains,
+    });
     return { front, http, chains, settings };
   }
 

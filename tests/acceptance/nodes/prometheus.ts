@@ -114,6 +114,21 @@ export class Prometheus {
     );
   }
 
+  /** Waits until `name` is the only alert that pages, and has been so for two evaluations. */
+  async pagesOnly(name: string): Promise<void> {
+    const pages = 'count by (alertname) (ALERTS{severity="page",alertstate="firing"})';
+    let last = '';
+    const isAlone = async () => {
+      await this.evaluates();
+      last = (await this.query(pages)).map(({ metric }) => metric.alertname).join();
+      return last === `Holdfast${name}`;
+    };
+    await until(
+      () => `only ${name} pages, but these do: ${last}`,
+      async () => (await isAlone()) && isAlone(),
+    );
+  }
+
   /** Waits until no alert has been pending or firing for `polls` looks in a row. */
   async isQuiet(polls = 1): Promise<void> {
     let last = '';

@@ -1,16 +1,10 @@
 /** The rules with their real durations, and their links to the manual, which promtool evaluates over given series. */
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
+import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { LAYOUT } from '../../../server/src/deploy/layout.ts';
 import { ON_KUBERNETES, workspace } from '../../../server/src/deploy/testing/example.ts';
-import { ROOT } from '../../../tools/layers.ts';
-import { needPrometheus } from '../../../tools/need.ts';
+import { evaluate, SHIPPED } from './promtool.ts';
 
-const SHIPPED = join(ROOT, 'docs/alerts.yml');
 const TOKEN = 'holdfast_on_call_token_expiry_time';
 const CERTIFICATE = 'holdfast_listener_certificate_expiry_time';
 /** Samples of an expiry time that is `days` away at minute 15. */
@@ -109,7 +103,9 @@ test('in a generated deployment, the command of an alert addresses a node that i
     exp_labels: { job: 'holdfast', instance: 'a1.test:8210', site: 'a', severity: 'page' },
     exp_annotations: {
       summary:
-        "a1.test:8210 is down. To see whether its site still serves, run 'holdfast operator dr status -address=https://10.1.0.1:9200'",
+        "a1.test:8210 is down. To see whether its site still serves, run 'holdfast operator dr status -brief -address=https://10.1.0.1:9200'",
+      condition: 'node-down',
+      next_step: 'Start the server on the affected node, or repair its network. It catches up by itself.',
       runbook_url: 'https://10.1.0.1:9200/ui/manual/alerts.html#holdfastdown',
     },
   };
@@ -136,6 +132,8 @@ function linksTo(url: string, series: readonly object[]): object {
     exp_labels: { instance: 'x', severity: 'page' },
     exp_annotations: {
       summary: 'The disk of x has no room for writes',
+      condition: 'writes-refused',
+      next_step: CONDITIONS['writes-refused'].next.text,
       runbook_url: `${url}/ui/manual/alerts.html#holdfastdiskfull`,
     },
   };
@@ -144,14 +142,4 @@ function linksTo(url: string, series: readonly object[]): object {
     input_series: [...series, { series: 'vault_storage_disk_full{instance="x"}', values: '1x5' }],
     alert_rule_test: [{ eval_time: '3m', alertname: 'HoldfastDiskFull', exp_alerts: [alert] }],
   };
-}
-
-function evaluate(t: TestContext, rules: string, tests: readonly object[]): void {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-rules-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const file = join(folder, 'tests.yml');
-  writeFileSync(file, JSON.stringify({ rule_files: [rules], tests }));
-  const promtool = join(dirname(needPrometheus()), 'promtool');
-  const { status, stdout, stderr } = spawnSync(promtool, ['test', 'rules', file], { encoding: 'utf8' });
-  assert.equal(status, 0, stdout + stderr);
 }

@@ -28,6 +28,7 @@ const BACKUP = 'sys/replication/dr/backup/config/daily';
 const listenerConfig = 'telemetry { unauthenticated_metrics_access = true }';
 /** They exist only with their feature, whose tests read them. */
 const OPTIONAL = [
+  'holdfast_listener_proxy_idle_seconds',
   'holdfast_on_call_token_expiry_time',
   'holdfast_service_registration_healthy',
   'vault_core_worker_failures',
@@ -144,7 +145,7 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
     writeFileSync(backups, '');
     await insist(a, 'sys/replication/dr/primary/revoke-secondary', { id: 'secondary' });
     await put(a, 'unprotected', 1);
-    await prometheus.fires('BackupFailing a-', 'PrimaryUnprotected a-', 'LinkDown b');
+    await prometheus.fires('BackupFailing a-', 'PrimaryUnprotected a-');
   });
 
   // A Raft member would take a copy from the others before the alert is due.
@@ -166,7 +167,9 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
   await t.test('a sealed node, which keeps no gauge of the active node', async () => {
     const sealed = await raft.active();
     await sealed.must('POST', 'sys/seal');
-    await prometheus.fires(`Sealed ${sealed.node.name}`, 'RaftNodeUnhealthy a-', 'RaftNoFailureTolerance a-');
+    await prometheus.fires(`Sealed ${sealed.node.name}`);
+    await prometheus.holds('vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1');
+    await prometheus.pagesOnly('Sealed');
     assert.deepEqual(missingIn(await scrape(sealed), ON_EVERY_NODE), []);
     await sealed.unseal();
     const text = await scrape(sealed);
@@ -178,16 +181,19 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
 
   await t.test('full disks', async () => {
     for (const site of raft.sites) resize(site, 20 * MIB);
-    await prometheus.fires(...onEach('DiskFilling'), ...onEach('DiskFull'), ...onEach('NodeUnfit'));
+    await prometheus.fires(...onEach('DiskFull'));
     await until('writes are refused', async () => (await put(a, 'no-room', 1)).status === 500);
-    await prometheus.fires('StorageReadOnly a-', 'RequestsFailing a-');
+    await prometheus.holds('increase(vault_storage_writes_refused[5s]) > 0');
+    await prometheus.pagesOnly('DiskFull');
     for (const site of raft.sites) resize(site, 400 * MIB);
   });
 
   await t.test('a network partition: a lost quorum, and a silent primary', async () => {
     await prometheus.holds('vault_replication_dr_connected == 1');
     for (const relay of relays) relay.partition();
-    await prometheus.fires(...onEach('RaftNoQuorum'), 'NoActiveNode a', 'PrimarySilent b');
+    await prometheus.fires(...onEach('RaftNoQuorum'));
+    await prometheus.holds('vault_replication_dr_seconds_since_contact > 3');
+    await prometheus.pagesOnly('RaftNoQuorum');
     for (const relay of relays) relay.heal();
   });
 

@@ -12,11 +12,15 @@ Usage: {program} operator dr <subcommand> [options] [args]
 
   See who serves, what is wrong, and the next step:
 
-      $ {program} operator dr status
+      $ {program} operator dr status -brief
 
   The primary is down. Fail over, on the DR secondary:
 
       $ {program} operator dr failover
+
+  Both sites accept writes. Stop the former primary, on that cluster:
+
+      $ {program} operator dr demote
 
   The former primary is back. Rejoin it, on that cluster:
 

@@ -20,11 +20,13 @@ export const NO_QUORUM =
 /** What clients and the log are told about an outage, by the kind of the storage. */
 const TEXTS = {
   database: {
+    code: 'unreachable',
     refusal: DATABASE_UNREACHABLE,
     lost: 'this node cannot reach its database; retrying',
     restored: 'the database connection is restored',
   },
   raft: {
+    code: 'no-quorum',
     refusal: NO_QUORUM,
     lost: 'this node cannot reach a quorum of its Raft cluster; retrying',
     restored: 'the quorum of the Raft cluster is restored',
@@ -57,6 +59,11 @@ export class DatabaseMonitor {
   /** What clients are told during an outage. */
   get problem(): string {
     return this.#texts.refusal;
+  }
+
+  /** The same for programs. */
+  get code(): string {
+    return this.#texts.code;
   }
 
   /** Whether the outage has outlasted any lease. */

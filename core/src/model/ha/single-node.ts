@@ -16,6 +16,7 @@ export type SingleNodeDeps = {
 export class SingleNode implements HaState {
   readonly database: HaState['database'] = {
     isUnreachable: () => false,
+    code: '',
     orUnreachable: (work) => work,
     problem: '',
   };

@@ -29,6 +29,7 @@ export interface HaState {
     /** Rejects with DatabaseUnreachable as soon as an outage is known. */
     orUnreachable<T>(work: Promise<T>): Promise<T>;
     readonly problem: string;
+    readonly code: string;
   };
   /** How long ago this node last knew of an active node, ms. Undefined if it never did. */
   activeSeenAgoMs?(): number | undefined;

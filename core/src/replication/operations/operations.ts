@@ -59,7 +59,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const reindexer = new Reindexer(dr, performance, merkle);
   const scrubber = new Scrubber(dr, merkle);
   const readiness = new ReadinessChecker(dr, { ...deps, performanceListens: () => performance.listens() });
-  const gauges = new Gauges(dr, readiness, history);
+  const gauges = new Gauges(dr, readiness, history, hooks);
   const autoFailover: FailoverDriver = new FailoverDriver(dr, readiness, peers, (request) =>
     workflows.run(request),
   );

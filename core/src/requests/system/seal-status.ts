@@ -40,11 +40,15 @@ function restoreFields({ conversions }: Core): Json {
 export function storageFields(core: Core): Json {
   const { sealed, standby } = standingOf(core);
   const { integrity, member } = core.barrier.ledger;
+  const { database } = core.ha;
   const store = member?.status();
   const isDamaged = store?.state === 'damaged' || (!sealed && !standby && integrity.isDamaged);
   return {
-    ...(member?.isStale() && { storage_problem: STALE_STORE }),
-    ...(core.ha.database.isUnreachable() && { storage_problem: core.ha.database.problem }),
+    ...(member?.isStale() && { storage_problem: STALE_STORE, storage_problem_code: 'stale' }),
+    ...(database.isUnreachable() && {
+      storage_problem: database.problem,
+      storage_problem_code: database.code,
+    }),
     ...(isDamaged && { storage_damaged: true }),
     ...(core.config.isIsolatedCopy && { isolated_copy: true }),
   };

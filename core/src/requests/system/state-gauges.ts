@@ -1,6 +1,7 @@
 /** The state of this node as gauges, for a scrape or a push. */
 import type { Core } from '../kernel/core.ts';
 import { gaugeJobs } from './job-status.ts';
+import { gaugeRevived } from './replication/revived/gauge.ts';
 import { standingOf } from './standing.ts';
 import { thisNode } from './storage/raft/this-node.ts';
 
@@ -23,10 +24,21 @@ export function gaugeState(core: Core): void {
   metrics.gauge('vault.storage.reachable', Number(!core.ha.database.isUnreachable()));
   metrics.gauge('vault.storage.isolated', Number(core.config.isIsolatedCopy === true));
   gaugeJobs(core.env);
+  gaugeMembership(core);
+  gaugeRevived(core, state === 'active' && !standby && core.replication.drMode() === 'primary');
   if (sealed) metrics.withdraw(OF_UNSEALED);
   else gaugeRoles(core);
   if (sealed || standby) metrics.withdraw(OF_ACTIVE);
   else if (core.config.storageType === 'raft' && core.raft === undefined) gaugeLoneNode(core);
+}
+
+/** The alert rules find the nodes of one cluster, and the clusters of one replication set, by these labels. */
+function gaugeMembership(core: Core): void {
+  const { metrics } = core.env;
+  const dr_cluster = core.identity()?.clusterId;
+  metrics.withdraw(/^holdfast\.node\.info$/);
+  if (dr_cluster)
+    metrics.gauge('holdfast.node.info', 1, { dr_cluster, dr_set: core.replication.drSetId() ?? dr_cluster });
 }
 
 function gaugeRoles({ env, replication }: Core): void {

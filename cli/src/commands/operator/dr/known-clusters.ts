@@ -154,7 +154,7 @@ async function sight(client: Client, cluster: Cluster, setId = ''): Promise<Sigh
   }
 }
 
-async function publicStatus(client: Client, cluster: Cluster): Promise<StatusAnswer> {
+async function publicStatus(client: Client, cluster: Cluster): Promise<StatusAnswer | 'sealed'> {
   try {
     return { data: await askDr<ReportedStatus>(client, 'status') };
   } catch (error) {

@@ -9,10 +9,11 @@ import type { SourceStatus } from '@holdfast/api/warm-standby';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
-import { isSealedError } from '../../../client/errors.ts';
+import { ApiError, decodedErrors, isSealedError, TransportError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
+import { flags } from '../../../flags/flag.ts';
 import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, textOf } from '../../../output/tree.ts';
@@ -26,12 +27,14 @@ import { given, givenTime, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
 import { readDeployment } from './status/deployment.ts';
-import { summaryText } from './status/print.ts';
+import { type Length, summaryText } from './status/print.ts';
 
 const FAILED = 'Error reading replication status';
 const QUORUM_NOTE = 'A cluster without a quorum gives no status, although some of its nodes are up.';
 /** Longer than an election. The request itself has the client's timeout, by default a minute. */
 const INTERIM_SUMMARY_MS = 5000;
+
+type StatusCall = BaseCall & { readonly flags: { readonly brief: boolean } };
 
 export const drStatus = command({
   name: 'operator dr status',
@@ -44,15 +47,16 @@ Usage: {program} operator dr status [options]
   with its runbook section. It changes nothing. Ask any node, with the on-call
   token, and ask again after each step:
 
-      $ {program} operator dr status
+      $ {program} operator dr status -brief
 
-  Read the summary at the end. The tables above it have the role of this
-  cluster, its replication lag (RPO), and the operations that are allowed now.
-  The summary lists up to five problems, or all with -detailed.
+  Without -brief, tables come first. They have the role of this cluster, its
+  replication lag (RPO), and the operations that are allowed now. The summary
+  then lists up to five problems, or all with -detailed.
 
   The exit code is 0 if the node gave its status, whatever the health, and 2
   otherwise. Scripts find the health in data.summary of -format=json.
 `,
+  flags: flags({ brief: { kind: 'bool', usage: 'Show only the summary, which fits one screen.' } }),
   output: ['format', 'detailed'],
   async run(call) {
     exactly(0, call.args);
@@ -64,30 +68,34 @@ Usage: {program} operator dr status [options]
     remember(call, client, clustersIn(data));
     const [found, tables] = await Promise.all([
       readDeployment(call, client, data).then(summarize),
-      terminal.format === 'table' && tablesText(client, data, program),
+      terminal.format === 'table' && !call.flags.brief && tablesText(client, data, program),
     ]);
     if (terminal.format !== 'table')
-      return printSecret(terminal, { ...secret, data: new Map(secret.data).set('summary', found) });
-    terminal.output(`${tables}\n\n${summaryText(found, program, terminal.detailed)}`);
+      return printSecret(terminal, {
+        ...secret,
+        data: new Map(call.flags.brief ? [] : secret.data).set('summary', found),
+      });
+    terminal.output([tables, summaryText(found, program, lengthOf(call))].filter(Boolean).join('\n\n'));
     return 0;
   },
 });
 
 /** The failure of a sealed, dead or hanging node ends with what the other nodes say. */
-async function readStatus(call: BaseCall, client: Client): Promise<Secret | undefined> {
+async function readStatus(call: StatusCall, client: Client): Promise<Secret | undefined> {
   try {
     return await withInterimSummary(call, client, client.read(DR_STATUS));
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     // The node is up, and such an error has its own remedy.
-    if (/x509: |HTTP response to HTTPS/.test(error.message))
+    if (error instanceof TransportError && error.tls !== undefined && error.tls !== 'expired')
       throw new Failure(2, `${FAILED}: ${error.message}`);
     const [facts, hint] = await Promise.all([
       readDeployment(call, client, error),
-      whoServesHint(call, client, error),
+      call.flags.brief ? '' : whoServesHint(call, client, error),
     ]);
     const found = summarize(facts);
-    const text = summaryText(found, call.program, call.terminal.detailed);
+    const text = summaryText(found, call.program, lengthOf(call));
+    if (call.flags.brief) throw new Failure(2, `${text}\n\n${briefError(client, error)}`);
     const lacksQuorum = found.problems.some(({ kind }) => kind === 'quorum');
     const advice = isSealedError(error) && askedNeedsShares(facts) ? `\n\n${unsealAdvice(call.program)}` : '';
     const note = lacksQuorum && hint !== '' ? `\n\n${QUORUM_NOTE}` : '';
@@ -95,18 +103,30 @@ async function readStatus(call: BaseCall, client: Client): Promise<Secret | unde
   }
 }
 
+function lengthOf({ flags, terminal }: StatusCall): Length {
+  return terminal.detailed ? 'detailed' : flags.brief ? 'brief' : 'normal';
+}
+
+function briefError({ addressText }: Client, error: RequestError): string {
+  const cause =
+    error instanceof ApiError ? (decodedErrors(error.body)?.join('; ') ?? `HTTP ${error.status}`) : undefined;
+  return wrap(
+    `${addressText} gave no status: ${cause ?? (error instanceof TransportError ? error.reason : error.message)}`,
+  );
+}
+
 function unsealAdvice(program: string): string {
   return `The replication state is encrypted: unseal this server first with "${program} operator unseal".\nA DR secondary uses the unseal keys of its primary. With an auto seal, "${program} status" shows why it is sealed. You can also check the status on the other cluster.`;
 }
 
 /** While a node hangs, the operator reads on stderr what the other nodes say. A slow response still counts. */
-async function withInterimSummary<T>(call: BaseCall, client: Client, response: Promise<T>): Promise<T> {
+async function withInterimSummary<T>(call: StatusCall, client: Client, response: Promise<T>): Promise<T> {
   const { terminal, program } = call;
   if (terminal.format !== 'table') return await response;
   let isWaiting = true;
   const report = async (): Promise<void> => {
     const found = await readDeployment(call, client, new RequestError('no response yet')).then(summarize);
-    const text = summaryText(found, program, terminal.detailed);
+    const text = summaryText(found, program, lengthOf(call));
     if (isWaiting)
       terminal.warn(`${text}\n\nStill waiting for the status of this node. Press Ctrl-C to stop.\n`);
   };

@@ -2,10 +2,11 @@
  * What the four DR workflows share: show the server's plan, get confirmation and tokens, and repeat the request until it completes.
  * The server holds the logic and the journal, so this command can be interrupted at any time.
  */
+import { isObstacle } from '@holdfast/api/conditions/released';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { Plan, Report, Sighting, WhoServes, Workflow } from '@holdfast/api/failover';
 import { OVERRIDES } from '@holdfast/api/overrides';
-import { placeOf, splitBrainText } from '@holdfast/api/who-serves';
+import { bestFailoverTarget, placeOf, splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
@@ -130,17 +131,8 @@ function otherPrimaries(client: Client): Promise<readonly Sighting[]> {
 /** Adds the active primaries that only this machine can reach. */
 function withWriters(plan: Plan, writers: readonly Sighting[]): Plan {
   if (plan.possible === 'no' || plan.possible === 'done') return plan;
-  const more = writers.filter((writer) => !isBlocker(plan, writer)).map(splitBrainText);
+  const more = writers.filter((writer) => !isObstacle(plan, writer)).map(splitBrainText);
   return more.length === 0 ? plan : { ...plan, possible: 'force', obstacles: [...more, ...plan.obstacles] };
-}
-
-/** Whether the plan already says that `cluster` is serving. */
-function isBlocker({ obstacles, other }: Plan, cluster: Sighting): boolean {
-  return obstacles.some((text) =>
-    /^(?:link: |serving: the source )/.test(text)
-      ? cluster.cluster_id === other?.cluster_id
-      : text.startsWith(`serving: ${placeOf(cluster)}`),
-  );
 }
 
 function lacksOverride({ flags }: WorkflowCall, { needs, possible }: Plan): boolean {
@@ -202,16 +194,16 @@ function dryRunText({ verb, possible }: Plan, refused: boolean, isAlone: boolean
 
 /** Printed last, because the table with the same information has scrolled away by then. */
 function warningsText({ clusters }: WhoServes, plan: Plan): string {
-  const own = clusters.find(({ this_cluster }) => this_cluster)?.last_index ?? 0;
+  const own = clusters.filter(({ this_cluster }) => this_cluster);
   return clusters
     .filter(({ this_cluster }) => !this_cluster)
     .flatMap((other) => {
-      if (isBlocker(plan, other)) return [];
+      if (isObstacle(plan, other)) return [];
       if (other.serves || other.state === 'serving')
         return `${placeOf(other)} is running and serving clients.`;
       if (other.state === 'standby' && other.last_index === null)
         return `It is unknown whether ${placeOf(other)} has newer data than this cluster. Read its status.`;
-      const isAhead = other.state === 'standby' && (other.last_index ?? 0) > own;
+      const isAhead = other.state === 'standby' && bestFailoverTarget([...own, other]) === other;
       return isAhead
         ? `${placeOf(other)} has newer data than this cluster. Fail over there to lose less data.`
         : [];

@@ -142,8 +142,8 @@ export class DrFollower extends Follower<WalReceiver> {
   }
 }
 
-/** A fenced primary serves nobody. */
 function refusedAs(refusal: DrRefusal | undefined): SecondaryView['refused'] {
-  if (refusal === undefined || refusal.code === 'fenced') return undefined;
-  return refusal.code === 'busy' ? 'busy' : 'rejected';
+  const code = refusal?.code;
+  if (code === undefined || code === 'busy' || code === 'revoked') return code;
+  return code === 'fenced' ? 'replaced' : 'rejected';
 }

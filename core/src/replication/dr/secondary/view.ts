@@ -25,8 +25,8 @@ export type SecondaryView = {
   readonly progress: Readonly<SyncProgress> | undefined;
   /** Why it is not streaming. Contains no secrets. */
   readonly error: string | undefined;
-  /** The last connection attempt reached a running primary, which refused this cluster for now, or until it has a new token. */
-  readonly refused: 'busy' | 'rejected' | undefined;
+  /** The last connection attempt reached a running primary, which refused this cluster: for now, until it has a new token, or because it is fenced. */
+  readonly refused: 'busy' | 'rejected' | 'revoked' | 'replaced' | undefined;
   /** The last connection ended because the differences do not fit the disks. */
   readonly lacksSpace?: boolean;
   /** When the latest stream started, Unix time in ms. */
@@ -121,4 +121,9 @@ export function isSaveDue(
   if (state !== 'stream-wals' || saved?.complete === undefined || contact.head.hash !== saved.head.hash)
     return true;
   return contact.time < saved.time || contact.time - saved.complete >= idleMs;
+}
+
+/** Whether a primary that serves has refused the last connection. */
+export function isRefusedByPrimary({ refused }: SecondaryView): boolean {
+  return refused !== undefined && refused !== 'replaced';
 }

@@ -31,6 +31,7 @@ export function statusOf(
     max_loss: settings.maxLossMs / 1000,
     ttl: settings.ttlMs / 1000,
     cooldown: settings.cooldownMs / 1000,
+    cooldown_until: timeOrNull(view.cooldownUntil),
     stop_reads: settings.stopReads,
     lossless_renewals: settings.losslessRenewals ?? true,
     paused: settings.paused,

@@ -16,6 +16,7 @@ export type Finding = {
   readonly state: 'go' | 'warn' | 'stop' | 'skipped';
   readonly reason: string;
   readonly remedy: string;
+  readonly code?: 'mtu-black-hole';
 };
 
 /** A hop without a finding was not reached. */
@@ -28,8 +29,6 @@ export const stop = (reason: string, remedy: string): Finding => ({ state: 'stop
 
 export const PASS_THROUGH =
   "Use the primary's cluster port (8201 by default). A load balancer in front of it must pass TCP through, without TLS or a PROXY header of its own.";
-
-export const MTU_BLACK_HOLE = 'Small packets pass, and large ones may not: an MTU black hole.';
 
 const OF_PORT = {
   api: {
@@ -91,10 +90,11 @@ export function failed(port: Port, { hop, cause, reason }: TraceFailure): Findin
     case 'tls':
       if (cause === 'plain') return stop('The port answers without TLS.', remedy.plain);
       if (cause === 'silent') {
-        return stop(
-          `The port accepts the connection, but the TLS handshake fails: ${reason}. ${MTU_BLACK_HOLE}`,
+        const finding = stop(
+          `The port accepts the connection, but the TLS handshake fails: ${reason}. Small packets pass, and large ones may not: an MTU black hole.`,
           `Lower the MTU or clamp the TCP MSS on the route between the sites, or let ICMP "fragmentation needed" through. ${remedy.handshake}`,
         );
+        return { ...finding, code: 'mtu-black-hole' };
       }
       if (cause === 'client-certificate' && port === 'api') {
         return stop(

@@ -8,10 +8,11 @@ test('a working on-call token settles the warning about unused recovery keys, bu
   const facts = { seal: { shares: 5, threshold: 3 }, quorumTime: undefined, hasToken: false };
   const states = (hasAutoSeal: boolean, works: boolean) =>
     withTokenChecks(
-      [{ ...keysCheck({ ...facts, hasAutoSeal }, 0), name: 'readiness' }],
+      [{ ...keysCheck({ ...facts, hasAutoSeal }, 200 * 86_400_000), name: 'readiness' }],
       works ? [go('token', '', '')] : onCallTokenChecks(undefined, 0),
     ).map(({ state }) => state);
   assert.deepEqual(states(true, true), ['go']);
   assert.deepEqual(states(true, false), ['warn', 'stop']);
   assert.deepEqual(states(false, true), ['warn', 'go']);
+  assert.equal(keysCheck({ ...facts, hasAutoSeal: true, setUp: 0 }, 86_400_000).state, 'go');
 });

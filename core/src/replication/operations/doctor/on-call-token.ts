@@ -1,5 +1,6 @@
 /** Whether a token can do what the runbook asks of the on-call token, by the data of this node. */
 
+import { THRESHOLDS } from '@holdfast/api/conditions/condition';
 import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
 import {
   ON_CALL,
@@ -14,10 +15,7 @@ import type { Acl } from '../../../model/policy/acl.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { isGranted } from '../../dr/operation-token.ts';
 import { go, stop, warn } from '../readiness/check.ts';
-import { UNTESTED_BY_AUTO_UNSEAL } from '../readiness/keys-check.ts';
 
-/** A week of on-call duty. */
-const LIFETIME_MS_MIN: number = 7 * 24 * 60 * 60 * 1000;
 const FAILOVER = {
   operation: 'update',
   path: 'sys/replication/dr/failover',
@@ -58,7 +56,7 @@ export function onCallTokenChecks(holder: Caller | undefined, now: number): read
   }
   const { expireTime } = token;
   const end = expireTime === undefined ? 'does not expire' : `expires at ${utc(expireTime)}`;
-  const expiresSoon = expireTime !== undefined && expireTime - now < LIFETIME_MS_MIN;
+  const expiresSoon = expireTime !== undefined && expireTime - now < THRESHOLDS.tokenSeconds * 1000;
   const findings = [
     ...(expiresSoon ? [warn('token', '', `The token ${end}.`, replace(role))] : []),
     ...rightsChecks(acl, role),
@@ -73,10 +71,7 @@ export function withTokenChecks(
   ofToken: readonly NodeCheck[],
 ): readonly NodeCheck[] {
   const isPrepared = ofToken.every(({ state }) => state === 'go');
-  return [
-    ...checks.filter(({ reason }) => !(isPrepared && reason.includes(UNTESTED_BY_AUTO_UNSEAL))),
-    ...ofToken,
-  ];
+  return [...checks.filter(({ code }) => !(isPrepared && code === 'recovery-keys-untested')), ...ofToken];
 }
 
 function rightsChecks(acl: Acl, role: string): readonly NodeCheck[] {

@@ -4,7 +4,7 @@ import type { DrContext } from '../../dr/context.ts';
 import { addressesOf } from '../../link/primary-link.ts';
 import { go, stop, warn } from '../readiness/check.ts';
 import { visitCluster } from './cluster-port.ts';
-import { failed, hasFailed, MTU_BLACK_HOLE } from './hops.ts';
+import { failed, hasFailed } from './hops.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
 
@@ -62,7 +62,7 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
     .flatMap(({ proxy, certificate, tls }) => [
       proxy,
       certificate,
-      tls?.reason.endsWith(MTU_BLACK_HOLE) ? tls : undefined,
+      tls?.code === 'mtu-black-hole' ? tls : undefined,
     ])
     .find((hop) => hop?.state === 'stop');
   const reason = `The node reaches no active node of the primary, so it cannot replicate. ${cause?.reason ?? ''}`;

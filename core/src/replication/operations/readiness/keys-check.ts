@@ -8,7 +8,6 @@ import { go, warn } from './check.ts';
 const QUORUM_AGE_DAYS_MAX = 183;
 const REMEDY =
   'With a valid token, a failover needs no key holders. To test the shares at another time, have them run "holdfast operator dr token" on this cluster.';
-export const UNTESTED_BY_AUTO_UNSEAL = 'and auto-unseal does not test them';
 
 export type KeyFacts = {
   readonly seal: Pick<SealConfig, 'shares' | 'threshold' | 'unissued'>;
@@ -17,9 +16,14 @@ export type KeyFacts = {
   readonly hasToken: boolean;
   /** The shares are recovery keys here: a restart does not need them. */
   readonly hasAutoSeal?: boolean;
+  /** When the first epoch began, ms since 1970. */
+  readonly setUp?: number | undefined;
 };
 
-export function keysCheck({ seal, quorumTime, hasToken, hasAutoSeal }: KeyFacts, now: number): Check {
+export function keysCheck(
+  { seal, quorumTime, hasToken, hasAutoSeal, setUp = 0 }: KeyFacts,
+  now: number,
+): Check {
   if (seal.unissued)
     return warn(
       'keys',
@@ -34,9 +38,14 @@ export function keysCheck({ seal, quorumTime, hasToken, hasAutoSeal }: KeyFacts,
     : `The on-call token or another prepared batch token is enough for a failover. Without one, it needs ${shares}.`;
   const remedy = hasToken ? `${REMEDY} The new token replaces the current one.` : REMEDY;
   if (quorumTime === undefined) {
-    const why = hasAutoSeal ? UNTESTED_BY_AUTO_UNSEAL : 'for example after a rekey without verification';
-    const unused = `No quorum is known to have used the current shares, ${why}.`;
-    return warn('keys', '', `${unused} ${needs}`, remedy);
+    const unused = (why: string) => `No quorum is known to have used the current shares, ${why}. ${needs}`;
+    if (!hasAutoSeal)
+      return warn('keys', '', unused('for example after a rekey without verification'), remedy);
+    const reason = unused('and auto-unseal does not test them');
+    // The key holders of a new deployment have only just received them.
+    return daysSince(setUp, now) <= QUORUM_AGE_DAYS_MAX
+      ? go('keys', '', reason)
+      : { ...warn('keys', '', reason, remedy), code: 'recovery-keys-untested' };
   }
   const days = daysSince(quorumTime, now);
   const reason = `A quorum last used the current shares ${daysAgo(days)}. ${needs}`;

@@ -1,5 +1,6 @@
 /** Failover readiness: whether this cluster can take over, and up to when its data is complete. One failed check means no. Pure. */
 
+import { withCode } from '@holdfast/api/conditions/table';
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
@@ -7,6 +8,7 @@ import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { lagRecords, lagUnknownSince, missingRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import type { SealReport } from '../../dr/protocol/seal-report.ts';
 import type { Promotion } from '../../dr/rows.ts';
+import { isRefusedByPrimary } from '../../dr/secondary/view.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import type { LastDrill } from '../facts/last-drill.ts';
@@ -67,7 +69,9 @@ export function readinessOf(facts: ReadinessFacts): Readiness {
     ...(hostChecks(snapshot, probe) ?? []),
     ...(role === 'bootstrapping' ? [] : [sealCheck(facts), storageCheck(facts)]),
     ...peerSealChecks(snapshot),
-  ].toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
+  ]
+    .map(withCode)
+    .toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
   return {
     ...UNKNOWN,
     cluster_name: self.clusterName ?? '',
@@ -82,7 +86,7 @@ export function sealedReadiness(name: string, hasAutoSeal = false): Readiness {
   const remedy = hasAutoSeal
     ? 'Run "holdfast status" for the cause. The node unseals itself once its key service works, unless an operator sealed it.'
     : 'Run "holdfast operator unseal". A DR secondary uses the key shares of its primary.';
-  const check = stop('seal', '', 'This node is sealed.', remedy);
+  const check = { ...stop('seal', '', 'This node is sealed.', remedy), code: 'sealed' } as const;
   const summary = `${name || 'This cluster'} can take over: no. ${check.reason}`;
   return { ...UNKNOWN, cluster_name: name, state: 'stop', can_take_over: false, summary, checks: [check] };
 }
@@ -113,7 +117,7 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
     source?.state === 'blocked' || (source?.serves && !['starting', 'following'].includes(source.state));
   const yes = source
     ? `${isStale ? 'yes, but only with stale data, which lacks later writes and revocations' : 'yes'}. ${until}. ${sourceSummary(source)} ${SOURCE_TEXT.limits}`
-    : `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now), view.refused)}`;
+    : `yes. ${lagText(until, lagRecords(snapshot), since === undefined ? '' : utc(since, now), isRefusedByPrimary(view))}`;
   return {
     can_take_over: failed === undefined,
     summary: `${nameOf(self)} can take over: ${failed === undefined ? yes + wait : `no. ${failed.reason}`}`,
@@ -123,15 +127,10 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   };
 }
 
-function lagText(
-  until: string,
-  behind: number | undefined,
-  since: string,
-  refused: string | undefined,
-): string {
+function lagText(until: string, behind: number | undefined, since: string, isRefused: boolean): string {
   if (behind !== undefined) return `${until && `${until}, `}${walEntries(behind)} behind.`;
   if (since === '') return 'Its lag is unknown.';
-  const primary = refused === undefined ? 'is unreachable' : 'is up but does not replicate to this cluster';
+  const primary = isRefused ? 'is up but does not replicate to this cluster' : 'is unreachable';
   return `The primary ${primary}, and the lag is unknown since ${since}. ${until && `${until}. `}Later writes may be missing.`;
 }
 
@@ -161,8 +160,10 @@ function takeOverChecks(facts: ReadinessFacts): readonly Check[] {
   const { stored, probe, quorumTime } = facts;
   const { now } = facts.snapshot;
   const hasAutoSeal = facts.autoSeal !== undefined;
+  const setUp = facts.snapshot.ledger.epochs()[0]?.time;
   return [
-    stored?.seal && keysCheck({ seal: stored.seal, hasToken: stored.hasToken, quorumTime, hasAutoSeal }, now),
+    stored?.seal &&
+      keysCheck({ seal: stored.seal, hasToken: stored.hasToken, quorumTime, hasAutoSeal, setUp }, now),
     stored && drillCheck(stored.drill, now),
     probe?.audit.length === 0 ? go('audit', '', 'No audit device is enabled.') : undefined,
   ].filter((check) => check !== undefined);
@@ -183,7 +184,8 @@ function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
 function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
   const { now, unverified, ledger } = snapshot;
   const remedy = 'Check the disk or database, and the server log.';
-  if (snapshot.isDamaged) return stop('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY);
+  if (snapshot.isDamaged)
+    return { ...stop('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY), code: 'damage' };
   if (stored === undefined) return stop('storage', '', 'The storage cannot be read.', remedy);
   if (ledger.inbox?.failure !== undefined) {
     const reason = `A promotion must first apply ${walEntries(unappliedRecords(snapshot))}, and that fails: ${ledger.inbox.failure}.`;

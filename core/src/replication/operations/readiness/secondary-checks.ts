@@ -1,6 +1,6 @@
 /** The checks of a secondary's data and link: what it has, and how certain that is. Pure. */
 
-import { type Check, PRIMARY_IS_UP } from '@holdfast/api/failover';
+import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { hearsPrimary, servingOf, silentMs } from '../../dr/facts/serving.ts';
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
@@ -13,11 +13,16 @@ const LAG_MS_MAX = 5000;
 /** Merkle roots are compared every second while the link is up. */
 const COMPARISON_AGE_MS_MAX = 60_000;
 const FOLLOW = 'Run "holdfast operator dr follow" on this cluster.';
+const REJECTED =
+  'The primary is up but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.';
+const UNREACHABLE =
+  'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.';
+/** A CLI of 0.4.0 looks for "The primary is up". */
 const LINK_REMEDIES = {
-  busy: `${PRIMARY_IS_UP} but cannot serve this cluster now. Remove the cause that the error names.`,
-  rejected: `${PRIMARY_IS_UP} but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.`,
-  unreachable:
-    'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.',
+  busy: 'The primary is up but cannot serve this cluster now. Remove the cause that the error names.',
+  rejected: REJECTED,
+  revoked: REJECTED,
+  replaced: UNREACHABLE,
 };
 
 export function secondaryChecks(facts: Snapshot): readonly Check[] {
@@ -45,7 +50,7 @@ function linkCheck(facts: Snapshot): Check {
     contact === undefined
       ? `No contact with ${primary} yet.`
       : `Last contact with ${primary} was at ${utc(contact.time, now)}, ${durationText(silentMs(facts) ?? 0)} ago, from ${contact.address ?? link.primaryAddress}.`;
-  const remedy = LINK_REMEDIES[view.refused ?? 'unreachable'];
+  const remedy = view.refused ? LINK_REMEDIES[view.refused] : UNREACHABLE;
   return warn('link', '', error === undefined ? lastContact : `${lastContact} Last error: ${error}.`, remedy);
 }
 

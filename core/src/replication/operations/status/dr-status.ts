@@ -256,6 +256,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     primary_announced_index: announced?.index ?? null,
     primary_merkle_root: announced === undefined ? null : shownRoot(announced.root),
     primary_sealed: view.contact?.sealed ?? false,
+    link_refusal: view.refused ?? null,
     lag_records: lagRecords(facts) ?? null,
     lag_unknown_since: timeOrNull(lagUnknownSince(facts)),
     lag_records_at_last_contact: missingRecords(facts) ?? null,

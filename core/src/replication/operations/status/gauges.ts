@@ -9,20 +9,27 @@ import { lagRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
 import { silentMs } from '../../dr/facts/serving.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { knownLost, type Promotion } from '../../dr/rows.ts';
+import { stopsReads } from '../../dr/safety/stop-reads.ts';
 import type { WriteGuard } from '../../dr/safety/write-guard.ts';
 import { readRecords } from '../auto-failover/records.ts';
 import { autoFailoverGauges } from '../auto-failover/status.ts';
 import { lastPromotion, strandedKept } from '../facts/former-primary.ts';
 import { lagSeconds, shownSeconds } from '../facts/lag.ts';
+import { lostWritesOf } from '../facts/lost-writes.ts';
 import { type Protection, protectionOf } from '../facts/protection.ts';
 import { type Snapshot, type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { type GaugeValues, PUBLISH_INTERVAL_MS, publishChecks, publishValues } from '../gauges.ts';
 import type { ClusterHistory } from '../history/history.ts';
 import { type ReadinessSample, readinessAnnouncer } from '../history/readiness-change.ts';
+import type { Hooks } from '../hooks/hooks.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 
 type Source = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
+type PublicName = Pick<Hooks, 'publicUrl' | 'publicAddress'>;
+
+/** A load balancer needs a moment to follow a role change, and a busy host can miss one deadline. */
+const PUBLIC_RETRY_MS = 1000;
 
 export class Gauges {
   readonly #dr: Source;
@@ -30,9 +37,11 @@ export class Gauges {
   readonly #history: ClusterHistory;
   readonly #jobs: Jobs;
   readonly #announce: (sample: ReadinessSample) => void;
+  readonly #hooks: PublicName;
   #couldTakeOver = true;
 
-  constructor(dr: Source, readiness: ReadinessChecker, history: ClusterHistory) {
+  constructor(dr: Source, readiness: ReadinessChecker, history: ClusterHistory, hooks: PublicName) {
+    this.#hooks = hooks;
     this.#dr = dr;
     this.#readiness = readiness;
     this.#history = history;
@@ -61,6 +70,9 @@ export class Gauges {
       auto_failover_armed: undefined,
       witness_reachable: undefined,
       seconds_since_auto_failover: undefined,
+      serving_epoch: undefined,
+      former_primary_away_seconds: undefined,
+      public_address_reached: undefined,
     });
     this.#publishReadiness(undefined);
   }
@@ -74,13 +86,31 @@ export class Gauges {
     this.#publish(await ofSafety(guard, mode === 'primary'));
     this.#publish(isSecondary ? ofSecondary(snapshot, this.#readiness.host.results()) : NOT_A_SECONDARY);
     this.#publish(ofPrimary(mode === 'primary' ? await this.#protection() : undefined));
-    this.#publish(ofPromotion(mode === 'bootstrapping' ? undefined : await deps.barrier.read(lastPromotion)));
+    const promotion = mode === 'bootstrapping' ? undefined : await deps.barrier.read(lastPromotion);
+    const serves = snapshot.role === 'primary' && !stopsReads(guard);
+    const isAway = promotion && lostWritesOf(snapshot, promotion)?.state === 'unknown';
+    this.#publish({
+      ...ofPromotion(promotion),
+      serving_epoch: serves ? snapshot.ledger.head().epoch.counter : undefined,
+      former_primary_away_seconds: isAway
+        ? Math.max(0, Math.round((snapshot.now - promotion.time) / 1000))
+        : undefined,
+    });
     this.#publish(autoFailoverGauges(this.#dr.witness.view(), snapshot.role));
     this.#publish({ seconds_since_auto_failover: deps.witness && (await this.#sinceAutoFailover(snapshot)) });
     const readiness = mode === 'disabled' ? undefined : await this.#readiness.current();
     this.#publishReadiness(readiness);
     this.#announce(readiness);
     if (readiness !== undefined) this.#recordChange(readiness);
+    const hasPublicName = serves && this.#hooks.publicUrl !== undefined;
+    this.#publish({ public_address_reached: hasPublicName ? await this.#isReachedByClients() : undefined });
+  }
+
+  async #isReachedByClients(): Promise<boolean> {
+    const reaches = async () => (await this.#hooks.publicAddress())?.state === 'reaches';
+    if (await reaches()) return true;
+    await this.#dr.deps.env.timers.sleep(PUBLIC_RETRY_MS);
+    return reaches();
   }
 
   async #protection(): Promise<Protection> {

@@ -10,6 +10,7 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { hearsPrimary, servingOf } from '../../dr/facts/serving.ts';
 import type { Peer } from '../../dr/rows.ts';
+import { isRefusedByPrimary } from '../../dr/secondary/view.ts';
 import { isUnsealed } from '../../dr/source/follower.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { type PeerRegistry, storedPeerList } from '../facts/peer-registry.ts';
@@ -123,7 +124,7 @@ async function sightSource(dr: Source, source: Peer): Promise<Sighting> {
 function withLinkedPrimary(sightings: readonly Sighting[], snapshot: Snapshot): readonly Sighting[] {
   const { row, role, view } = snapshot;
   const responds =
-    row.mode === 'secondary' && role !== 'replaced' && (hearsPrimary(snapshot) || view.refused !== undefined);
+    row.mode === 'secondary' && role !== 'replaced' && (hearsPrimary(snapshot) || isRefusedByPrimary(view));
   const primary = responds ? servingOf(snapshot) : undefined;
   return sightings.map((seen) =>
     seen.state === 'unreachable' && seen.cluster_id === primary?.clusterId

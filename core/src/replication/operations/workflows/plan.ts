@@ -1,7 +1,7 @@
 /** What a workflow would do on this cluster now, or why it would refuse. The dry run and the real run call the same function. */
 
 import type { CheckName, Plan, Readiness, Sighting, Workflow } from '@holdfast/api/failover';
-import { splitBrainText, writersIn } from '@holdfast/api/who-serves';
+import { placeOf, splitBrainText, writersIn } from '@holdfast/api/who-serves';
 import { sealedRefusal } from '../../../base/refusal.ts';
 import type { DrContext } from '../../dr/context.ts';
 import { lossText, outlookOf } from '../../dr/facts/outlook.ts';
@@ -33,7 +33,7 @@ type Situation = Snapshot & {
   readonly there: string;
   /** This cluster follows the primary, or the primary has begun a switchover to it. */
   readonly linked: boolean;
-  /** The other clusters that report that they accept writes. Only a failover and a warm standby ask. */
+  /** The other clusters that report that they accept writes. Only a failover, a warm standby and a primary that is to follow ask. */
   readonly writers: readonly Sighting[];
 };
 
@@ -57,7 +57,9 @@ const INTENTS: { readonly [workflow in Workflow]: (self: string, other: string) 
 export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: readonly Run[]): Promise<Plan> {
   const { dr } = parts;
   const asksPeers =
-    dr.state.role() === 'warm-standby' || (workflow === 'failover' && dr.state.row().mode === 'secondary');
+    dr.state.role() === 'warm-standby' ||
+    (workflow === 'failover' && dr.state.row().mode === 'secondary') ||
+    (workflow === 'follow' && dr.state.role() === 'primary');
   const writers = asksPeers ? writersIn((await parts.locator.locate()).clusters) : [];
   const readiness = await parts.readiness.current();
   const midSwitchover = dr.deps.identity() !== undefined && (await isMidSwitchover(dr, workflow));
@@ -100,6 +102,7 @@ export async function planOf(parts: WorkflowParts, workflow: Workflow, runs: rea
         leaseWaitText(situation, waitMs) +
         (lacksWitness ? ` ${WITHOUT_WITNESS}` : ''),
     obstacles,
+    serving_obstacles: midSwitchover ? [] : servingObstacles(situation),
     loss:
       lossOf(situation, rejoins) +
       (rejoins ? await lostRekeyWarning(dr) : await filterWarning(dr, situation)),
@@ -119,10 +122,16 @@ function isDone({ workflow, linked, primary, role, ledger }: Situation, last: Ru
   return role === 'primary' && last.promotion?.epoch.id === ledger.head().epoch.id;
 }
 
-function alreadyPrimary({ workflow, here, peers }: Situation): string {
+function alreadyPrimary({ workflow, here, peers, writers, ledger }: Situation): string {
+  const already = `${here} is already the primary.`;
   const others = peers.map(nameAndAddressOf).join(' or ');
-  const aim = workflow === 'follow' ? 'follow it' : 'take over';
-  return `${here} is already the primary. Run ${workflow} on the cluster that should ${aim}${others && `: ${others}`}.`;
+  if (workflow !== 'follow')
+    return `${already} Run ${workflow} on the cluster that should take over${others && `: ${others}`}.`;
+  const stop = `stop ${here} with "operator dr demote", which keeps its writes, and run follow again.`;
+  const newer = writers.find(({ epoch }) => (epoch ?? 0) > ledger.head().epoch.counter);
+  if (newer)
+    return `Split brain: ${placeOf(newer)} was promoted after ${here}, and both accept writes. First ${stop}`;
+  return `${already} Run follow on the cluster that should follow it. If another cluster was promoted in its place (split brain), ${stop}`;
 }
 
 /** The refusals that `force` does not override. */
@@ -170,6 +179,11 @@ function obstaclesOf({
   const alive = `link: ${there} is alive and connected: it sent a heartbeat within the last ${durationText(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
   const unlinked = writers.filter(({ cluster_id }) => !linked || cluster_id !== primary?.clusterId);
   return [...(linked ? [alive] : []), ...unlinked.map(splitBrainText), ...failuresIn(checks)];
+}
+
+function servingObstacles({ workflow, linked, primary, writers }: Situation): readonly string[] {
+  if (workflow !== 'failover') return [];
+  return [...writers.map(({ cluster_id }) => cluster_id), ...(linked && primary ? [primary.clusterId] : [])];
 }
 
 /** By the latest call to the witness. A demoted primary renews nothing there. */

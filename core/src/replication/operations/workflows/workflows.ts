@@ -193,7 +193,7 @@ export class Workflows {
   }
 }
 
-function checkCluster(self: Peer, cluster: string): void {
+export function checkCluster(self: Peer, cluster: string): void {
   const names = ['', self.clusterId, nameOf(self)].map((name) => name.toLowerCase());
   if (!names.includes(cluster.trim().toLowerCase()))
     throw badRequest(TEXT.otherCluster(nameOf(self), cluster));

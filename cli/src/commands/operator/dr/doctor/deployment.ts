@@ -114,8 +114,8 @@ async function visit(client: Client, { onCallToken }: Options): Promise<Visit | 
 function problemOf(error: unknown): NodeCheck {
   if (!(error instanceof RequestError)) throw error;
   if (error instanceof TransportError) {
-    const { reason } = error;
-    if (!reason.includes('x509'))
+    const { reason, tls } = error;
+    if (tls === undefined || tls === 'plain')
       return unknownCheck(
         'nodes',
         `The address does not respond: ${reason}.`,
@@ -127,7 +127,7 @@ function problemOf(error: unknown): NodeCheck {
       refusal,
       'Install a valid certificate for this name and send SIGHUP, or add its CA to -ca-cert.',
     );
-    return reason.includes('has expired') ? { ...check, state: 'stop' } : check;
+    return tls === 'expired' ? { ...check, state: 'stop' } : check;
   }
   const status = error instanceof ApiError ? error.status : undefined;
   const cause =

@@ -3,12 +3,17 @@ import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
 import { wrap } from '../../../../output/wrap.ts';
 
 const INDENT = 12;
-/** So that the summary fits on one screen. */
-const OTHERS_MAX = 4;
+/** The lines of a terminal, without the prompt and a line for an error. */
+const BRIEF_LINES_MAX = 21;
+const OTHERS_MAX = { brief: 2, normal: 4, detailed: Number.POSITIVE_INFINITY };
 
-export function summaryText(summary: Summary, program: string, isDetailed: boolean): string {
-  const [first, ...others] = summary.problems;
-  const shown = isDetailed ? others : others.slice(0, OTHERS_MAX);
+export type Length = keyof typeof OTHERS_MAX;
+
+/** The brief form leaves out consequences, and then its last rows until it fits. */
+export function summaryText(summary: Summary, program: string, length: Length): string {
+  const [first, ...all] = summary.problems;
+  const others = length === 'brief' ? all.filter(({ caused_by }) => caused_by === undefined) : all;
+  const shown = others.slice(0, OTHERS_MAX[length]);
   const more = others.length - shown.length;
   const command = first?.next.command;
   const rows: Readonly<Record<string, readonly string[]>> = {
@@ -26,12 +31,14 @@ export function summaryText(summary: Summary, program: string, isDetailed: boole
     Unchecked: summary.unchecked.flatMap(wrapped),
     Note: summary.notes.flatMap(wrapped),
   };
-  return Object.entries(rows)
-    .flatMap(([label, lines]) =>
-      // Other servers wrote parts of these lines.
-      lines.map((line, at) => (at === 0 ? `${label}:` : '').padEnd(INDENT) + line.replace(/\p{Cc}/gu, ' ')),
-    )
-    .join('\n');
+  const lines = Object.entries(rows).flatMap(([label, lines]) =>
+    // Other servers wrote parts of these lines.
+    lines.map((line, at) => (at === 0 ? `${label}:` : '').padEnd(INDENT) + line.replace(/\p{Cc}/gu, ' ')),
+  );
+  const answerEnd = lines.findIndex((line) => /^(?:Also|Unchecked|Note):/.test(line));
+  if (length !== 'brief' || lines.length <= BRIEF_LINES_MAX || answerEnd < 0) return lines.join('\n');
+  const kept = lines.slice(0, Math.max(answerEnd, BRIEF_LINES_MAX - 1));
+  return [...kept, `${' '.repeat(INDENT)}… -detailed shows the rest.`].join('\n');
 }
 
 function wrapped(text: string): readonly string[] {

@@ -19,7 +19,7 @@ export const drPrimaryRoutes = [
     }),
   }),
   systemRoute(sysReplicationDrPrimaryDemote, {
-    update: ({ core }) => core.replication.demote(),
+    update: ({ core, fields }) => core.replication.demote(fields.cluster),
   }),
   systemRoute(sysReplicationDrPrimaryDisable, {
     update: ({ core, fields }) => core.replication.disable({ force: fields.force }),

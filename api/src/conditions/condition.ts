@@ -1,0 +1,100 @@
+/** How a condition is declared (docs/decisions/0160-one-table-of-conditions.md). */
+import type { RunbookSection } from '../manual.ts';
+
+export type Severity = 'critical' | 'warning' | 'unknown';
+
+/** The groups of conditions that the status has as `kind`. Within a severity, this is the order of its problems. */
+export const KINDS = [
+  ...['two-primaries', 'failover-pending', 'primary-down', 'revived', 'audit', 'disk', 'damage', 'sealed'],
+  ...['quorum', 'storage', 'secondary-down', 'fenced', 'old-primary-away', 'link-down', 'writes-blocked'],
+  ...['lost-writes', 'seal', 'node-down', 'address', 'secondary-behind', 'backups', 'witness', 'not-armed'],
+  ...['readiness', 'alert', 'token', 'no-secondary', 'no-backup', 'unchecked'],
+] as const;
+
+/** Limits that the alerts share with the status, the doctor and the nodes. */
+export const THRESHOLDS = {
+  tokenSeconds: 7 * 86_400,
+  certificateSeconds: 86_400,
+  errorShare: 0.05,
+  etcdShare: 0.8,
+  /** How long a failover counts as recent. */
+  failoverSeconds: 3600,
+  /** Without a connection from a load balancer. */
+  proxyIdleSeconds: 30,
+} as const;
+
+/**
+ * Where a cause must be to explain a consequence: on the same `node`, at the same `site`, or in the same replication `set`.
+ * With `stopped-cause` or `stopped-consequence` it is in the same set, and the site of the one named has no active node.
+ */
+export type Scope = 'node' | 'site' | 'set' | 'stopped-cause' | 'stopped-consequence';
+
+/** By the code of each cause. */
+export type Causes = Readonly<Record<string, Scope>>;
+
+export type Alert = {
+  /** Without the prefix `Holdfast`. */
+  readonly name: string;
+  readonly level: 'page' | 'warn';
+  /** The `for` of its rule; '' for none. */
+  readonly delay: string;
+  readonly expr: string;
+  readonly summary: string;
+  /** In addition to those of its condition, for a rule that cannot tell several conditions apart. */
+  readonly causes?: Causes;
+  /** The labels that identify it, if it has no `instance`. */
+  readonly by?: string;
+};
+
+export type Step = {
+  readonly text: string;
+  /** Without the name of the program and `-address`. Absent for an action on a host. */
+  readonly command?: string;
+  /** The label and the path below /ui/ of the same step in the Web UI. */
+  readonly page?: readonly [label: string, path: string];
+};
+
+/** A name in braces, such as `{site}`, stands for a value of the occurrence. */
+export type Advice = {
+  /** `critical` counts as `warning` where no client is affected. */
+  readonly severity: Severity;
+  readonly kind: (typeof KINDS)[number];
+  readonly text: string;
+  readonly risk: string;
+  readonly next: Step;
+  /** Without one, the entry of its first alert in docs/alerts.md is linked. */
+  readonly section?: RunbookSection;
+  /** The alert whose entry is linked in spite of a section. */
+  readonly alert?: string;
+};
+
+/** A check of readiness or the doctor. An absent field matches every value. */
+export type CheckPattern = { readonly name: string; readonly subject?: string; readonly state?: string };
+
+export type Condition = Advice & {
+  /** What differs in a special case. `fault` applies to a node's own report, and `check` to a readiness check. */
+  readonly variants?: Readonly<Record<string, Partial<Advice>>>;
+  readonly causes?: Causes;
+  readonly checks?: readonly CheckPattern[];
+  /** Each hides the later ones at its site. */
+  readonly alerts?: readonly Alert[];
+};
+
+type Rule = [name: string, delay: string, expr: string, summary: string, more?: Pick<Alert, 'causes' | 'by'>];
+
+export function page(...[name, delay, expr, summary, more]: Rule): Alert {
+  return { name, level: 'page', delay, expr, summary, ...more };
+}
+
+export function warn(...rule: Rule): Alert {
+  return { ...page(...rule), level: 'warn' };
+}
+
+export function causesIn(scope: Scope, ...codes: readonly string[]): Causes {
+  return Object.fromEntries(codes.map((code) => [code, scope]));
+}
+
+/** Replaces each name in braces that `values` has. A value is never expanded itself. */
+export function fill(template: string, values: Readonly<Record<string, string | number>>): string {
+  return template.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));
+}

@@ -1,0 +1,230 @@
+/** The conditions of a failover: from the loss of the primary until its last writes are back. */
+
+import { type Condition, causesIn, page, THRESHOLDS, warn } from './condition.ts';
+import { ask, MAYBE_NO_SERVICE, NO_FAILOVER, NO_SERVICE, run, SITE_STOPPED } from './shared-advice.ts';
+
+/** A DR secondary has lost its primary, and Prometheus sees no primary serve. */
+const SILENT =
+  '(vault_replication_dr_seconds_since_contact > 15 unless on (instance) (holdfast:member and on (dr_set) holdfast:serving))';
+const ARMED = 'on (instance) vault_replication_dr_auto_failover_armed == 1';
+const UNKNOWN_LOSS =
+  '{peer} cannot take over, and {primary} may lack the last writes and revocations of {peer}.';
+const START = 'Start and unseal the servers of {peer}{addresses}, or repair their network.';
+const ACCESS = 'Access that was withdrawn works again.';
+const FAIL_OVER =
+  '{compare}If {primary} cannot be started soon, make sure that it is stopped, and fail over.';
+
+export const FAILOVER_CONDITIONS = {
+  'split-brain': {
+    severity: 'critical',
+    kind: 'two-primaries',
+    text: '{primary} and {site} both accept writes (split brain).',
+    risk: 'Their data diverges, and a revocation on one does not apply on the other.',
+    next: run('demote', 'Stop {site}, the former primary. It keeps its writes, and can then rejoin.'),
+    section: 'two-clusters-are-primary',
+    variants: {
+      undecided: { next: ask('Ask {site} for its epoch. Unless one is newer, choose which to demote.') },
+    },
+    alerts: [
+      page(
+        'SplitBrain',
+        '30s',
+        'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
+        'Split brain: {node} and another primary both accept writes: {status}',
+      ),
+    ],
+  },
+  'failover-pending': {
+    severity: 'critical',
+    kind: 'failover-pending',
+    text: '{primary} is not seen to serve, and automatic failover is armed. The last contact was {silence} s ago.',
+    risk: `${MAYBE_NO_SERVICE} {loss}`,
+    next: run(
+      'doctor',
+      '{site} has not taken over, so {primary} may still serve and renew its lease at the witness. Check the link before any failover.',
+    ),
+    section: 'an-automatic-failover-is-pending',
+    variants: {
+      waiting: {
+        next: ask('Wait: {site} takes over by itself after {delay} s of silence. Then check again.'),
+      },
+    },
+    alerts: [
+      page(
+        'FailoverPending',
+        '1m',
+        `${SILENT} and ${ARMED}`,
+        '{node} has lost its primary, and has not taken over yet: {status}',
+      ),
+    ],
+  },
+  'primary-down': {
+    severity: 'critical',
+    kind: 'primary-down',
+    text: '{outage}',
+    risk: NO_SERVICE,
+    next: run('failover', FAIL_OVER, '{override}'),
+    section: 'the-primary-is-down',
+    variants: {
+      ready: { risk: `${NO_SERVICE} {loss}` },
+      demoted: {
+        risk: `${NO_SERVICE} {loss}`,
+        next: run('failover', 'Unless a switchover is still running, promote {site}.', '{override}'),
+      },
+      unread: { next: ask('Ask {site} whether it can take over, with the on-call token.') },
+      unready: {
+        text: '{outage} {site} cannot take over: {reason}',
+        next: { text: 'Start {primary} if you can. Otherwise repair {site} first: {remedy}' },
+      },
+      left: {
+        text: '{site} has left this replication set, and may still serve.',
+        risk: 'Its writes are not replicated.',
+        next: ask('Do not fail over while it serves. Read its status.'),
+      },
+      sealed: { text: '{primary} is sealed.', next: { text: 'Unseal {primary}.' } },
+      alone: {
+        text: '{primary} does not respond, and no DR secondary is known to be ready.',
+        next: { text: 'Check your own network, then start the servers of {primary}.' },
+      },
+      connected: {
+        text: '{primary} does not respond here, but {site} is still connected to it.',
+        risk: MAYBE_NO_SERVICE,
+        next: {
+          text: 'Do not fail over. Check again in a few seconds, and then check the route to the API of the primary.',
+        },
+      },
+      refusing: {
+        text: '{primary} does not respond here, but it is up and refuses {site}. {reason}',
+        risk: MAYBE_NO_SERVICE,
+        next: run('doctor', 'Do not fail over while it may serve. Find out why it refuses the link.'),
+      },
+    },
+    causes: SITE_STOPPED,
+    alerts: [
+      page(
+        'PrimarySilent',
+        '15s',
+        `${SILENT} unless ${ARMED}`,
+        '{node} has had no contact with its primary for {{ $value }} s. The primary or the network is down: {status}',
+      ),
+    ],
+  },
+  'auto-failover': {
+    severity: 'warning',
+    kind: 'old-primary-away',
+    text: '{primary} took over automatically at {time}, and {peer} is not back.',
+    risk: UNKNOWN_LOSS,
+    next: { text: `${START} It rejoins by itself.` },
+    section: 'after-an-automatic-failover',
+    alerts: [
+      page(
+        'AutoFailover',
+        '',
+        `vault_replication_dr_seconds_since_auto_failover >= 0 < ${THRESHOLDS.failoverSeconds}`,
+        '{node} took over automatically, and revoked credentials may be valid again: {status}',
+      ),
+    ],
+  },
+  'old-primary-away': {
+    severity: 'warning',
+    kind: 'old-primary-away',
+    text: '{primary} took over at {time}, and {peer} is not back.',
+    risk: UNKNOWN_LOSS,
+    next: { text: `${START} Keep clients away from it, and check again.` },
+    section: 'the-old-primary-is-back',
+    causes: causesIn('set', 'split-brain', 'fenced'),
+    // The only warning that hides pages: somebody has just failed over, or was paged for it. So it ends by itself.
+    alerts: [
+      warn(
+        'FormerPrimaryAway',
+        '',
+        `vault_replication_dr_former_primary_away_seconds >= 0 < ${THRESHOLDS.failoverSeconds}`,
+        '{node} took over, and the former primary has not rejoined yet: {status}',
+      ),
+    ],
+  },
+  fenced: {
+    severity: 'warning',
+    kind: 'fenced',
+    text: '{site} serves no clients, and does not follow {primary} yet. {reason}',
+    risk: UNKNOWN_LOSS,
+    next: run('follow', 'Rejoin it as a DR secondary. Its unreplicated writes are saved.'),
+    section: 'the-old-primary-is-back',
+    variants: { rejoining: { next: ask('Wait: it rejoins by itself. Its own status says if that fails.') } },
+    causes: { 'auto-failover': 'set' },
+    alerts: [
+      page(
+        'Replaced',
+        '',
+        'vault_core_fenced == 1',
+        '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
+      ),
+    ],
+  },
+  revived: {
+    severity: 'critical',
+    kind: 'revived',
+    text: 'Revoked credentials that a {event} made valid again: {count}.',
+    risk: ACCESS,
+    next: run('revived', 'Revoke them again.', '-revoke'),
+    section: 'revoked-credentials-are-valid-again',
+    variants: {
+      restore: {
+        next: run(
+          'revived',
+          'List them, and revoke those that the restore was not meant to bring back. Dropping the stranded set keeps the rest.',
+        ),
+        section: 'the-whole-cluster-must-go-back-in-time',
+      },
+    },
+    alerts: [
+      page(
+        'CredentialsRevived',
+        '',
+        'vault_replication_dr_revived_credentials > 0',
+        '{{ $value }} revoked credentials are valid again on {node}: {status}',
+      ),
+    ],
+  },
+  'lost-writes': {
+    severity: 'warning',
+    kind: 'lost-writes',
+    text: 'Writes that a failover lost, and that can be put back: {count}.',
+    risk: 'Clients read older values than they wrote.',
+    next: run('put-back', 'Put them back. Paths that have changed since are skipped.', '-id={id} -all'),
+    section: 'the-old-primary-is-back',
+    variants: {
+      conflicts: {
+        text: 'Lost writes that conflict with newer data: {count}.',
+        next: run(
+          'put-back',
+          'List them, and decide each with its owner. Then drop the stranded set.',
+          '-id={id}',
+        ),
+      },
+      revocations: {
+        text: 'Lost revocations that need a decision: {count}.',
+        risk: ACCESS,
+        next: run('revived', 'List them, and revoke by ID those that must not work.'),
+      },
+    },
+    checks: [{ name: 'lag', subject: 'lost writes' }],
+  },
+  'secondary-down': {
+    severity: 'warning',
+    kind: 'secondary-down',
+    text: '{peer} is down or cut off, so it cannot take over.',
+    risk: NO_FAILOVER,
+    next: { text: `${START} Do not fail over: {primary} serves.` },
+    section: 'the-dr-secondary-is-behind-or-not-ready',
+    causes: { 'old-primary-away': 'site' },
+    alerts: [
+      page(
+        'SecondaryDown',
+        '1m',
+        'holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0 and on (dr_set) (holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1))',
+        'No node of a DR secondary of {node} is up: {status}',
+      ),
+    ],
+  },
+} as const satisfies Record<string, Condition>;

@@ -1,0 +1,326 @@
+/** The conditions of nodes and their clusters, and of the way by which clients reach them. */
+
+import { type Condition, causesIn, page, type Step, THRESHOLDS, warn } from './condition.ts';
+import { ask, FAILING_OVER, NO_REPLICATION, run } from './shared-advice.ts';
+
+const ASK_NODE: Step = {
+  text: 'A start or an election takes seconds. If this lasts, ask the node for the cause.',
+  command: 'status',
+};
+const OPEN_NODE = ['Open the sealed node', 'unseal'] as const;
+const NO_RESTART = 'Do not restart a node.';
+const RENEW: Step = { text: 'Install a new certificate, and send SIGHUP to the server.' };
+const EXPIRY = 'holdfast_listener_certificate_expiry_time';
+const CLUSTER = 'job, cluster, exported_cluster';
+/** The other site is taking over, or has done so. */
+const REPLACED = causesIn('stopped-consequence', 'failover-pending', 'old-primary-away');
+const NODE_MISSING = { causes: causesIn('site', 'sealed', 'writes-refused') };
+
+export const NODE_CONDITIONS = {
+  sealed: {
+    severity: 'critical',
+    kind: 'sealed',
+    text: '{subject} is sealed.',
+    risk: '{risk}',
+    next: {
+      text: "Have a quorum of key holders unseal it. A DR secondary takes the primary's shares.{caution}",
+      command: 'operator unseal',
+      page: OPEN_NODE,
+    },
+    section: 'a-server-is-sealed',
+    variants: {
+      waiting: {
+        next: {
+          text: 'Repair its key service, and it unseals itself. The node names the cause.{caution}',
+          command: 'status',
+          page: OPEN_NODE,
+        },
+      },
+      misconfigured: {
+        next: {
+          text: 'Correct its seal stanza, and restart it. The node names the cause.{caution}',
+          command: 'status',
+          page: OPEN_NODE,
+        },
+      },
+      migration: {
+        next: {
+          text: 'Have each key holder approve the seal migration.{caution}',
+          command: 'operator unseal -migrate',
+          page: OPEN_NODE,
+        },
+      },
+      'sealed-by-operator': {
+        next: {
+          text: 'An operator sealed it. Unless it must stay sealed, restart the server on {nodes}, and it unseals itself.{caution}',
+          page: OPEN_NODE,
+        },
+      },
+    },
+    alerts: [
+      page('Sealed', '1m', 'vault_core_unsealed == 0', '{node} is sealed: {status}', {
+        causes: { quorum: 'node' },
+      }),
+    ],
+  },
+  quorum: {
+    severity: 'critical',
+    kind: 'quorum',
+    text: '{site} has no Raft quorum.',
+    risk: '{risk}',
+    next: {
+      text: 'Start {voters}, or repair the network between the nodes. {failover}Only if they are lost for good, rebuild the quorum as the runbook describes.',
+    },
+    section: 'a-cluster-has-lost-its-quorum',
+    variants: {
+      node: {
+        kind: 'node-down',
+        text: '{subject} runs, but takes no part in its cluster.',
+        next: { text: 'Repair the network between {nodes} and the other nodes. It catches up by itself.' },
+        section: 'a-node-is-down',
+      },
+    },
+    causes: REPLACED,
+    alerts: [
+      page(
+        'RaftNoQuorum',
+        '30s',
+        'vault_raft_quorum == 0',
+        '{node} cannot reach a quorum of its Raft cluster: {status}',
+      ),
+    ],
+  },
+  'no-active-node': {
+    severity: 'critical',
+    kind: 'storage',
+    text: '{site} has no active node.',
+    risk: '{risk}',
+    next: ASK_NODE,
+    section: 'a-cluster-has-no-active-node',
+    variants: { 'not-joined': { text: '{site} is not initialized, or has not joined its cluster.' } },
+    causes: { ...REPLACED, ...causesIn('site', 'quorum', 'sealed', 'etcd-corrupt') },
+    alerts: [
+      page(
+        'StorageUnreachable',
+        '1m',
+        'vault_storage_reachable == 0 unless vault_raft_quorum == 0',
+        "{node} cannot read its storage: see 'holdfast status'",
+      ),
+      page(
+        'NoActiveNode',
+        '1m',
+        `max by (${CLUSTER}) (vault_core_active + vault_core_fenced) == 0 and max by (${CLUSTER}) (vault_core_unsealed) == 1`,
+        'No node of the cluster {{ or $labels.exported_cluster $labels.cluster }} is active: {status}',
+        { by: CLUSTER },
+      ),
+    ],
+  },
+  'node-down': {
+    severity: 'warning',
+    kind: 'node-down',
+    text: '{subject} does not respond.',
+    risk: 'The cluster still works, but the loss of another node may stop it.',
+    next: { text: 'Start the server on {nodes}, or repair its network. It catches up by itself.' },
+    section: 'a-node-is-down',
+    variants: {
+      apart: { text: '{subject} runs, but takes no part in its cluster.', next: ASK_NODE },
+      check: { next: run('doctor', 'Check its nodes.') },
+      unlisted: {
+        text: '{site} announces only 2 Raft nodes.',
+        next: ask('Ask {site} which node is missing.'),
+      },
+    },
+    causes: {
+      ...REPLACED,
+      ...causesIn('stopped-consequence', 'primary-down', 'secondary-down', 'writes-blocked'),
+      quorum: 'site',
+      'certificate-expired': 'node',
+    },
+    checks: [{ name: 'storage', subject: 'raft' }, { name: 'nodes' }],
+    alerts: [
+      page(
+        'Down',
+        '1m',
+        'up{job="holdfast"} == 0',
+        '{node} is down. To see whether its site still serves, {status} against the API port of a node that is up',
+      ),
+      page(
+        'RaftNoFailureTolerance',
+        '10m',
+        'vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1',
+        'The Raft cluster of {node} cannot lose another voter: {status}',
+        NODE_MISSING,
+      ),
+      warn(
+        'RaftNodeUnhealthy',
+        '5m',
+        'vault_autopilot_healthy == 0 and on (instance) vault_core_active == 1',
+        'A node in the Raft cluster of {node} is unhealthy: {status}',
+        NODE_MISSING,
+      ),
+    ],
+  },
+  seal: {
+    severity: 'critical',
+    kind: 'seal',
+    text: 'A seal is failing {where}.',
+    risk: 'A node that restarts may stay sealed.',
+    next: run(
+      'doctor',
+      `${NO_RESTART} Find the affected nodes, and repair their key service or credentials.`,
+    ),
+    section: 'a-seal-is-failing',
+    variants: { fault: { severity: 'warning', alert: 'HoldfastSealFailing' } },
+    checks: [{ name: 'seal' }],
+    alerts: [
+      page(
+        'CannotUnseal',
+        '5m',
+        'vault_seal_can_unseal == 0',
+        "{node} would stay sealed after a restart: see 'holdfast read sys/seal-backend-status'",
+        { causes: { sealed: 'node' } },
+      ),
+      warn(
+        'SealFailing',
+        '5m',
+        'vault_seal_healthy == 0',
+        'The seal {{ $labels.seal_wrapper_name }} of {node} is failing: check its credentials and its key',
+      ),
+      warn(
+        'SealNotReady',
+        '10m',
+        'vault_replication_dr_check{check="seal"} > 0',
+        "A cluster in the replication set of {node} may stay sealed after a restart: see 'holdfast operator dr readiness'",
+      ),
+    ],
+  },
+  'public-address': {
+    severity: 'critical',
+    kind: 'address',
+    text: 'The public address does not lead to {site}, which serves.',
+    risk: 'Clients that use this address may get no secrets.',
+    next: { text: 'Do not fail over. Repair the load balancer, its DNS record or the route to it.' },
+    section: 'the-public-address-is-down',
+    variants: {
+      asked: { text: 'No node responds at {asked}, although {site} serves.' },
+      blind: {
+        severity: 'unknown',
+        text: 'No node responds at {asked}.',
+        next: {
+          text: 'Run this command with the -address of another node, first one of the DR secondary. A load balancer does not respond while no cluster serves.',
+        },
+        section: 'the-primary-is-down',
+      },
+    },
+    causes: { 'split-brain': 'set', ...causesIn('site', 'certificate-expired', 'hook') },
+    checks: [{ name: 'public-name' }],
+    alerts: [
+      page(
+        'PublicAddressDown',
+        '1m',
+        'vault_replication_dr_public_address_reached == 0',
+        'The public address does not lead to {node}, which serves: {status}',
+      ),
+    ],
+  },
+  'load-balancer': {
+    severity: 'warning',
+    kind: 'address',
+    text: 'A load balancer has stopped its health checks {where}.',
+    risk: 'Clients that use it get no secrets.',
+    next: { text: 'Start that load balancer, or repair its route to the nodes. Their log names it.' },
+    section: 'the-public-address-is-down',
+    causes: { ...NO_REPLICATION, 'public-address': 'set' },
+    alerts: [
+      warn(
+        'LoadBalancerDown',
+        '1m',
+        `holdfast_listener_proxy_idle_seconds > ${THRESHOLDS.proxyIdleSeconds}`,
+        'The load balancer {{ $labels.proxy }} has stopped its health checks of {node}',
+      ),
+    ],
+  },
+  hook: {
+    severity: 'warning',
+    kind: 'alert',
+    text: 'A hook is failing {where}.',
+    risk: 'Clients may not reach the primary.',
+    next: { text: 'If the hook moves your clients, move them by hand. Then repair its receiver.' },
+    alerts: [
+      page(
+        'HookFailing',
+        '1m',
+        'vault_replication_hook_failing == 1',
+        "The hook {{ $labels.hook }} of {node} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'",
+      ),
+    ],
+  },
+  'certificate-expired': {
+    severity: 'critical',
+    kind: 'readiness',
+    text: 'A TLS certificate has expired {where}.',
+    risk: 'Clients and health checks refuse the node.',
+    next: RENEW,
+    section: 'a-certificate-has-expired',
+    checks: [
+      { name: 'certificate', state: 'stop' },
+      { name: 'certificates', state: 'stop' },
+    ],
+    // Prometheus may no longer be able to scrape the node.
+    alerts: [
+      page(
+        'CertificateExpired',
+        '',
+        `last_over_time(${EXPIRY}[1h]) < time() and on (instance) up`,
+        'The TLS certificate of the listener {{ $labels.address }} of {node} has expired',
+      ),
+    ],
+  },
+  certificate: {
+    severity: 'warning',
+    kind: 'alert',
+    text: 'A TLS certificate has less than a day left {where}.',
+    risk: 'Clients refuse an expired certificate.',
+    next: RENEW,
+    variants: { check: { kind: 'readiness', section: 'a-certificate-has-expired' } },
+    causes: { 'certificate-expired': 'node' },
+    checks: [{ name: 'certificate' }, { name: 'certificates' }],
+    // The second leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
+    alerts: [
+      page(
+        'CertificateExpiring',
+        '10m',
+        `${EXPIRY} - time() < ${THRESHOLDS.certificateSeconds}`,
+        'The TLS certificate of the listener {{ $labels.address }} of {node} expires within a day, or has expired',
+      ),
+      warn(
+        'CertificateRenewalDue',
+        '10m',
+        `${EXPIRY} - time() < 21 * 86400 > 2 * 86400 unless changes(${EXPIRY}[14d]) > 0`,
+        'The TLS certificate of the listener {{ $labels.address }} of {node} expires in {{ $value | humanizeDuration }}',
+      ),
+    ],
+  },
+  requests: {
+    severity: 'warning',
+    kind: 'alert',
+    text: 'Over 5% of the latest requests ended in a server error {where}.',
+    risk: 'If clients use this cluster, some get no secrets.',
+    next: { text: 'Find the error in the log of a client or the server, and look it up in the runbook.' },
+    causes: {
+      ...causesIn('site', 'quorum', 'no-active-node', 'writes-blocked', 'secondary-down', 'no-audit-device'),
+      ...causesIn('site', 'writes-refused', 'commits', 'damage', 'etcd-corrupt'),
+      ...causesIn('stopped-consequence', ...Object.keys(FAILING_OVER)),
+    },
+    // A sealed node, and every node of a fenced cluster, answers the health checks of its load balancer with 503.
+    // The delay exceeds the 3m of the last term, so that those responses do not page after an unseal or a rejoin.
+    alerts: [
+      page(
+        'RequestsFailing',
+        '5m',
+        `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0`,
+        '{node} answers {{ $value | humanizePercentage }} of its requests with a server error',
+      ),
+    ],
+  },
+} as const satisfies Record<string, Condition>;

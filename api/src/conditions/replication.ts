@@ -1,0 +1,382 @@
+/** The conditions that put a failover or a recovery at risk while the primary serves. */
+
+import { type Condition, causesIn, page, THRESHOLDS, warn } from './condition.ts';
+import {
+  ask,
+  FAILING_OVER,
+  NO_FAILOVER,
+  NO_REPLICATION,
+  NO_SERVICE,
+  REMEDY,
+  run,
+  SITE_STOPPED,
+} from './shared-advice.ts';
+
+const NO_RECOVERY = 'Replication also copies a deletion, and only a backup can undo one.';
+const BY_HAND = 'If the primary is lost, an operator may have to fail over.';
+const TOKEN_LEFT = 'holdfast_on_call_token_expiry_time - time()';
+const UNPROTECTED = { ...NO_REPLICATION, unprotected: 'set' } as const;
+const OF_SECONDARY = { severity: 'warning', section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
+const OF_CHECK = {
+  ...OF_SECONDARY,
+  ...REMEDY,
+  text: '{reason}',
+  risk: 'A failover may fail, or lose data.',
+} as const;
+const LINK_DOWN = {
+  ...OF_SECONDARY,
+  kind: 'link-down',
+  text: '{primary} serves, but its replication link to {peer} is down.',
+  risk: NO_FAILOVER,
+  next: run('doctor', 'Do not fail over. Find out where the link fails.'),
+} as const;
+const BEHIND = {
+  ...LINK_DOWN,
+  kind: 'secondary-behind',
+  text: '{peer} is behind {primary}. {reason}',
+  next: run('doctor', 'It catches up by itself. If the lag keeps growing, check its network and disks.'),
+} as const;
+const COUNTED = {
+  kind: 'secondary-behind',
+  text: 'DR secondaries of {primary} that have caught up: {count} of {known}.',
+  next: run('doctor', 'If this lasts, check the secondaries and their links.'),
+} as const;
+
+export const REPLICATION_CONDITIONS = {
+  'writes-blocked': {
+    severity: 'critical',
+    kind: 'writes-blocked',
+    text: '{reason}',
+    risk: 'Writes and logins fail.',
+    next: run(
+      'doctor',
+      'Reconnect the DR secondary. If that takes too long and it was not promoted, suspend the requirement as the runbook describes.',
+    ),
+    section: 'the-primary-refuses-writes',
+    variants: {
+      lapsed: {
+        kind: 'primary-down',
+        text: '{site} has lost its write lease, and refuses requests.',
+        risk: NO_SERVICE,
+        next: {
+          text: 'Start the DR secondary or the witness, or repair the route to either. The primary then resumes by itself, unless it was replaced.',
+        },
+      },
+    },
+    causes: { ...SITE_STOPPED, ...FAILING_OVER, 'secondary-down': 'site' },
+    checks: [{ name: 'link', subject: 'writes', state: 'stop' }],
+    alerts: [
+      page(
+        'WritesBlocked',
+        '30s',
+        '(vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1',
+        '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
+      ),
+    ],
+  },
+  /** No DR secondary is caught up. The next two apply while another one is. */
+  unprotected: {
+    ...LINK_DOWN,
+    variants: { behind: BEHIND, counted: COUNTED },
+    causes: NO_REPLICATION,
+    alerts: [
+      page(
+        'PrimaryUnprotected',
+        '2m',
+        'vault_replication_dr_protected == 0',
+        'No DR secondary of {node} is connected and caught up, so a failover would lose writes: {status}',
+      ),
+    ],
+  },
+  'link-down': {
+    ...LINK_DOWN,
+    variants: { check: OF_CHECK },
+    causes: UNPROTECTED,
+    checks: [{ name: 'link' }, { name: 'network' }],
+    alerts: [
+      page(
+        'SourceNeedsKeys',
+        '5m',
+        'vault_replication_dr_source_needs_keys == 1',
+        "The warm standby {node} gets no updates until the key holders of its source run 'holdfast operator dr source key'",
+      ),
+      warn(
+        'LinkDown',
+        '2m',
+        'vault_replication_dr_connected == 0',
+        'The DR secondary {node} gets no updates: {status}',
+      ),
+    ],
+  },
+  'secondary-behind': {
+    ...BEHIND,
+    variants: {
+      check: OF_CHECK,
+      counted: { ...COUNTED, risk: 'The others cannot take over without a loss.' },
+    },
+    causes: UNPROTECTED,
+    checks: [{ name: 'lag' }, { name: 'epoch' }, { name: 'equality' }],
+    alerts: [
+      warn(
+        'StandbyBehind',
+        '2m',
+        'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
+        'The DR secondary {node} has a replication lag (RPO) of {{ $value }} s: {status}',
+      ),
+    ],
+  },
+  /** Every check that belongs to no other condition. */
+  'not-ready': {
+    ...OF_CHECK,
+    severity: 'critical',
+    variants: {
+      fault: {
+        severity: 'warning',
+        text: 'A readiness check fails {where}.',
+        risk: 'This DR secondary cannot take over.',
+        next: ask('Read the cause in the status of that cluster.'),
+        alert: 'HoldfastStandbyCannotTakeOver',
+      },
+    },
+    alerts: [
+      page(
+        'StandbyCannotTakeOver',
+        '5m',
+        'vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0',
+        '{node} fails a failover readiness check: {status}',
+        {
+          causes: {
+            ...FAILING_OVER,
+            ...causesIn(
+              'site',
+              'no-audit-device',
+              'writes-refused',
+              'damage',
+              'commits',
+              'certificate-expired',
+              'version',
+              'link-down',
+            ),
+          },
+        },
+      ),
+    ],
+  },
+  version: {
+    ...OF_CHECK,
+    checks: [{ name: 'version' }],
+    alerts: [
+      page(
+        'SecondaryTooOld',
+        '5m',
+        'vault_replication_dr_check{check="version"} == 2',
+        "A DR secondary in the replication set of {node} runs a version too old to serve all data: see 'holdfast operator dr readiness'",
+      ),
+    ],
+  },
+  plugins: {
+    ...OF_CHECK,
+    checks: [{ name: 'plugins' }],
+    alerts: [
+      warn(
+        'PluginBinaryUnusable',
+        '10m',
+        'vault_plugin_unusable_binaries > 0',
+        "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
+      ),
+    ],
+  },
+  'safety-suspended': {
+    ...OF_CHECK,
+    causes: UNPROTECTED,
+    checks: [{ name: 'link', subject: 'writes' }],
+    alerts: [
+      warn(
+        'SafetySuspended',
+        '1h',
+        'vault_replication_dr_safety_suspended == 1',
+        'Synchronous mode and the write lease of {node} are still suspended',
+      ),
+    ],
+  },
+  'drill-due': { ...OF_CHECK, checks: [{ name: 'drill' }] },
+  'recovery-keys-untested': OF_CHECK,
+  /** The doctor finds that nodes differ from each other, or from their files. */
+  drift: { ...OF_CHECK, checks: [{ name: 'settings' }, { name: 'configuration' }, { name: 'files' }] },
+  witness: {
+    severity: 'warning',
+    kind: 'witness',
+    text: '{reason}',
+    risk: BY_HAND,
+    next: run('doctor', '{remedy} The doctor tries it from each node.'),
+    section: 'automatic-failover-is-not-armed',
+    causes: { 'writes-blocked': 'site' },
+    checks: [{ name: 'witness' }],
+    alerts: [
+      page(
+        'WitnessUnreachable',
+        '2m',
+        'vault_replication_dr_witness_reachable == 0',
+        "{node} cannot use the witness, so the loss of either cluster would be an outage: run 'holdfast operator dr doctor'",
+      ),
+    ],
+  },
+  'not-armed': {
+    severity: 'warning',
+    kind: 'not-armed',
+    text: '{reason}',
+    risk: BY_HAND,
+    next: run('auto-failover status', 'It arms itself once that cause is gone. Read the details.'),
+    section: 'automatic-failover-is-not-armed',
+    variants: { held: { next: run('auto-failover resume', 'Once both sites are stable, arm it again.') } },
+    causes: { ...UNPROTECTED, witness: 'set' },
+    checks: [{ name: 'auto-failover' }],
+    alerts: [
+      warn(
+        'AutoFailoverNotArmed',
+        '10m',
+        'vault_replication_dr_auto_failover_armed == 0',
+        "Automatic failover is not armed on {node}: see 'holdfast operator dr auto-failover status'",
+      ),
+    ],
+  },
+  'no-secondary': {
+    ...OF_SECONDARY,
+    kind: 'no-secondary',
+    text: '{site} has no DR secondary.',
+    risk: 'No other cluster can take over if this one is lost.',
+    next: {
+      text: 'Have an administrator add a DR secondary.',
+      page: ['Protect this cluster', 'tasks/dr-secondary'],
+    },
+    variants: { disabled: { text: 'DR replication is not enabled.' } },
+  },
+  backup: {
+    severity: 'warning',
+    kind: 'backups',
+    text: 'The {what} "{name}" has failed: {reason}',
+    risk: NO_RECOVERY,
+    next: {
+      text: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
+    },
+    section: 'backups-are-failing',
+    variants: {
+      check: { next: REMEDY.next },
+      fault: {
+        text: 'A backup or its restore test is failing {where}.',
+        next: ask('Read the error in the status of that cluster.'),
+        alert: 'HoldfastBackupFailing',
+      },
+    },
+    checks: [{ name: 'backup' }, { name: 'backups' }],
+    alerts: [
+      warn(
+        'BackupFailing',
+        '15m',
+        'holdfast_backup_failing == 1 or holdfast_backup_destination_unknown == 1',
+        'The backup {{ $labels.name }} or its restore test is failing: {status}',
+      ),
+      warn(
+        'BackupProofStale',
+        '15m',
+        'holdfast_backup_proof_overdue == 1',
+        "The backup {{ $labels.name }} has not passed a restore test for two intervals: run 'holdfast operator dr backup verify'",
+      ),
+    ],
+  },
+  'no-backup': {
+    severity: 'warning',
+    kind: 'no-backup',
+    text: 'Nothing is backed up.',
+    risk: NO_RECOVERY,
+    next: {
+      text: 'Have an administrator schedule backups to a destination that all nodes share.',
+      page: ['Schedule backups', 'tasks/backups'],
+    },
+    section: 'backups-are-failing',
+  },
+  token: {
+    severity: 'warning',
+    kind: 'token',
+    text: 'Your on-call token expires at {time}.',
+    risk: 'After that, a failover needs a quorum of key holders.',
+    next: {
+      text: 'Have an administrator create a new one with their own token, and with your name in -display-name.',
+      command: 'token create -role={role} -ttl=720h -field=token',
+    },
+    section: 'the-on-call-token',
+    checks: [{ name: 'token' }],
+    alerts: [
+      page(
+        'OnCallTokenExpiring',
+        '10m',
+        `${TOKEN_LEFT} < 86400`,
+        'The last on-call token of {node} expires within a day, has expired or was revoked: a failover needs a valid one',
+      ),
+      warn(
+        'OnCallTokenRenewalDue',
+        '10m',
+        `${TOKEN_LEFT} < ${THRESHOLDS.tokenSeconds} >= 86400`,
+        'The last on-call token of {node} expires in {{ $value | humanizeDuration }}: replace it',
+      ),
+    ],
+  },
+  'performance-fenced': {
+    severity: 'warning',
+    kind: 'alert',
+    text: 'The performance primary is fenced {where}.',
+    risk: 'Shared writes fail there.',
+    next: { text: 'Rejoin it to the new performance primary, as the runbook describes.' },
+    alerts: [
+      page(
+        'PerformancePrimaryFenced',
+        '',
+        'vault_replication_performance_fenced == 1',
+        '{node} is fenced because a performance secondary was promoted: rejoin it with update-primary',
+      ),
+    ],
+  },
+  'performance-link': {
+    severity: 'warning',
+    kind: 'alert',
+    text: 'The link to the performance primary is down {where}.',
+    risk: 'Shared writes fail there, and reads may be stale.',
+    next: { text: 'Check whether the performance primary serves, and repair the link.' },
+    alerts: [
+      page(
+        'PerformanceLinkDown',
+        '1m',
+        'vault_replication_performance_connected == 0',
+        'The performance secondary {node} has no link to its primary: it refuses shared writes and serves stale data',
+      ),
+      warn(
+        'PerformanceSecondaryBehind',
+        '2m',
+        'vault_replication_performance_lag_seconds > 30',
+        'The shared data of {node} is up to {{ $value }} s old',
+      ),
+    ],
+  },
+  unchecked: {
+    severity: 'unknown',
+    kind: 'unchecked',
+    text: 'Part of the deployment could not be checked.',
+    risk: 'Unknown.',
+    next: { text: 'Correct the error, or ask another node.' },
+    section: 'a-node-is-down',
+    variants: {
+      token: { next: { text: 'Check again with a valid on-call token.' }, section: 'the-on-call-token' },
+      site: { next: ask('Ask {site} itself, with the on-call token.') },
+      nodes: { next: run('doctor', 'Check again in a few seconds. If this lasts, check each node.') },
+      revived: { next: run('revived', 'List the revived credentials with the on-call token.') },
+    },
+    alerts: [
+      page(
+        'NotScraped',
+        '5m',
+        'absent(up{job="holdfast"})',
+        'Prometheus has no target in the job holdfast, so no other rule can fire',
+      ),
+    ],
+  },
+} as const satisfies Record<string, Condition>;

@@ -1,0 +1,53 @@
+/** The steps, risks and causes that several conditions share. */
+import { type Advice, type Causes, causesIn, type Step } from './condition.ts';
+
+export const NO_SERVICE = 'Clients get no secrets.';
+export const MAYBE_NO_SERVICE = 'Clients may get no secrets.';
+export const NO_FAILOVER = 'If the primary is lost now, its latest writes are lost with it.';
+
+/** The `operator dr` commands that a step may have, each with its page. */
+const PAGES = {
+  'status -brief': ['Open its status', ''],
+  doctor: ['Diagnose', 'dr/doctor'],
+  failover: ['Fail over', 'dr/failover'],
+  demote: ['Stop this former primary', 'dr/demote'],
+  follow: ['Rejoin', 'dr/follow'],
+  revived: ['Review revived credentials', 'replication/dr/recovery'],
+  'put-back': ['Put back lost writes', 'replication/dr/recovery'],
+  'auto-failover status': ['Open automatic failover', 'dr/auto-failover'],
+  'auto-failover resume': ['Open automatic failover', 'dr/auto-failover'],
+} as const;
+
+export function run(name: keyof typeof PAGES, text: string, flags = ''): Step {
+  return { text, command: `operator dr ${name} ${flags}`.trim(), page: PAGES[name] };
+}
+
+export function ask(text: string): Step {
+  return run('status -brief', text);
+}
+
+/** For a check whose remedy depends on what it has found. */
+export const REMEDY: Pick<Advice, 'kind' | 'next'> = {
+  kind: 'readiness',
+  next: { text: 'On {address}: {remedy}' },
+};
+
+/** A site of the replication set has stopped, for a reason that its own nodes report. */
+export const SITE_STOPPED: Causes = causesIn('stopped-cause', 'quorum', 'sealed', 'no-active-node');
+
+/** The roles are changing, or the former primary has not rejoined yet. */
+export const FAILING_OVER: Causes = causesIn(
+  'set',
+  'split-brain',
+  'failover-pending',
+  'primary-down',
+  'fenced',
+  'old-primary-away',
+);
+
+/** Whatever interrupts replication as a whole. */
+export const NO_REPLICATION: Causes = {
+  ...SITE_STOPPED,
+  ...FAILING_OVER,
+  ...causesIn('set', 'secondary-down', 'writes-blocked'),
+};

@@ -1,0 +1,42 @@
+/** Every condition that the status, readiness, the doctor and the Web UI can name, by its stable code. */
+import type { CheckPattern, Condition } from './condition.ts';
+import { FAILOVER_CONDITIONS } from './failover.ts';
+import { NODE_CONDITIONS } from './nodes.ts';
+import { REPLICATION_CONDITIONS } from './replication.ts';
+import { STORAGE_CONDITIONS } from './storage.ts';
+
+const TABLE = {
+  ...FAILOVER_CONDITIONS,
+  ...REPLICATION_CONDITIONS,
+  ...NODE_CONDITIONS,
+  ...STORAGE_CONDITIONS,
+};
+
+export type Code = keyof typeof TABLE;
+
+export type Variant<C extends Code> = C extends unknown
+  ? (typeof TABLE)[C] extends { readonly variants: infer Variants }
+    ? keyof Variants & string
+    : never
+  : never;
+
+export const CONDITIONS: Readonly<Record<Code, Condition>> = TABLE;
+
+/** The most specific first. `Object.keys` loses the type of the keys. */
+const PATTERNS = (Object.keys(TABLE) as Code[])
+  .flatMap((code) => (CONDITIONS[code].checks ?? []).map((pattern) => ({ code, pattern })))
+  .toSorted((one, other) => Object.keys(other.pattern).length - Object.keys(one.pattern).length);
+
+/** The condition of a check that has not passed. */
+export function codeOf(check: Partial<CheckPattern>): Code {
+  const matches = ({ name, subject = check.subject, state = check.state }: CheckPattern) =>
+    name === check.name && subject === check.subject && state === check.state;
+  return PATTERNS.find(({ pattern }) => matches(pattern))?.code ?? 'not-ready';
+}
+
+/** Adds the code to a check that has not passed, unless it has one. */
+export function withCode<T extends CheckPattern & { readonly code?: Code }>(check: T): T {
+  return check.state === 'go' || check.state === 'skipped'
+    ? check
+    : { ...check, code: check.code ?? codeOf(check) };
+}

@@ -1,0 +1,38 @@
+/** The gauge of revived credentials. Counting reads every stranded set, so a scrape starts it and a later one has the result. */
+import type { Slot } from '../../../../base/memory.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { findRevived } from '../revived.ts';
+
+const PAUSE_MS_MIN = 5000;
+/** Counting takes at most about 2% of the time. */
+const PAUSE_FACTOR = 50;
+const UNKNOWN = -1;
+
+const LAST: Slot<{ count: number; dueMonotonic: number }> = {
+  create: () => ({ count: UNKNOWN, dueMonotonic: Number.NEGATIVE_INFINITY }),
+};
+
+export function gaugeRevived(core: Core, isActivePrimary: boolean): void {
+  const { clock, metrics } = core.env;
+  const last = core.memory.of(LAST);
+  metrics.gauge('vault.replication.dr.revived_credentials', isActivePrimary ? last.count : UNKNOWN);
+  const started = clock.monotonic();
+  if (!isActivePrimary || started < last.dueMonotonic) return;
+  last.dueMonotonic = Number.POSITIVE_INFINITY;
+  void countRevived(core, last.count)
+    .catch(() => (last.count > 0 ? last.count : UNKNOWN))
+    .then((count) => {
+      const now = clock.monotonic();
+      last.count = count;
+      last.dueMonotonic = now + Math.max(PAUSE_MS_MIN, (now - started) * PAUSE_FACTOR);
+    });
+}
+
+/** Those that `revived -revoke` revokes. While a set cannot be read, an earlier count stands, so that its alert does not end. */
+async function countRevived(core: Core, earlier: number): Promise<number> {
+  if (Object((await core.replication.status())['lost_writes']).state !== 'stranded') return 0;
+  const { revived, gaps } = await findRevived(core);
+  const count = [...revived.values()].filter(({ shown }) => shown['needs_id'] !== true).length;
+  const isUnread = gaps.length > 0 && (await core.replication.surveyStranded()).unreachable.length > 0;
+  return isUnread ? Math.max(count, earlier) || UNKNOWN : count;
+}
