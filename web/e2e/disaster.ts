@@ -191,6 +191,8 @@ async function goHome({ frankfurt }: Story, operator: Visitor): Promise<void> {
 }
 
 async function backUpAndRestore({ frankfurt, look }: Story, operator: Visitor): Promise<void> {
+  // Lisbon has not rejoined, so the overview is folded.
+  await unfold(operator);
   await operator.follow('Schedule a backup');
   await operator.fill('Name', 'nightly');
   await operator.fill('Directory', join(frankfurt.node.folder, 'backups'));
@@ -199,6 +201,7 @@ async function backUpAndRestore({ frankfurt, look }: Story, operator: Visitor): 
   await operator.see('A scratch server restored');
   await look('backups-proved', operator);
   await operator.follow('Overview');
+  await unfold(operator);
   await operator.see(/^Verified$/);
   await look('first-page', operator);
   await operator.walk('/backups/restore');
@@ -241,10 +244,10 @@ async function loseASynchronousStandby({ frankfurt, dublin, look }: Story, opera
   await dublin.must('POST', 'sys/mounts/secret/tune', { durability: 'remote:1' });
   await operator.follow('Log in');
   await logIn(operator, dublin.rootToken);
+  await operator.follow('Replication');
   await operator.see(/^On$/);
   await frankfurt.node.stop('SIGKILL');
   await expect(card(operator).locator('.tag')).toHaveText('Critical');
-  await unfold(operator);
   await operator.see('This cluster refuses writes');
   await look('write-safety', operator);
   await operator.press('Suspend write safety');

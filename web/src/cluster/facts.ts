@@ -309,7 +309,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     build: text(json.build),
     primaryBuild: text(json.primary_build),
     lastError: text(json.last_error),
-    linkRefusal: text(object(json)?.['link_refusal']),
+    linkRefusal: text(json.link_refusal),
     // Every release that has this field gives all of it.
     ...('source' in json && { source: json.source as SourceStatus }),
     commands: list(json.commands).map((row) => {

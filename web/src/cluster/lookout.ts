@@ -51,6 +51,16 @@ export function useLookout(always = false): WhoServes | undefined {
   return answers && whoServes(peers.map((peer, at) => sighted(peer, answers[at])));
 }
 
+/** Adds what this browser has seen of the clusters that the server cannot reach. */
+export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): WhoServes {
+  const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
+  const seen = (cluster: Sighting) =>
+    (cluster.state === 'unreachable' &&
+      serving.find(({ cluster_id }) => cluster_id === cluster.cluster_id)) ||
+    cluster;
+  return { ...who, clusters: who.clusters.map(seen) };
+}
+
 /** As the server named them last. */
 function usePeers(): readonly Sighting[] {
   const { dr, screen, reachable } = useCluster();

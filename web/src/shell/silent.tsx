@@ -9,6 +9,8 @@ import { durationText } from '../components/time.ts';
 import { UiLink } from '../components/ui-link.tsx';
 import { useNow } from '../components/use-now.ts';
 
+const UNKNOWN = 'State unknown';
+
 export function Silent({ who }: { readonly who: WhoServes | undefined }) {
   const { seal, at, dr } = useCluster();
   useNow();
@@ -18,8 +20,9 @@ export function Silent({ who }: { readonly who: WhoServes | undefined }) {
     who?.clusters.map((seen) => ({
       label: clusterLabel(seen),
       apiAddress: seen.api_address,
-      state: SIGHTING[seen.state].text,
-    })) ?? otherClusters(dr).map((other) => ({ ...other, state: 'State unknown' }));
+      // A peer may also refuse this browser, or have a certificate that it does not trust.
+      state: seen.state === 'unreachable' ? UNKNOWN : SIGHTING[seen.state].text,
+    })) ?? otherClusters(dr).map((other) => ({ ...other, state: UNKNOWN }));
   return (
     <Notice tone="danger" runbook="a-node-is-down">
       {/* Read out once; the seconds below go on. */}

@@ -1,5 +1,6 @@
 /** The warnings against a failover to this cluster. Pure. */
 import type { Plan, Sighting, WhoServes } from '@holdfast/api/failover';
+import { bestFailoverTarget } from '@holdfast/api/who-serves';
 import { clusterLabel } from '../../cluster/names.ts';
 import { NO_FENCING } from '../../cluster/words.ts';
 import { countedText } from '../../components/time.ts';
@@ -20,16 +21,6 @@ export const NOBODY_ASKED: Doubt = {
 
 /** A DR secondary whose last contact is this much later than ours still has a working link to the primary. */
 const CONTACT_LEAD_MS = 5_000;
-
-/** Adds what this browser has seen of the clusters that the server cannot reach. */
-export function withOwnSightings(who: WhoServes, own: WhoServes | undefined): WhoServes {
-  const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
-  const seen = (cluster: Sighting) =>
-    (cluster.state === 'unreachable' &&
-      serving.find(({ cluster_id }) => cluster_id === cluster.cluster_id)) ||
-    cluster;
-  return { ...who, clusters: who.clusters.map(seen) };
-}
 
 /** Reasons why a failover to this cluster may be the wrong operation, or this the wrong cluster. */
 export function doubtsAbout(who: WhoServes, now: number, isWarmStandby = false): readonly Doubt[] {
@@ -79,8 +70,8 @@ function ofSecondary(cluster: Sighting, self: Sighting | undefined, now: number)
       },
     ];
   }
+  if (self !== undefined && bestFailoverTarget([self, cluster]) === self) return [];
   const ahead = (cluster.last_index ?? 0) - (self?.last_index ?? 0);
-  if (epochs < 0 || (epochs === 0 && ahead <= 0)) return [];
   const has = epochs > 0 ? 'data of a later epoch' : countedText(ahead, 'more WAL entry', 'more WAL entries');
   return [
     {

@@ -47,9 +47,7 @@ function SummaryCard({ summary }: { readonly summary: Summary }) {
       {clusterLabel(serving)} (<UiLink address={serving.api_address} />)
     </>
   );
-  const also = others
-    .filter((problem) => !('caused_by' in problem && problem.caused_by))
-    .map((problem) => problem.text);
+  const also = others.filter((problem) => problem.caused_by === undefined).map((problem) => problem.text);
   return (
     <div className={`deployment ${tone}`}>
       <Card title="Deployment" actions={<Tag tone={tone}>{text}</Tag>}>

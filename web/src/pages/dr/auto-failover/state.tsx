@@ -1,6 +1,7 @@
 /** Whether the secondary would take over now, with the buttons that change that. */
 import '../dr.css';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import { isCoolingDown } from '@holdfast/api/conditions/released';
 import {
   sysReplicationDrAutoFailoverPause,
   sysReplicationDrAutoFailoverResume,
@@ -12,7 +13,7 @@ import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
 import { ActionButton } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/page.tsx';
-import { isCoolingDown, promiseText, sentence, stateWords } from './words.ts';
+import { promiseText, sentence, stateWords } from './words.ts';
 
 type Props = { readonly status: AutoFailoverStatus };
 

@@ -18,11 +18,6 @@ export function lossText(maxLoss: number): string {
   return maxLoss === 0 ? 'no acknowledged write' : `at most ${durationText(maxLoss)} of writes`;
 }
 
-/** Only the server knows whether an operator has ended it early. */
-export function isCoolingDown({ reason }: AutoFailoverStatus): boolean {
-  return reason.includes('cooldown');
-}
-
 /** Of a message of the server. */
 export function sentence(text: string): string {
   return text === '' || text.endsWith('.') ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
