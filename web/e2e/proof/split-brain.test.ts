@@ -73,7 +73,7 @@ test('on-call fails over, stops the former primary and rejoins it, and no page a
   const sent = atA.page.waitForRequest(/primary\/demote$/);
   await atA.confirm('Stop frankfurt', 'frankfurt');
   assert.deepEqual((await sent).postDataJSON(), { cluster: 'frankfurt' });
-  await atA.heading(/^Rejoin/);
+  await atA.heading('Rejoin dublin');
   assert.notEqual((await put(a, 'refused', 1)).status, 200);
   await atA.follow('Details');
   await seeIncident(atA, 'Warning', 'frankfurt', 'Rejoin');
@@ -82,8 +82,9 @@ test('on-call fails over, stops the former primary and rejoins it, and no page a
   await card(atA).getByRole('link', { name: 'Rejoin' }).click();
   await atA.see('Token accepted');
   await expect(atA.page.locator('main input:visible')).toHaveCount(0);
-  await atA.press(/^Rejoin frankfurt to/);
-  await atA.confirm(await atA.dialog.locator('[type=submit]').innerText(), 'frankfurt');
+  await assertAbsent(atA.page.getByText('Server message'));
+  await atA.press('Rejoin frankfurt to dublin');
+  await atA.confirm('Rejoin frankfurt to dublin', 'frankfurt');
   await atA.see('frankfurt became a secondary of dublin');
   await settled(b, a);
   await seeIncident(atB, 'Warning', 'Writes that a failover lost', 'Put back lost writes');

@@ -37,12 +37,17 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new situation needs new audited reads
   useEffect(() => {
     const abort = new AbortController();
-    const read = auditedOnce(readerUntil(abort.signal));
+    let read = auditedOnce(readerUntil(abort.signal));
+    let backups = '';
     let timer: ReturnType<typeof setTimeout> | undefined;
     const round = async (): Promise<void> => {
       const asked = ownHealth();
       const status =
         screen === 'sealed' ? undefined : await read<ReportedStatus>('sys/replication/dr/status');
+      // A new or repaired backup shows in the readiness checks first.
+      const checks = status?.verdict?.checks?.filter(({ name }) => name === 'backup') ?? [];
+      const current = checks.map(({ subject, state }) => `${subject} ${state}`).join();
+      if (current !== backups) [read, backups] = [auditedOnce(readerUntil(abort.signal)), current];
       const facts = await collectFacts({
         now: Date.now(),
         isDenied,

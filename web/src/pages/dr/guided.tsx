@@ -32,6 +32,7 @@ import { useSecret } from '../../session/use-store.ts';
 import { usePlace } from '../../use-place.ts';
 import { NotFound } from '../not-found.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
+import { useSuccessor } from '../replication/leave-primary.tsx';
 import { NotEnabled } from '../replication/not-enabled.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
@@ -89,7 +90,9 @@ function Act({ verb }: { readonly verb: Workflow }) {
     };
   }, []);
   const go = useGo();
-  const there = plan?.other ? clusterLabel(plan.other) : 'the primary';
+  const successor = useSuccessor();
+  const other = plan?.other ?? successor;
+  const there = other ? clusterLabel(other) : 'the primary';
   const words = workflowTexts(verb, useThisCluster().label, there, isWarmStandby);
   const run = async (fields: Json): Promise<void> => {
     setRunning(true);
@@ -180,7 +183,7 @@ function Steps(props: StepsProps) {
   const isFailover = plan.verb === 'failover';
   const isWarmStandby = useCluster().dr?.source !== undefined;
   const { autoFailover } = useCluster().dr ?? {};
-  const own = useLookout(isFailover);
+  const own = useLookout(plan.verb !== 'switchover');
   const seen = who.data && who.error === undefined ? withOwnSightings(who.data, own) : undefined;
   const doubts =
     isFailover && seen !== undefined

@@ -70,7 +70,8 @@ export function DemoteAction({
           awaitChange(
             'This cluster is being demoted to a secondary.',
             ({ dr }) => dr?.mode === 'secondary',
-            answer,
+            // Its warning against promoting a secondary comes too late in a split brain.
+            successor && dr.role === 'primary' ? undefined : answer,
           );
         }}
       >
