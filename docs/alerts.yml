@@ -138,10 +138,21 @@ groups:
       - record: holdfast:cause
         labels: { cause: StorageUnreachable }
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastStorageUnreachable",alertstate="firing"} or (ALERTS{alertname="HoldfastStorageUnreachable",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastStorageUnreachable",alertstate="pending"}[10m] offset 3m))))
+      - alert: HoldfastCertificateExpired
+        expr: last_over_time(holdfast_listener_certificate_expiry_time[1h]) < time() and on (instance) up
+        labels: { severity: page }
+        annotations:
+          summary: "The TLS certificate of the listener {{ $labels.address }} of {{ $labels.instance }} has expired"
+          condition: certificate-expired
+          next_step: "Install a new certificate, and send SIGHUP to the server."
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcertificateexpired"
+      - record: holdfast:cause
+        labels: { cause: CertificateExpired }
+        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) ALERTS{alertname="HoldfastCertificateExpired",alertstate="firing"})
       - alert: HoldfastNoActiveNode
         expr: |
           (max by (job, cluster, exported_cluster) (vault_core_active + vault_core_fenced) == 0 and max by (job, cluster, exported_cluster) (vault_core_unsealed) == 1)
-          unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|Sealed|EtcdCorrupt"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|Sealed|EtcdCorrupt"})))
+          unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|Sealed|EtcdCorrupt|CertificateExpired"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|Sealed|EtcdCorrupt|CertificateExpired"})))
           unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"}))
         for: 1m
         labels: { severity: page }
@@ -272,17 +283,6 @@ groups:
       - record: holdfast:cause
         labels: { cause: SecondaryTooOld }
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastSecondaryTooOld",alertstate="firing"} or (ALERTS{alertname="HoldfastSecondaryTooOld",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastSecondaryTooOld",alertstate="pending"}[10m] offset 3m))))
-      - alert: HoldfastCertificateExpired
-        expr: last_over_time(holdfast_listener_certificate_expiry_time[1h]) < time() and on (instance) up
-        labels: { severity: page }
-        annotations:
-          summary: "The TLS certificate of the listener {{ $labels.address }} of {{ $labels.instance }} has expired"
-          condition: certificate-expired
-          next_step: "Install a new certificate, and send SIGHUP to the server."
-          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcertificateexpired"
-      - record: holdfast:cause
-        labels: { cause: CertificateExpired }
-        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) ALERTS{alertname="HoldfastCertificateExpired",alertstate="firing"})
       - alert: HoldfastAuditFailing
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: { severity: page }
@@ -642,8 +642,8 @@ groups:
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcertificaterenewaldue"
       - alert: HoldfastRequestsFailing
         expr: |
-          (sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0)
-          unless on (instance) (holdfast:cause{cause=~"RaftNoQuorum|StorageUnreachable|NoActiveNode|WritesBlocked|SecondaryDown|AuditFailing|DiskFull|StorageReadOnly|CommitsFailing|DataDamaged|EtcdCorrupt"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"RaftNoQuorum|StorageUnreachable|NoActiveNode|WritesBlocked|SecondaryDown|AuditFailing|DiskFull|StorageReadOnly|CommitsFailing|DataDamaged|EtcdCorrupt"}))
+          (sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > 0.05 and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0 unless on (instance) ((vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1))
+          unless on (instance) (holdfast:cause{cause=~"RaftNoQuorum|StorageUnreachable|NoActiveNode|WritesBlocked|AuditFailing|DiskFull|StorageReadOnly|CommitsFailing|DataDamaged|EtcdCorrupt"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"RaftNoQuorum|StorageUnreachable|NoActiveNode|WritesBlocked|AuditFailing|DiskFull|StorageReadOnly|CommitsFailing|DataDamaged|EtcdCorrupt"}))
           unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway"})
         for: 5m
         labels: { severity: page }

@@ -1,7 +1,7 @@
 /** The conditions of nodes and their clusters, and of the way by which clients reach them. */
 
 import { type Condition, causesIn, page, type Step, THRESHOLDS, warn } from './condition.ts';
-import { ask, FAILING_OVER, NO_REPLICATION, run } from './shared-advice.ts';
+import { ask, FAILING_OVER, NO_REPLICATION, run, WRITES_BLOCKED } from './shared-advice.ts';
 
 const ASK_NODE: Step = {
   text: 'A start or an election takes seconds. If this lasts, ask the node for the cause.',
@@ -111,7 +111,7 @@ export const NODE_CONDITIONS = {
         '1m',
         `max by (${CLUSTER}) (vault_core_active + vault_core_fenced) == 0 and max by (${CLUSTER}) (vault_core_unsealed) == 1`,
         'No node of the cluster {{ or $labels.exported_cluster $labels.cluster }} is active: {status}',
-        { by: CLUSTER },
+        { by: CLUSTER, causes: { 'certificate-expired': 'site' } },
       ),
     ],
   },
@@ -308,17 +308,17 @@ export const NODE_CONDITIONS = {
     risk: 'If clients use this cluster, some get no secrets.',
     next: { text: 'Find the error in the log of a client or the server, and look it up in the runbook.' },
     causes: {
-      ...causesIn('site', 'quorum', 'no-active-node', 'writes-blocked', 'secondary-down', 'no-audit-device'),
+      ...causesIn('site', 'quorum', 'no-active-node', 'writes-blocked', 'no-audit-device'),
       ...causesIn('site', 'writes-refused', 'commits', 'damage', 'etcd-corrupt'),
       ...causesIn('stopped-consequence', ...Object.keys(FAILING_OVER)),
     },
     // A sealed node, and every node of a fenced cluster, answers the health checks of its load balancer with 503.
-    // The delay exceeds the 3m of the last term, so that those responses do not page after an unseal or a rejoin.
+    // The delay exceeds the 3m of its last rate, so that those responses do not page after an unseal or a rejoin.
     alerts: [
       page(
         'RequestsFailing',
         '5m',
-        `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0`,
+        `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0 unless on (instance) (${WRITES_BLOCKED})`,
         '{node} answers {{ $value | humanizePercentage }} of its requests with a server error',
       ),
     ],

@@ -10,6 +10,7 @@ import {
   REMEDY,
   run,
   SITE_STOPPED,
+  WRITES_BLOCKED,
 } from './shared-advice.ts';
 
 const NO_RECOVERY = 'Replication also copies a deletion, and only a backup can undo one.';
@@ -69,7 +70,7 @@ export const REPLICATION_CONDITIONS = {
       page(
         'WritesBlocked',
         '30s',
-        '(vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1',
+        WRITES_BLOCKED,
         '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
       ),
     ],

@@ -51,3 +51,7 @@ export const NO_REPLICATION: Causes = {
   ...FAILING_OVER,
   ...causesIn('set', 'secondary-down', 'writes-blocked'),
 };
+
+/** The expression of a primary that refuses writes. It also explains server errors while its own alert is hidden. */
+export const WRITES_BLOCKED =
+  '(vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1';

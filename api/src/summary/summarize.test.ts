@@ -1,67 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReportedStatus } from '../dr-status.ts';
-import type { CheckName, CheckState } from '../failover.ts';
-import { type NodeHealth, nodeHealthOf } from '../node-health.ts';
+import { nodeHealthOf } from '../node-health.ts';
+import { sightingOf, whoServes } from '../who-serves.ts';
 import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
 import { askedNeedsShares } from './node-problems.ts';
 import { commandAt } from './problem.ts';
 import { summarize } from './summarize.ts';
+import {
+  ALONE,
+  ARMED,
+  a,
+  b,
+  CUT,
+  check,
+  DOWN,
+  dead,
+  type Node,
+  of,
+  PROMOTED,
+  SEALED,
+  site,
+} from './testing/sites.ts';
 
-type Node = Partial<NodeHealth>;
-
-const DOWN: Node = { state: 'down' };
-const SEALED: Node = { state: 'sealed' };
-
-function site(name: string, state: Site['state'], status?: ReportedStatus, ...nodes: Node[]): Site {
-  return {
-    cluster_name: name,
-    cluster_id: name,
-    api_address: `https://${name}1`,
-    isAsked: false,
-    state,
-    epoch: state === 'serving' && name === 'a' ? 2 : 1,
-    hasAllNodes: true,
-    nodes: [0, 1, 2].map((at) => ({
-      api_address: `https://${name}${at + 1}`,
-      state: at === 0 ? 'active' : 'standby',
-      raft: true,
-      faults: [],
-      ...nodes[at],
-    })),
-    status: status && { verdict: { checks: [] }, ...status },
-  };
-}
-
-const PROTECTED: ReportedStatus = {
-  protection: { protected: true, known: 1, connected: 1 },
-  secondaries: [{ cluster_name: 'b', connection_status: 'connected' }],
-};
-const ALONE: ReportedStatus = { protection: { known: 1, connected: 0 }, secondaries: [] };
-const PROMOTED: ReportedStatus = {
-  ...ALONE,
-  protection: { known: 0, connected: 0 },
-  lost_writes: { state: 'unknown' },
-};
-const check = (name: CheckName, state: CheckState = 'warn', subject = ''): ReportedStatus => ({
-  verdict: { checks: [{ name, state, subject, reason: 'Why.', remedy: 'Remedy.' }] },
-});
-const CUT = check('link');
-const ARMED: ReportedStatus = { ...CUT, auto_failover: { mode: 'on', armed: true, delay: 30 } };
-
-const a = (status: ReportedStatus = {}, ...nodes: Node[]) =>
-  site('a', 'serving', { ...PROTECTED, ...status }, ...nodes);
-const b = (status: ReportedStatus = {}, ...nodes: Node[]) =>
-  site('b', 'standby', { serving: { cluster_id: 'a' }, ...status }, ...nodes);
-const dead = (name: string) => site(name, 'unreachable', undefined, DOWN, DOWN, DOWN);
-const of = (...sites: Site[]): Facts => ({
-  now: 0,
-  asked: { api_address: 'https://asked', state: 'standby' },
-  isDenied: false,
-  readsOtherSites: true,
-  backups: [{}],
-  sites,
-});
 const STRANDED = of(a({ lost_writes: { state: 'stranded' } }), b());
 const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Facts => ({
   ...STRANDED,
@@ -109,6 +70,32 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   'one audit device failing': [of(a({}, { faults: ['audit'] }), b()), 'warning alert', /collector/],
   'isolated copy': [of(a({}, { isolated: true }), b()), 'warning storage', /raft.isolated/],
   'primary hidden, link refused': [
+    of(dead('a'), b({ ...CUT, link_refusal: 'busy' })),
+    'critical primary-down',
+    /doctor/,
+  ],
+  cooldown: [
+    of(a({ ...check('auto-failover'), auto_failover: { mode: 'on', cooldown_until: 'soon' } }), b()),
+    'warning not-armed',
+    /resume/,
+  ],
+  'two primaries, of which the epoch of one is unknown': [
+    of({ ...site('b', 'serving'), epoch: 0 }, a()),
+    'critical two-primaries',
+    /dr status/,
+  ],
+  'public address down': [
+    of(a({}, { faults: ['public-address'] }), b()),
+    'critical address',
+    /^Do not fail over/,
+  ],
+  'one load balancer down': [of(a(), b({}, { faults: ['load-balancer'] })), 'warning address', /^Start that/],
+  'certificate expired': [
+    of(a({}, { faults: ['certificate', 'public-address', 'certificate-expired'] }), b()),
+    'critical readiness address alert',
+    /^Install a new/,
+  ],
+  'primary hidden, link refused by 0.4.0': [
     of(
       dead('a'),
       b({ verdict: { checks: [{ name: 'link', state: 'warn', remedy: 'The primary is up but rejects' }] } }),
@@ -294,6 +281,75 @@ for (const [name, [facts, expected, step = /^$/]] of Object.entries(CASES))
     const next = problems[0]?.next;
     assert.match(next?.command ?? next?.text ?? '', step);
   });
+
+test('with every message replaced by random text, no decision changes', () => {
+  const misleading = ['quorum', 'cooldown', 'The primary is up', 'is sealed', 'x509', '{site}', ''];
+  const decisionsIn = (facts: Facts) =>
+    summarize(facts).problems.map(({ code, caused_by, severity, next, section }) => [
+      code,
+      caused_by,
+      severity,
+      next.command,
+      section,
+    ]);
+  let drawn = 0;
+  for (const [name, [facts]] of Object.entries(CASES).filter(([name]) => !name.endsWith('0.4.0'))) {
+    const current = JSON.stringify({
+      ...facts,
+      sites: facts.sites.map(({ status, ...rest }) => ({
+        ...rest,
+        status: status && {
+          link_refusal: null,
+          ...status,
+          auto_failover: { cooldown_until: null, reason: '', ...status.auto_failover },
+        },
+      })),
+    });
+    for (const word of misleading) {
+      const reworded = JSON.parse(current, (key, value) =>
+        ['reason', 'remedy', 'summary', 'last_error'].includes(key)
+          ? `${word} ${(drawn++ * 7919).toString(36)}`
+          : value,
+      );
+      assert.deepEqual(decisionsIn(reworded), decisionsIn(facts), `${name}, with "${word}"`);
+    }
+  }
+  const stateOf = (storage_problem: string, storage_problem_code: string) =>
+    nodeHealthOf('', 503, JSON.stringify({ sealed: false, storage_problem, storage_problem_code })).state;
+  assert.deepEqual(
+    [stateOf('quorum', 'unreachable'), stateOf('other', 'no-quorum')],
+    ['no-storage', 'no-quorum'],
+  );
+});
+
+test('no problem has a name in braces left', () => {
+  for (const [facts] of Object.values(CASES))
+    for (const { text, risk, next } of summarize(facts).problems)
+      assert.doesNotMatch([text, risk, next.text, next.command].join(), /\{\w+\}/);
+});
+
+test('the status and the list of who serves name the same failover target, the one in the latest epoch', () => {
+  const older = site('c', 'standby', { last_wal: 900 });
+  const newer = { ...b({ last_wal: 700 }), epoch: 2 };
+  assert.match(summarize(of(dead('a'), older, newer)).problems[0]?.next.command ?? '', /failover \S+b1$/);
+  const sightings = [older, newer].map((one) =>
+    sightingOf(one, {
+      data: { mode: 'secondary', epoch: { counter: one.epoch }, last_wal: one.status?.last_wal },
+    }),
+  );
+  assert.match(whoServes(sightings).summary, /in the latest epoch is b /);
+});
+
+test('a cause takes the severity of its consequence, which names it', () => {
+  const { problems } = summarize(of(a({ ...ALONE, ...check('link', 'stop', 'writes') }), dead('b')));
+  assert.deepEqual(
+    problems.map(({ code, severity, caused_by }) => [code, severity, caused_by]),
+    [
+      ['secondary-down', 'critical', undefined],
+      ['writes-blocked', 'critical', 'secondary-down'],
+    ],
+  );
+});
 
 test('a lost quorum leads to a failover only if its DR secondary can take over and no cluster serves', () => {
   const survivor = (name: string) => site(name, 'unreachable', undefined, { state: 'no-quorum' }, DOWN, DOWN);

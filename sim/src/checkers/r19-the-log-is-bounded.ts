@@ -62,9 +62,9 @@ export const R19: Invariant = {
           checkRow(world, disk, generation, after.oldest);
         }
         const purge = lastPurge(world, after.head);
-        // A purge that follows a Merkle sync, or is repeated, takes the later WAL entries too.
-        const isAsked = after.oldest <= purge || (purge > 0 && before.oldest >= purge);
-        const isUnasked = after.oldest > before.oldest && !isAsked;
+        // A purge that follows a Merkle sync, is repeated, or deletes from a stranded set takes the later WAL entries too.
+        const takesAll = () => purge > 0 && (before.oldest >= purge || keepsStrandedSet(disk, generation));
+        const isUnasked = after.oldest > Math.max(before.oldest, purge) && !takesAll();
         if (isUnasked && world.scenario.logRetainedBytesMax === undefined) {
           world.violate('R19', `${disk.name} dropped log records although the budget is far away`);
         }
@@ -86,6 +86,11 @@ export const R19: Invariant = {
 /** The index of the last WAL entry that asks to purge the entries before it, because they hold a filtered mount; else 0. */
 function lastPurge({ history }: World, head: Head): number {
   return history.byKey.get(PURGE_KEY)?.findLast((fact) => history.holds(head, fact))?.index ?? 0;
+}
+
+function keepsStrandedSet(disk: SimDisk, generation: number): boolean {
+  const prefix = `g/${generation}/data/own/replication/`;
+  return [...disk.rows.entries(prefix, `${prefix}~`)].some(([row]) => row.includes('/stranded/'));
 }
 
 /** What counts as kept is there. */

@@ -1,7 +1,8 @@
-/** The former primary returns, is fenced, and becomes the DR secondary. */
+/** The former primary returns, is fenced, is sometimes demoted, and becomes the DR secondary. */
 
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import type { Cluster } from '../cluster.ts';
+import { DR } from '../deployment.ts';
 import type { Step } from '../step.ts';
 
 export function fencingOf({ name }: Cluster): RegExp {
@@ -16,13 +17,28 @@ export const follow: Step = {
     fencingOf(other),
     ...(hasRestoredKeys ? [new RegExp(`^${other.name}-.* The rekey of .* never reached`)] : []),
   ],
-  async run(deployment) {
+  async run(deployment, random) {
     const { primary, other } = deployment;
     await other.resume();
     await eventually(
       async () => (await other.active()).drStatus(),
       ({ role }) => role === 'fenced',
     );
+    // As on-call does in a split brain.
+    if (deployment.production && random.chance(0.5)) {
+      const server = await other.active();
+      const token = deployment.production.onCallToken;
+      await server.must(
+        'POST',
+        `${DR}/primary/demote`,
+        { cluster: (await server.drStatus()).cluster_name },
+        { token },
+      );
+      await eventually(
+        async () => (await other.active()).drStatus(),
+        ({ role }) => role === 'replaced',
+      );
+    }
     await deployment.workflow('follow', {
       primary_token: deployment.production?.onCallToken ?? primary.token,
     });

@@ -3,6 +3,7 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { NODE_FAULTS } from '@holdfast/api/node-health';
 import { cachePath, writeCache } from '../../../../cache-folder.ts';
 import { run } from '../../../../run.ts';
 import { type FakeServer, fakeServer } from '../../../../testing/fake-server.ts';
@@ -71,6 +72,23 @@ test('a terminal gets the tables and then the summary, and JSON gains the summar
   assert.match((await status(b)).text, /^Key .*\nMode +secondary\n.*\nHealth:/s);
   const { data } = JSON.parse((await status(b, '', '-format=json')).text);
   assert.deepEqual([data.mode, data.summary.problems[0].kind], ['secondary', 'link-down']);
+});
+
+test('the brief status is only the summary, and fits one screen however much is wrong', async () => {
+  await using a = await fakeServer();
+  await using b = await fakeServer();
+  cutOff(a, b);
+  b.answer(
+    HEALTH,
+    json({ sealed: false, replication_dr_mode: 'secondary', cluster_id: 'b', faults: NODE_FAULTS }, 472),
+  );
+  const { code, text } = await status(b, '', '-brief');
+  assert.equal(code, 0);
+  assert.match(text, /^Health: .*\nNext step: /s);
+  assert.ok(text.trimEnd().split('\n').length <= 21, text);
+  assert.deepEqual(Object.keys(JSON.parse((await status(b, '', '-brief', '-format=json')).text).data), [
+    'summary',
+  ]);
 });
 
 test('a node or load balancer without a status keeps its exit code, and gets a next step', async () => {

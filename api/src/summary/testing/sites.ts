@@ -1,0 +1,60 @@
+/** Builds the facts of a deployment whose primary is `a`, and whose DR secondary is `b`. */
+import type { ReportedStatus } from '../../dr-status.ts';
+import type { CheckName, CheckState } from '../../failover.ts';
+import type { NodeHealth } from '../../node-health.ts';
+import type { Facts, Site } from '../facts.ts';
+
+export type Node = Partial<NodeHealth>;
+
+export const DOWN: Node = { state: 'down' };
+export const SEALED: Node = { state: 'sealed' };
+
+export function site(name: string, state: Site['state'], status?: ReportedStatus, ...nodes: Node[]): Site {
+  return {
+    cluster_name: name,
+    cluster_id: name,
+    api_address: `https://${name}1`,
+    isAsked: false,
+    state,
+    epoch: state === 'serving' && name === 'a' ? 2 : 1,
+    hasAllNodes: true,
+    nodes: [0, 1, 2].map((at) => ({
+      api_address: `https://${name}${at + 1}`,
+      state: at === 0 ? 'active' : 'standby',
+      raft: true,
+      faults: [],
+      ...nodes[at],
+    })),
+    status: status && { verdict: { checks: [] }, ...status },
+  };
+}
+
+export const PROTECTED: ReportedStatus = {
+  protection: { protected: true, known: 1, connected: 1 },
+  secondaries: [{ cluster_name: 'b', connection_status: 'connected' }],
+};
+export const ALONE: ReportedStatus = { protection: { known: 1, connected: 0 }, secondaries: [] };
+export const PROMOTED: ReportedStatus = {
+  ...ALONE,
+  protection: { known: 0, connected: 0 },
+  lost_writes: { state: 'unknown' },
+};
+export const check = (name: CheckName, state: CheckState = 'warn', subject = ''): ReportedStatus => ({
+  verdict: { checks: [{ name, state, subject, reason: 'Why.', remedy: 'Remedy.' }] },
+});
+export const CUT = check('link');
+export const ARMED: ReportedStatus = { ...CUT, auto_failover: { mode: 'on', armed: true, delay: 30 } };
+
+export const a = (status: ReportedStatus = {}, ...nodes: Node[]) =>
+  site('a', 'serving', { ...PROTECTED, ...status }, ...nodes);
+export const b = (status: ReportedStatus = {}, ...nodes: Node[]) =>
+  site('b', 'standby', { serving: { cluster_id: 'a' }, ...status }, ...nodes);
+export const dead = (name: string) => site(name, 'unreachable', undefined, DOWN, DOWN, DOWN);
+export const of = (...sites: Site[]): Facts => ({
+  now: 0,
+  asked: { api_address: 'https://asked', state: 'standby' },
+  isDenied: false,
+  readsOtherSites: true,
+  backups: [{}],
+  sites,
+});
