@@ -83,7 +83,9 @@ function linkProblem(site: Site, primary: Site): Occurrence | undefined {
     ? failing('link') !== undefined
     : primary.status !== undefined && !isConnected(site, primary);
   const followed = site.status?.serving?.cluster_id;
-  if (isCut && followed && followed !== primary.cluster_id) return rejoinProblem(site, primary);
+  const isFormerPrimary = site.epoch < primary.epoch && primary.status?.lost_writes?.state === 'unknown';
+  if (isCut && (followed ? followed !== primary.cluster_id : isFormerPrimary))
+    return rejoinProblem(site, primary);
   const lag = failing('lag') ?? failing('epoch');
   if (!isCut && lag === undefined) return undefined;
   const values = { primary: nameOf(primary), peer: nameOf(site), reason: lag?.reason ?? '' };

@@ -51,8 +51,10 @@ const PEERS = {
 
 type Closable = { close(reason: Error): void };
 
-/** `since` is monotonic time. */
-type Reader = { readonly kind: 'new' | 'busy' } | { readonly kind: 'waiting'; readonly since: number };
+/** `since` is the monotonic time at which the connection was first seen to have received `bytes`. */
+type Reader =
+  | { readonly kind: 'new' | 'busy' }
+  | { readonly kind: 'waiting'; readonly since: number; readonly bytes: number };
 
 export class Session<F extends AnyFrame> {
   readonly connection: Connection;
@@ -88,8 +90,9 @@ export class Session<F extends AnyFrame> {
     return this.#lastHeardMonotonic;
   }
 
-  /** The time in which this side handles a frame does not count. */
+  /** The time in which this side handles a frame does not count, nor that in which the bytes of a large one arrive. */
   get isSilent(): boolean {
+    this.#noteBytes();
     return this.#reader.kind === 'waiting' && this.#env.clock.monotonic() - this.#reader.since > SILENT_MS;
   }
 
@@ -180,6 +183,7 @@ export class Session<F extends AnyFrame> {
   heartbeat(beat: (sequence: number) => Promise<void>): void {
     this.spawn(async (signal) => {
       for (let sequence = 1; ; sequence++) {
+        this.#noteBytes();
         await beat(sequence);
         await this.#env.timers.sleep(HEARTBEAT_MS, signal);
       }
@@ -197,9 +201,15 @@ export class Session<F extends AnyFrame> {
     this.#channel.close();
   }
 
+  #noteBytes(): void {
+    const bytes = this.connection.bytesReceived;
+    if (this.#reader.kind === 'waiting' && this.#reader.bytes !== bytes)
+      this.#reader = { kind: 'waiting', since: this.#env.clock.monotonic(), bytes };
+  }
+
   async #receive(): Promise<F | undefined> {
     const { clock } = this.#env;
-    this.#reader = { kind: 'waiting', since: clock.monotonic() };
+    this.#reader = { kind: 'waiting', since: clock.monotonic(), bytes: this.connection.bytesReceived };
     const frame = await this.#channel.receiveWithin(this.silenceMsMax, 'silence');
     this.#reader = { kind: 'busy' };
     if (frame === undefined) return undefined;

@@ -27,7 +27,6 @@ import type { BarrierControl, NextRootKey, StoredWrite } from '../../../storage/
 import { isSetKey } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
-import { opBytesMax } from '../../../storage/ledger/wal/record.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { KEY_ENTRIES } from '../../skeleton/root-key/entries.ts';
 import { requestPurge } from '../../sync/purge.ts';
@@ -41,7 +40,7 @@ import {
   storeAppliedFilter,
   storeProgress,
 } from '../rows.ts';
-import { type StagedBatch, StagedWrites } from './staged-writes.ts';
+import { bytesOf, type StagedBatch, StagedWrites } from './staged-writes.ts';
 
 /** Room is left for the rows of the commit itself. */
 const WRITES_MAX = RECORD_OPS_MAX - 8;
@@ -83,7 +82,9 @@ export class Applier {
   #bytes = 0;
   #isStaging = false;
   /** Undefined when they must be read again. */
-  #keyEntries: readonly StoredWrite[] | undefined;
+  #keyEntries: Promise<readonly StoredWrite[]> | undefined;
+  /** The ID of the set epoch of the primary that has last had writes staged. */
+  #stagedIn: string | undefined;
   readonly #applying = new Mutex();
 
   private constructor(barrier: BarrierControl, stored: State, hooks: CommitHooks | undefined) {
@@ -140,10 +141,15 @@ export class Applier {
     this.#isStaging = false;
   }
 
-  /** Stages the writes from now on. With `resumes`, those of an earlier attempt count too. */
-  async stage(resumes: boolean): Promise<void> {
+  /**
+   * Stages the writes from now on. Those of an earlier attempt count too if the Merkle root of `primary` covers them: it has
+   * every mount, or has sent them itself.
+   */
+  async stage(primary?: { readonly epochId: string; readonly isWhole: boolean }): Promise<void> {
     await this.flush(true);
-    if (!resumes) await this.dropStaged();
+    if (primary === undefined || !(primary.isWhole || primary.epochId === this.#stagedIn))
+      await this.dropStaged();
+    this.#stagedIn = primary?.epochId;
     this.#isStaging = true;
     this.#keyEntries = undefined;
   }
@@ -164,10 +170,10 @@ export class Applier {
   async add(writes: readonly StoredWrite[]): Promise<void> {
     mustBeOfSet(writes);
     if (writes.length === 0) return;
-    const bytes = writes.reduce((sum, write) => sum + opBytesMax(write), 0);
+    const bytes = bytesOf(writes);
     if (!this.#hasRoom(writes.length, bytes)) await this.flush();
     // One WAL entry of the largest size does not fit a commit.
-    if (!this.#hasRoom(writes.length, bytes) && !this.#isStaging) await this.stage(false);
+    if (!this.#hasRoom(writes.length, bytes) && !this.#isStaging) await this.stage();
     this.#writes.push(...writes);
     this.#bytes += bytes;
   }
@@ -184,8 +190,8 @@ export class Applier {
   }
 
   /** The staged writes that must change in one commit with the root key. */
-  async stagedKeyEntries(): Promise<readonly StoredWrite[]> {
-    this.#keyEntries ??= await this.staged.latest(isKeyEntry);
+  stagedKeyEntries(): Promise<readonly StoredWrite[]> {
+    this.#keyEntries ??= this.staged.latest(isKeyEntry);
     return this.#keyEntries;
   }
 
@@ -255,8 +261,8 @@ export class Applier {
     const [writes, stored] = [this.#writes, this.#stored.progress];
     this.#writes = [];
     this.#bytes = 0;
-    if (writes.some(({ key }) => isKeyEntry(key))) this.#keyEntries = undefined;
     await this.staged.append(writes);
+    if (writes.some(({ key }) => isKeyEntry(key))) this.#keyEntries = undefined;
     const { epoch, position, siblings } = this.#next.progress;
     const isNew = writes.length > 0 && position?.epoch.id !== stored.staging?.position.epoch.id;
     if (isNew && epoch && position) return { ...stored, siblings, staging: { epoch, position } };

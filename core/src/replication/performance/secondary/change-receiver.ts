@@ -59,6 +59,7 @@ import { StrandedKeeper } from '../stranded/keeper.ts';
 import type { Applier } from './applier.ts';
 import { Calls, type Outcome } from './calls.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
+import { bytesOf } from './staged-writes.ts';
 
 type Target = {
   /** Of the staged data during the initial sync. */
@@ -95,7 +96,7 @@ const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } =
   paused: ['waiting', 'offered'],
   offered: ['unverified'],
   unverified: ['syncing', 'committing', 'verified'],
-  syncing: ['unverified'],
+  syncing: ['unverified', 'committing'],
   committing: ['unverified'],
   verified: ['unverified', 'syncing', 'committing'],
 };
@@ -108,6 +109,9 @@ const DATA_FRAMES: readonly Frame['kind'][] = [
   'check',
   'entries-answer',
 ];
+
+/** A write takes its size once as data, and once in the WAL. A staged write is stored twice in this way. */
+const WRITTEN_FACTOR = 2;
 
 export class ChangeReceiver extends PerformanceReceiver {
   /** In the WAL of this connection's primary. It rises only while the data is in step. */
@@ -281,8 +285,11 @@ export class ChangeReceiver extends PerformanceReceiver {
       case 'root-key-answer':
         return this.#session.deliver(frame);
       case 'restart':
+        // The changes that it skips would be missing from writes that are about to count as complete.
+        if (this.#copy !== undefined || this.#stage.kind === 'committing')
+          throw new Fault('the primary restarted the stream during a sync');
         await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
-        return applier.stage(this.#offered().isWhole);
+        return applier.stage({ epochId: this.connected.welcome.epoch.id, isWhole: this.#offered().isWhole });
       case 'epoch-report':
       case 'refuse':
         await this.#flush();
@@ -352,8 +359,13 @@ export class ChangeReceiver extends PerformanceReceiver {
   }
 
   async #add(writes: readonly StoredWrite[]): Promise<void> {
+    if (this.#parts.applier.isStaging) await this.#mustFit(2 * WRITTEN_FACTOR * bytesOf(writes));
     await this.#stranded.beforeWrites(writes, () => this.#strandedMounts());
     await this.#parts.applier.add(writes);
+  }
+
+  #mustFit(bytes: number): Promise<void> {
+    return mustHaveSpace({ ledger: this.#parts.barrier.ledger, raft: this.#parts.deps.raft }, bytes);
   }
 
   /** The mounts whose data is complete here, and will be the primary's. What a filter removes is not stranded. */
@@ -400,9 +412,13 @@ export class ChangeReceiver extends PerformanceReceiver {
     this.#advance(check);
     await this.#flush();
     if (this.#stage.kind === 'syncing' || this.#stage.kind === 'committing') return;
-    const mine = await this.#snapshot(offer);
-    if (mine.root !== check.root) return this.#beginMerkleSync(offer, mine);
-    if (applier.isStaging && (await applier.staged.hasAny())) return this.#beginCommit(offer);
+    if (applier.isStaging && (await applier.staged.hasAny())) {
+      // That reads every staged write. The primary would give up on a reader that waited for it.
+      const end = await applier.staged.end();
+      return this.#beginMerkleSync(offer, check, () => offer.index.snapshot(applier.staged.batches(end)));
+    }
+    const mine = await offer.index.snapshot();
+    if (mine.root !== check.root) return this.#beginMerkleSync(offer, check, async () => mine);
     await applier.dropStaged();
     this.#enter({ kind: 'verified', offer, check });
     offer.rounds = 0;
@@ -413,34 +429,24 @@ export class ChangeReceiver extends PerformanceReceiver {
     synced?.();
   }
 
-  async #snapshot({ index }: Offer): Promise<IndexSnapshot> {
+  /** The reader goes on staging while this reads the staged writes, and waits for another root key or for the seal. */
+  async #commitStaged(offer: Offer): Promise<void> {
     const { applier } = this.#parts;
-    if (!applier.isStaging) return index.snapshot();
-    try {
-      return await index.snapshot(applier.staged.batches());
-    } catch (error) {
-      if (!(error instanceof DamagedData)) throw error;
-      await applier.dropStaged();
-      return index.snapshot();
-    }
-  }
-
-  /** The reader goes on staging while the commit waits for another root key, or for the seal. */
-  async #beginCommit(offer: Offer): Promise<void> {
-    const { applier } = this.#parts;
-    const keyEntries = await applier.stagedKeyEntries();
+    await this.#turn.run(async () => {
+      await this.#flush();
+      this.#enter({ kind: 'committing', offer: this.#offered() });
+    });
     const commit = async (next: NextRootKey | undefined) => {
       if (this.#offer !== offer) throw new Fault('the filter changed before the sync was applied');
+      await this.#flush();
+      // From this commit on, the cluster has no whole copy until all of them are applied.
+      await this.#mustFit(WRITTEN_FACTOR * (await applier.staged.bytes()));
       await applier.commitStaged(next);
     };
-    this.#enter({ kind: 'committing', offer });
-    this.#session.spawn(async (signal) => {
-      await withRootKeyOf(this.#rootKeyFollower, keyEntries, signal, (next) =>
-        this.#turn.run(() => commit(next)),
-      );
-      await this.#turn.run(() => applier.finishApplying());
-      await this.#compareAgain();
-    });
+    await withRootKeyOf(this.#rootKeyFollower, await applier.stagedKeyEntries(), this.signal, (next) =>
+      this.#turn.run(() => commit(next)),
+    );
+    await this.#turn.run(() => applier.finishApplying());
   }
 
   #compareAgain(): Promise<void> {
@@ -456,14 +462,18 @@ export class ChangeReceiver extends PerformanceReceiver {
     return writes.map(({ key }) => key);
   }
 
-  #beginMerkleSync(offer: Offer, mine: IndexSnapshot): void {
+  /** `snapshot` gives the state here at the mark of `check`. If that is the primary's, the staged writes are complete. */
+  #beginMerkleSync(offer: Offer, check: Check, snapshot: () => Promise<IndexSnapshot>): void {
     const { deps, barrier, applier } = this.#parts;
-    if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
+    let mine: IndexSnapshot | undefined;
     const target: DifferenceTarget = {
       ledger: barrier.ledger,
       ...(applier.isStaging && { keysOf: (hashes) => this.#stagedKeys(hashes) }),
       keyClass: 'shared',
-      node: mine.node,
+      node: (...position) => {
+        assert(mine !== undefined, 'a copy begins after its snapshot');
+        return mine.node(...position);
+      },
       isOffered: (key) => this.#offered().selection.includes(key),
       write: async (writes) => {
         await this.#stranded.beforeReplacing(writes, this.#replacedMounts());
@@ -471,17 +481,31 @@ export class ChangeReceiver extends PerformanceReceiver {
       },
       isStreaming: true,
     };
+    // From now on it notes the keys that the stream writes.
     const copy = new DifferenceCopy(deps.env, this.newSource(), target, this.signal);
     this.#enter({ kind: 'syncing', offer, copy });
     this.#session.spawn(async () => {
-      if (applier.isStaging && offer.rounds === 1 && this.connected.welcome.measures) {
-        const { fetched, replaced } = await copy.measure();
-        // What is fetched is staged and then applied, each time with a WAL entry. What it replaces goes into quarantine.
-        await mustHaveSpace({ ledger: barrier.ledger, raft: deps.raft }, 4 * fetched + replaced);
-      }
-      await copy.run();
+      mine = await snapshot().catch((error: unknown) => {
+        if (error instanceof DamagedData) return undefined;
+        throw error;
+      });
+      if (mine === undefined) await this.#turn.run(() => applier.dropStaged());
+      else if (mine.root === check.root) await this.#commitStaged(offer);
+      else await this.#copyDifferences(offer, copy);
       await this.#compareAgain();
     });
+  }
+
+  async #copyDifferences(offer: Offer, copy: DifferenceCopy): Promise<void> {
+    const { applier } = this.#parts;
+    if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
+    if (offer.rounds === 1 && this.connected.welcome.measures) {
+      const { fetched, replaced } = await copy.measure();
+      const written = applier.isStaging ? 2 * fetched + (await applier.staged.bytes()) : fetched;
+      // What it replaces goes into quarantine.
+      await this.#mustFit(WRITTEN_FACTOR * written + replaced);
+    }
+    await copy.run();
   }
 
   #takePong({ sent, lastShared, verified, isPaused }: Pong): void {

@@ -116,3 +116,41 @@ test('a sync that does not fit the disk stages nothing', async () => {
   await regions.inStep(a, b);
   assert.deepEqual(await valuesOn(b), ['new']);
 });
+
+test('a resumed sync is not committed on a disk that has filled meanwhile, so the old data is still served', async () => {
+  const { regions, a, b, heal, interrupt } = await behind();
+  await interrupt();
+  await b.restart();
+  await regions.settle(b.write('sys/unseal', { key: a.keys.unseal }));
+  const { ledger } = b.vault.core.barrier;
+  const { hasRoom } = ledger;
+  ledger.hasRoom = async (bytes = 0) => bytes < NAMES.length * VALUE_BYTES;
+  heal();
+  await regions.until('it says why', async () =>
+    /the sync needs at least/.test(String((await performanceStatus(b))('problem'))),
+  );
+  assert.deepEqual([await valuesOn(b), (await performanceStatus(b))('partial')], [['old'], false]);
+  ledger.hasRoom = hasRoom;
+  await regions.inStep(a, b);
+  assert.deepEqual(await valuesOn(b), ['new']);
+});
+
+test('a sync resumes beside a busy primary, however long the staged writes take to read', async () => {
+  const { regions, a, b, heal, interrupt } = await behind();
+  await interrupt();
+  const { staged } = b.vault.core.replication.performance.roles.secondary()?.applier ?? assert.fail();
+  const { batches } = staged;
+  let passes = 0;
+  staged.batches = async function* (end) {
+    if (++passes <= 2) await regions.env.timers.sleep(20_000);
+    yield* batches.call(staged, end);
+  };
+  heal();
+  for (let second = 0; second < 90 && passes < 3; second++) {
+    await a.write('kv/data/busy', { data: { second } });
+    await regions.env.clock.advance(1000);
+  }
+  await regions.inStep(a, b);
+  // Two to compare, one for the key entries, and one to apply. A lost connection would add more.
+  assert.deepEqual([await valuesOn(b), passes], [['new'], 4]);
+});

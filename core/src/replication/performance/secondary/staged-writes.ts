@@ -25,6 +25,8 @@ export class StagedWrites {
   readonly #store: Store;
   /** The number of the next batch. Undefined until the stored ones have been counted. */
   #next: number | undefined;
+  /** The size of each batch that was written or read here, by its number. */
+  readonly #sizes = new Map<number, number>();
 
   constructor(store: Store) {
     this.#store = store;
@@ -32,23 +34,38 @@ export class StagedWrites {
 
   async append(writes: readonly StoredWrite[]): Promise<void> {
     for (const batch of batchesOf(writes)) {
-      const number = this.#next ?? (await this.#count());
+      const number = await this.end();
       // A commit that fails may still have been stored.
       this.#next = number + 1;
       const prefix = `${STAGED_WRITES_PREFIX}${padded(number)}/`;
       await this.#store.transact(async (tx) => putChunks(tx, prefix, encode(batch)));
+      this.#sizes.set(number, bytesOf(batch));
     }
+  }
+
+  /** The number of the next batch. */
+  async end(): Promise<number> {
+    return this.#next ?? this.#count();
+  }
+
+  /** Their size. It covers those of an earlier process once `batches` has read them. */
+  async bytes(): Promise<number> {
+    const [first] = await this.#store.read((tx) => tx.scan(STAGED_WRITES_PREFIX, 1));
+    const stored = [...this.#sizes].filter(([number]) => first !== undefined && number >= numberOf(first));
+    return stored.reduce((sum, [, bytes]) => sum + bytes, 0);
   }
 
   async hasAny(): Promise<boolean> {
     return (await this.#store.read((tx) => tx.scan(STAGED_WRITES_PREFIX, 1))).length > 0;
   }
 
-  /** Oldest first. The caller may delete the rows of each. */
-  async *batches(): AsyncGenerator<StagedBatch> {
+  /** Oldest first, before the number `end`. The caller may delete the rows of each. */
+  async *batches(end = Number.POSITIVE_INFINITY): AsyncGenerator<StagedBatch> {
     for (let after: string | undefined; ; ) {
       const batch = await this.#store.read((tx) => batchAfter(tx, after));
-      if (batch === undefined) return;
+      const number = numberOf(batch?.rows[0] ?? '');
+      if (batch === undefined || number >= end) return;
+      this.#sizes.set(number, bytesOf(batch.writes));
       yield batch;
       after = batch.rows.at(-1);
     }
@@ -73,6 +90,7 @@ export class StagedWrites {
         });
       else this.#next = 0;
     }
+    this.#sizes.clear();
   }
 
   async #count(): Promise<number> {
@@ -100,6 +118,10 @@ async function rowsAfter(tx: ReadTx, after: string | undefined): Promise<readonl
   const rows = await tx.scan(STAGED_WRITES_PREFIX, ROWS_PER_PAGE, after);
   const cut = rows[ROWS_PER_PAGE - 1];
   return cut === undefined ? rows : rows.filter((row) => numberOf(row) !== numberOf(cut));
+}
+
+export function bytesOf(writes: readonly StoredWrite[]): number {
+  return writes.reduce((sum, write) => sum + opBytesMax(write), 0);
 }
 
 function numberOf(row: string): number {
