@@ -71,8 +71,8 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'staged-writes-are-committed-early',
     file: `${SECONDARY}/change-receiver.ts`,
-    find: 'if (mine.root !== check.root) return',
-    replace: 'if (mine.root !== check.root && !(await applier.staged.hasAny())) return',
+    find: 'else if (mine.root === check.root) await',
+    replace: 'else if (mine.root === check.root || (await applier.staged.hasAny())) await',
     breaks: 'a performance secondary gives up its last whole copy during a resync',
     profile: 'performance-promotions',
   },

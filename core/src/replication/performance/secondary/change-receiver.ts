@@ -285,9 +285,6 @@ export class ChangeReceiver extends PerformanceReceiver {
       case 'root-key-answer':
         return this.#session.deliver(frame);
       case 'restart':
-        // The changes that it skips would be missing from writes that are about to count as complete.
-        if (this.#copy !== undefined || this.#stage.kind === 'committing')
-          throw new Fault('the primary restarted the stream during a sync');
         await this.#stranded.keepLost(frame.history, this.#strandedMounts(), this.signal);
         return applier.stage({ epochId: this.connected.welcome.epoch.id, isWhole: this.#offered().isWhole });
       case 'epoch-report':
