@@ -545,7 +545,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} would stay sealed after a restart: see 'holdfast read sys/seal-backend-status'"
           condition: seal
-          next_step: "Do not restart a node. Find the affected nodes, and repair their key service or credentials."
+          next_step: "Do not restart a node. Find the affected nodes, and repair their key service."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcannotunseal"
       - record: holdfast:cause
         labels: { cause: CannotUnseal }
@@ -559,7 +559,7 @@ groups:
         annotations:
           summary: "The seal {{ $labels.seal_wrapper_name }} of {{ $labels.instance }} is failing: check its credentials and its key"
           condition: seal
-          next_step: "Do not restart a node. Find the affected nodes, and repair their key service or credentials."
+          next_step: "Do not restart a node. Find the affected nodes, and repair their key service."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealfailing"
       - record: holdfast:cause
         labels: { cause: SealFailing }
@@ -573,7 +573,7 @@ groups:
         annotations:
           summary: "A cluster in the replication set of {{ $labels.instance }} may stay sealed after a restart: see 'holdfast operator dr readiness'"
           condition: seal
-          next_step: "Do not restart a node. Find the affected nodes, and repair their key service or credentials."
+          next_step: "Do not restart a node. Find the affected nodes, and repair their key service."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealnotready"
       - alert: HoldfastHookFailing
         expr: vault_replication_hook_failing == 1

@@ -80,15 +80,23 @@ export type Condition = Advice & {
   readonly alerts?: readonly Alert[];
 };
 
-type Rule = [name: string, delay: string, expr: string, summary: string, more?: Pick<Alert, 'causes' | 'by'>];
+/** Unless it says otherwise, it is a `warning` of the kind `alert`. */
+export type Declaration = Omit<Condition, 'severity' | 'kind'> & Partial<Condition>;
 
-export function page(...[name, delay, expr, summary, more]: Rule): Alert {
-  return { name, level: 'page', delay, expr, summary, ...more };
-}
+type Rule = Omit<Alert, 'name' | 'level' | 'delay'>;
 
-export function warn(...rule: Rule): Alert {
-  return { ...page(...rule), level: 'warn' };
-}
+export const page = (name: string, delay: string, rule: Rule): Alert => ({
+  name,
+  level: 'page',
+  delay,
+  ...rule,
+});
+export const warn = (name: string, delay: string, rule: Rule): Alert => ({
+  name,
+  level: 'warn',
+  delay,
+  ...rule,
+});
 
 export function causesIn(scope: Scope, ...codes: readonly string[]): Causes {
   return Object.fromEntries(codes.map((code) => [code, scope]));

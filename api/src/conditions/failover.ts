@@ -1,6 +1,6 @@
 /** The conditions of a failover: from the loss of the primary until its last writes are back. */
 
-import { type Condition, causesIn, page, THRESHOLDS, warn } from './condition.ts';
+import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import { ask, MAYBE_NO_SERVICE, NO_FAILOVER, NO_SERVICE, run, SITE_STOPPED } from './shared-advice.ts';
 
 /** A DR secondary has lost its primary, and Prometheus sees no primary serve. */
@@ -26,12 +26,10 @@ export const FAILOVER_CONDITIONS = {
       undecided: { next: ask('Ask {site} for its epoch. Unless one is newer, choose which to demote.') },
     },
     alerts: [
-      page(
-        'SplitBrain',
-        '30s',
-        'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
-        'Split brain: {node} and another primary both accept writes: {status}',
-      ),
+      page('SplitBrain', '30s', {
+        expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
+        summary: 'Split brain: {node} and another primary both accept writes: {status}',
+      }),
     ],
   },
   'failover-pending': {
@@ -50,12 +48,10 @@ export const FAILOVER_CONDITIONS = {
       },
     },
     alerts: [
-      page(
-        'FailoverPending',
-        '1m',
-        `${SILENT} and ${ARMED}`,
-        '{node} has lost its primary, and has not taken over yet: {status}',
-      ),
+      page('FailoverPending', '1m', {
+        expr: `${SILENT} and ${ARMED}`,
+        summary: '{node} has lost its primary, and has not taken over yet: {status}',
+      }),
     ],
   },
   'primary-down': {
@@ -101,32 +97,27 @@ export const FAILOVER_CONDITIONS = {
     },
     causes: SITE_STOPPED,
     alerts: [
-      page(
-        'PrimarySilent',
-        '15s',
-        `${SILENT} unless ${ARMED}`,
-        '{node} has had no contact with its primary for {{ $value }} s. The primary or the network is down: {status}',
-      ),
+      page('PrimarySilent', '15s', {
+        expr: `${SILENT} unless ${ARMED}`,
+        summary:
+          '{node} has had no contact with its primary for {{ $value }} s. The primary or the network is down: {status}',
+      }),
     ],
   },
   'auto-failover': {
-    severity: 'warning',
     kind: 'old-primary-away',
     text: '{primary} took over automatically at {time}, and {peer} is not back.',
     risk: UNKNOWN_LOSS,
     next: { text: `${START} It rejoins by itself.` },
     section: 'after-an-automatic-failover',
     alerts: [
-      page(
-        'AutoFailover',
-        '',
-        `vault_replication_dr_seconds_since_auto_failover >= 0 < ${THRESHOLDS.failoverSeconds}`,
-        '{node} took over automatically, and revoked credentials may be valid again: {status}',
-      ),
+      page('AutoFailover', '', {
+        expr: `vault_replication_dr_seconds_since_auto_failover >= 0 < ${THRESHOLDS.failoverSeconds}`,
+        summary: '{node} took over automatically, and revoked credentials may be valid again: {status}',
+      }),
     ],
   },
   'old-primary-away': {
-    severity: 'warning',
     kind: 'old-primary-away',
     text: '{primary} took over at {time}, and {peer} is not back.',
     risk: UNKNOWN_LOSS,
@@ -135,16 +126,13 @@ export const FAILOVER_CONDITIONS = {
     causes: causesIn('set', 'split-brain', 'fenced'),
     // The only warning that hides pages: somebody has just failed over, or was paged for it. So it ends by itself.
     alerts: [
-      warn(
-        'FormerPrimaryAway',
-        '',
-        `vault_replication_dr_former_primary_away_seconds >= 0 < ${THRESHOLDS.failoverSeconds}`,
-        '{node} took over, and the former primary has not rejoined yet: {status}',
-      ),
+      warn('FormerPrimaryAway', '', {
+        expr: `vault_replication_dr_former_primary_away_seconds >= 0 < ${THRESHOLDS.failoverSeconds}`,
+        summary: '{node} took over, and the former primary has not rejoined yet: {status}',
+      }),
     ],
   },
   fenced: {
-    severity: 'warning',
     kind: 'fenced',
     text: '{site} serves no clients, and does not follow {primary} yet. {reason}',
     risk: UNKNOWN_LOSS,
@@ -153,12 +141,10 @@ export const FAILOVER_CONDITIONS = {
     variants: { rejoining: { next: ask('Wait: it rejoins by itself. Its own status says if that fails.') } },
     causes: { 'auto-failover': 'set' },
     alerts: [
-      page(
-        'Replaced',
-        '',
-        'vault_core_fenced == 1',
-        '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
-      ),
+      page('Replaced', '', {
+        expr: 'vault_core_fenced == 1',
+        summary: '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
+      }),
     ],
   },
   revived: {
@@ -178,16 +164,13 @@ export const FAILOVER_CONDITIONS = {
       },
     },
     alerts: [
-      page(
-        'CredentialsRevived',
-        '',
-        'vault_replication_dr_revived_credentials > 0',
-        '{{ $value }} revoked credentials are valid again on {node}: {status}',
-      ),
+      page('CredentialsRevived', '', {
+        expr: 'vault_replication_dr_revived_credentials > 0',
+        summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',
+      }),
     ],
   },
   'lost-writes': {
-    severity: 'warning',
     kind: 'lost-writes',
     text: 'Writes that a failover lost, and that can be put back: {count}.',
     risk: 'Clients read older values than they wrote.',
@@ -211,7 +194,6 @@ export const FAILOVER_CONDITIONS = {
     checks: [{ name: 'lag', subject: 'lost writes' }],
   },
   'secondary-down': {
-    severity: 'warning',
     kind: 'secondary-down',
     text: '{peer} is down or cut off, so it cannot take over.',
     risk: NO_FAILOVER,
@@ -219,12 +201,10 @@ export const FAILOVER_CONDITIONS = {
     section: 'the-dr-secondary-is-behind-or-not-ready',
     causes: { 'old-primary-away': 'site' },
     alerts: [
-      page(
-        'SecondaryDown',
-        '1m',
-        'holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0 and on (dr_set) (holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1))',
-        'No node of a DR secondary of {node} is up: {status}',
-      ),
+      page('SecondaryDown', '1m', {
+        expr: 'holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0 and on (dr_set) (holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1))',
+        summary: 'No node of a DR secondary of {node} is up: {status}',
+      }),
     ],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, Declaration>;

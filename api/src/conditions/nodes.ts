@@ -1,6 +1,6 @@
 /** The conditions of nodes and their clusters, and of the way by which clients reach them. */
 
-import { type Condition, causesIn, page, type Step, THRESHOLDS, warn } from './condition.ts';
+import { causesIn, type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
 import { ask, FAILING_OVER, NO_REPLICATION, run, WRITES_BLOCKED } from './shared-advice.ts';
 
 const ASK_NODE: Step = {
@@ -8,7 +8,11 @@ const ASK_NODE: Step = {
   command: 'status',
 };
 const OPEN_NODE = ['Open the sealed node', 'unseal'] as const;
-const NO_RESTART = 'Do not restart a node.';
+const unseal = (command: string, text: string): Step => ({
+  text: `${text}{caution}`,
+  command,
+  page: OPEN_NODE,
+});
 const RENEW: Step = { text: 'Install a new certificate, and send SIGHUP to the server.' };
 const EXPIRY = 'holdfast_listener_certificate_expiry_time';
 const CLUSTER = 'job, cluster, exported_cluster';
@@ -22,33 +26,20 @@ export const NODE_CONDITIONS = {
     kind: 'sealed',
     text: '{subject} is sealed.',
     risk: '{risk}',
-    next: {
-      text: "Have a quorum of key holders unseal it. A DR secondary takes the primary's shares.{caution}",
-      command: 'operator unseal',
-      page: OPEN_NODE,
-    },
+    next: unseal(
+      'operator unseal',
+      "Have a quorum of key holders unseal it. A DR secondary takes the primary's shares.",
+    ),
     section: 'a-server-is-sealed',
     variants: {
       waiting: {
-        next: {
-          text: 'Repair its key service, and it unseals itself. The node names the cause.{caution}',
-          command: 'status',
-          page: OPEN_NODE,
-        },
+        next: unseal('status', 'Repair its key service, and it unseals itself. The node names the cause.'),
       },
       misconfigured: {
-        next: {
-          text: 'Correct its seal stanza, and restart it. The node names the cause.{caution}',
-          command: 'status',
-          page: OPEN_NODE,
-        },
+        next: unseal('status', 'Correct its seal stanza, and restart it. The node names the cause.'),
       },
       migration: {
-        next: {
-          text: 'Have each key holder approve the seal migration.{caution}',
-          command: 'operator unseal -migrate',
-          page: OPEN_NODE,
-        },
+        next: unseal('operator unseal -migrate', 'Have each key holder approve the seal migration.'),
       },
       'sealed-by-operator': {
         next: {
@@ -58,7 +49,9 @@ export const NODE_CONDITIONS = {
       },
     },
     alerts: [
-      page('Sealed', '1m', 'vault_core_unsealed == 0', '{node} is sealed: {status}', {
+      page('Sealed', '1m', {
+        expr: 'vault_core_unsealed == 0',
+        summary: '{node} is sealed: {status}',
         causes: { quorum: 'node' },
       }),
     ],
@@ -82,12 +75,10 @@ export const NODE_CONDITIONS = {
     },
     causes: REPLACED,
     alerts: [
-      page(
-        'RaftNoQuorum',
-        '30s',
-        'vault_raft_quorum == 0',
-        '{node} cannot reach a quorum of its Raft cluster: {status}',
-      ),
+      page('RaftNoQuorum', '30s', {
+        expr: 'vault_raft_quorum == 0',
+        summary: '{node} cannot reach a quorum of its Raft cluster: {status}',
+      }),
     ],
   },
   'no-active-node': {
@@ -100,23 +91,20 @@ export const NODE_CONDITIONS = {
     variants: { 'not-joined': { text: '{site} is not initialized, or has not joined its cluster.' } },
     causes: { ...REPLACED, ...causesIn('site', 'quorum', 'sealed', 'etcd-corrupt') },
     alerts: [
-      page(
-        'StorageUnreachable',
-        '1m',
-        'vault_storage_reachable == 0 unless vault_raft_quorum == 0',
-        "{node} cannot read its storage: see 'holdfast status'",
-      ),
-      page(
-        'NoActiveNode',
-        '1m',
-        `max by (${CLUSTER}) (vault_core_active + vault_core_fenced) == 0 and max by (${CLUSTER}) (vault_core_unsealed) == 1`,
-        'No node of the cluster {{ or $labels.exported_cluster $labels.cluster }} is active: {status}',
-        { by: CLUSTER, causes: { 'certificate-expired': 'site' } },
-      ),
+      page('StorageUnreachable', '1m', {
+        expr: 'vault_storage_reachable == 0 unless vault_raft_quorum == 0',
+        summary: "{node} cannot read its storage: see 'holdfast status'",
+      }),
+      page('NoActiveNode', '1m', {
+        expr: `max by (${CLUSTER}) (vault_core_active + vault_core_fenced) == 0 and max by (${CLUSTER}) (vault_core_unsealed) == 1`,
+        summary:
+          'No node of the cluster {{ or $labels.exported_cluster $labels.cluster }} is active: {status}',
+        by: CLUSTER,
+        causes: { 'certificate-expired': 'site' },
+      }),
     ],
   },
   'node-down': {
-    severity: 'warning',
     kind: 'node-down',
     text: '{subject} does not respond.',
     risk: 'The cluster still works, but the loss of another node may stop it.',
@@ -138,26 +126,21 @@ export const NODE_CONDITIONS = {
     },
     checks: [{ name: 'storage', subject: 'raft' }, { name: 'nodes' }],
     alerts: [
-      page(
-        'Down',
-        '1m',
-        'up{job="holdfast"} == 0',
-        '{node} is down. To see whether its site still serves, {status} against the API port of a node that is up',
-      ),
-      page(
-        'RaftNoFailureTolerance',
-        '10m',
-        'vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1',
-        'The Raft cluster of {node} cannot lose another voter: {status}',
-        NODE_MISSING,
-      ),
-      warn(
-        'RaftNodeUnhealthy',
-        '5m',
-        'vault_autopilot_healthy == 0 and on (instance) vault_core_active == 1',
-        'A node in the Raft cluster of {node} is unhealthy: {status}',
-        NODE_MISSING,
-      ),
+      page('Down', '1m', {
+        expr: 'up{job="holdfast"} == 0',
+        summary:
+          '{node} is down. To see whether its site still serves, {status} against the API port of a node that is up',
+      }),
+      page('RaftNoFailureTolerance', '10m', {
+        expr: 'vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1',
+        summary: 'The Raft cluster of {node} cannot lose another voter: {status}',
+        ...NODE_MISSING,
+      }),
+      warn('RaftNodeUnhealthy', '5m', {
+        expr: 'vault_autopilot_healthy == 0 and on (instance) vault_core_active == 1',
+        summary: 'A node in the Raft cluster of {node} is unhealthy: {status}',
+        ...NODE_MISSING,
+      }),
     ],
   },
   seal: {
@@ -165,33 +148,26 @@ export const NODE_CONDITIONS = {
     kind: 'seal',
     text: 'A seal is failing {where}.',
     risk: 'A node that restarts may stay sealed.',
-    next: run(
-      'doctor',
-      `${NO_RESTART} Find the affected nodes, and repair their key service or credentials.`,
-    ),
+    next: run('doctor', 'Do not restart a node. Find the affected nodes, and repair their key service.'),
     section: 'a-seal-is-failing',
     variants: { fault: { severity: 'warning', alert: 'HoldfastSealFailing' } },
     checks: [{ name: 'seal' }],
     alerts: [
-      page(
-        'CannotUnseal',
-        '5m',
-        'vault_seal_can_unseal == 0',
-        "{node} would stay sealed after a restart: see 'holdfast read sys/seal-backend-status'",
-        { causes: { sealed: 'node' } },
-      ),
-      warn(
-        'SealFailing',
-        '5m',
-        'vault_seal_healthy == 0',
-        'The seal {{ $labels.seal_wrapper_name }} of {node} is failing: check its credentials and its key',
-      ),
-      warn(
-        'SealNotReady',
-        '10m',
-        'vault_replication_dr_check{check="seal"} > 0',
-        "A cluster in the replication set of {node} may stay sealed after a restart: see 'holdfast operator dr readiness'",
-      ),
+      page('CannotUnseal', '5m', {
+        expr: 'vault_seal_can_unseal == 0',
+        summary: "{node} would stay sealed after a restart: see 'holdfast read sys/seal-backend-status'",
+        causes: { sealed: 'node' },
+      }),
+      warn('SealFailing', '5m', {
+        expr: 'vault_seal_healthy == 0',
+        summary:
+          'The seal {{ $labels.seal_wrapper_name }} of {node} is failing: check its credentials and its key',
+      }),
+      warn('SealNotReady', '10m', {
+        expr: 'vault_replication_dr_check{check="seal"} > 0',
+        summary:
+          "A cluster in the replication set of {node} may stay sealed after a restart: see 'holdfast operator dr readiness'",
+      }),
     ],
   },
   'public-address': {
@@ -215,16 +191,13 @@ export const NODE_CONDITIONS = {
     causes: { 'split-brain': 'set', ...causesIn('site', 'certificate-expired', 'hook') },
     checks: [{ name: 'public-name' }],
     alerts: [
-      page(
-        'PublicAddressDown',
-        '1m',
-        'vault_replication_dr_public_address_reached == 0',
-        'The public address does not lead to {node}, which serves: {status}',
-      ),
+      page('PublicAddressDown', '1m', {
+        expr: 'vault_replication_dr_public_address_reached == 0',
+        summary: 'The public address does not lead to {node}, which serves: {status}',
+      }),
     ],
   },
   'load-balancer': {
-    severity: 'warning',
     kind: 'address',
     text: 'A load balancer has stopped its health checks {where}.',
     risk: 'Clients that use it get no secrets.',
@@ -232,27 +205,22 @@ export const NODE_CONDITIONS = {
     section: 'the-public-address-is-down',
     causes: { ...NO_REPLICATION, 'public-address': 'set' },
     alerts: [
-      warn(
-        'LoadBalancerDown',
-        '1m',
-        `holdfast_listener_proxy_idle_seconds > ${THRESHOLDS.proxyIdleSeconds}`,
-        'The load balancer {{ $labels.proxy }} has stopped its health checks of {node}',
-      ),
+      warn('LoadBalancerDown', '1m', {
+        expr: `holdfast_listener_proxy_idle_seconds > ${THRESHOLDS.proxyIdleSeconds}`,
+        summary: 'The load balancer {{ $labels.proxy }} has stopped its health checks of {node}',
+      }),
     ],
   },
   hook: {
-    severity: 'warning',
-    kind: 'alert',
     text: 'A hook is failing {where}.',
     risk: 'Clients may not reach the primary.',
     next: { text: 'If the hook moves your clients, move them by hand. Then repair its receiver.' },
     alerts: [
-      page(
-        'HookFailing',
-        '1m',
-        'vault_replication_hook_failing == 1',
-        "The hook {{ $labels.hook }} of {node} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'",
-      ),
+      page('HookFailing', '1m', {
+        expr: 'vault_replication_hook_failing == 1',
+        summary:
+          "The hook {{ $labels.hook }} of {node} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'",
+      }),
     ],
   },
   'certificate-expired': {
@@ -268,17 +236,13 @@ export const NODE_CONDITIONS = {
     ],
     // Prometheus may no longer be able to scrape the node.
     alerts: [
-      page(
-        'CertificateExpired',
-        '',
-        `last_over_time(${EXPIRY}[1h]) < time() and on (instance) up`,
-        'The TLS certificate of the listener {{ $labels.address }} of {node} has expired',
-      ),
+      page('CertificateExpired', '', {
+        expr: `last_over_time(${EXPIRY}[1h]) < time() and on (instance) up`,
+        summary: 'The TLS certificate of the listener {{ $labels.address }} of {node} has expired',
+      }),
     ],
   },
   certificate: {
-    severity: 'warning',
-    kind: 'alert',
     text: 'A TLS certificate has less than a day left {where}.',
     risk: 'Clients refuse an expired certificate.',
     next: RENEW,
@@ -287,23 +251,19 @@ export const NODE_CONDITIONS = {
     checks: [{ name: 'certificate' }, { name: 'certificates' }],
     // The second leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
     alerts: [
-      page(
-        'CertificateExpiring',
-        '10m',
-        `${EXPIRY} - time() < ${THRESHOLDS.certificateSeconds}`,
-        'The TLS certificate of the listener {{ $labels.address }} of {node} expires within a day, or has expired',
-      ),
-      warn(
-        'CertificateRenewalDue',
-        '10m',
-        `${EXPIRY} - time() < 21 * 86400 > 2 * 86400 unless changes(${EXPIRY}[14d]) > 0`,
-        'The TLS certificate of the listener {{ $labels.address }} of {node} expires in {{ $value | humanizeDuration }}',
-      ),
+      page('CertificateExpiring', '10m', {
+        expr: `${EXPIRY} - time() < ${THRESHOLDS.certificateSeconds}`,
+        summary:
+          'The TLS certificate of the listener {{ $labels.address }} of {node} expires within a day, or has expired',
+      }),
+      warn('CertificateRenewalDue', '10m', {
+        expr: `${EXPIRY} - time() < 21 * 86400 > 2 * 86400 unless changes(${EXPIRY}[14d]) > 0`,
+        summary:
+          'The TLS certificate of the listener {{ $labels.address }} of {node} expires in {{ $value | humanizeDuration }}',
+      }),
     ],
   },
   requests: {
-    severity: 'warning',
-    kind: 'alert',
     text: 'Over 5% of the latest requests ended in a server error {where}.',
     risk: 'If clients use this cluster, some get no secrets.',
     next: { text: 'Find the error in the log of a client or the server, and look it up in the runbook.' },
@@ -315,12 +275,10 @@ export const NODE_CONDITIONS = {
     // A sealed node, and every node of a fenced cluster, answers the health checks of its load balancer with 503.
     // The delay exceeds the 3m of its last rate, so that those responses do not page after an unseal or a rejoin.
     alerts: [
-      page(
-        'RequestsFailing',
-        '5m',
-        `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0 unless on (instance) (${WRITES_BLOCKED})`,
-        '{node} answers {{ $value | humanizePercentage }} of its requests with a server error',
-      ),
+      page('RequestsFailing', '5m', {
+        expr: `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0 unless on (instance) (${WRITES_BLOCKED})`,
+        summary: '{node} answers {{ $value | humanizePercentage }} of its requests with a server error',
+      }),
     ],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, Declaration>;

@@ -1,6 +1,6 @@
 /** The conditions that put a failover or a recovery at risk while the primary serves. */
 
-import { type Condition, causesIn, page, THRESHOLDS, warn } from './condition.ts';
+import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import {
   ask,
   FAILING_OVER,
@@ -17,7 +17,7 @@ const NO_RECOVERY = 'Replication also copies a deletion, and only a backup can u
 const BY_HAND = 'If the primary is lost, an operator may have to fail over.';
 const TOKEN_LEFT = 'holdfast_on_call_token_expiry_time - time()';
 const UNPROTECTED = { ...NO_REPLICATION, unprotected: 'set' } as const;
-const OF_SECONDARY = { severity: 'warning', section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
+const OF_SECONDARY = { section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
 const OF_CHECK = {
   ...OF_SECONDARY,
   ...REMEDY,
@@ -67,12 +67,11 @@ export const REPLICATION_CONDITIONS = {
     causes: { ...SITE_STOPPED, ...FAILING_OVER, 'secondary-down': 'site' },
     checks: [{ name: 'link', subject: 'writes', state: 'stop' }],
     alerts: [
-      page(
-        'WritesBlocked',
-        '30s',
-        WRITES_BLOCKED,
-        '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
-      ),
+      page('WritesBlocked', '30s', {
+        expr: WRITES_BLOCKED,
+        summary:
+          '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
+      }),
     ],
   },
   /** No DR secondary is caught up. The next two apply while another one is. */
@@ -81,12 +80,11 @@ export const REPLICATION_CONDITIONS = {
     variants: { behind: BEHIND, counted: COUNTED },
     causes: NO_REPLICATION,
     alerts: [
-      page(
-        'PrimaryUnprotected',
-        '2m',
-        'vault_replication_dr_protected == 0',
-        'No DR secondary of {node} is connected and caught up, so a failover would lose writes: {status}',
-      ),
+      page('PrimaryUnprotected', '2m', {
+        expr: 'vault_replication_dr_protected == 0',
+        summary:
+          'No DR secondary of {node} is connected and caught up, so a failover would lose writes: {status}',
+      }),
     ],
   },
   'link-down': {
@@ -95,18 +93,15 @@ export const REPLICATION_CONDITIONS = {
     causes: UNPROTECTED,
     checks: [{ name: 'link' }, { name: 'network' }],
     alerts: [
-      page(
-        'SourceNeedsKeys',
-        '5m',
-        'vault_replication_dr_source_needs_keys == 1',
-        "The warm standby {node} gets no updates until the key holders of its source run 'holdfast operator dr source key'",
-      ),
-      warn(
-        'LinkDown',
-        '2m',
-        'vault_replication_dr_connected == 0',
-        'The DR secondary {node} gets no updates: {status}',
-      ),
+      page('SourceNeedsKeys', '5m', {
+        expr: 'vault_replication_dr_source_needs_keys == 1',
+        summary:
+          "The warm standby {node} gets no updates until the key holders of its source run 'holdfast operator dr source key'",
+      }),
+      warn('LinkDown', '2m', {
+        expr: 'vault_replication_dr_connected == 0',
+        summary: 'The DR secondary {node} gets no updates: {status}',
+      }),
     ],
   },
   'secondary-behind': {
@@ -118,12 +113,10 @@ export const REPLICATION_CONDITIONS = {
     causes: UNPROTECTED,
     checks: [{ name: 'lag' }, { name: 'epoch' }, { name: 'equality' }],
     alerts: [
-      warn(
-        'StandbyBehind',
-        '2m',
-        'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
-        'The DR secondary {node} has a replication lag (RPO) of {{ $value }} s: {status}',
-      ),
+      warn('StandbyBehind', '2m', {
+        expr: 'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
+        summary: 'The DR secondary {node} has a replication lag (RPO) of {{ $value }} s: {status}',
+      }),
     ],
   },
   /** Every check that belongs to no other condition. */
@@ -140,51 +133,45 @@ export const REPLICATION_CONDITIONS = {
       },
     },
     alerts: [
-      page(
-        'StandbyCannotTakeOver',
-        '5m',
-        'vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0',
-        '{node} fails a failover readiness check: {status}',
-        {
-          causes: {
-            ...FAILING_OVER,
-            ...causesIn(
-              'site',
-              'no-audit-device',
-              'writes-refused',
-              'damage',
-              'commits',
-              'certificate-expired',
-              'version',
-              'link-down',
-            ),
-          },
+      page('StandbyCannotTakeOver', '5m', {
+        expr: 'vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0',
+        summary: '{node} fails a failover readiness check: {status}',
+        causes: {
+          ...FAILING_OVER,
+          ...causesIn(
+            'site',
+            'no-audit-device',
+            'writes-refused',
+            'damage',
+            'commits',
+            'certificate-expired',
+            'version',
+            'link-down',
+          ),
         },
-      ),
+      }),
     ],
   },
   version: {
     ...OF_CHECK,
     checks: [{ name: 'version' }],
     alerts: [
-      page(
-        'SecondaryTooOld',
-        '5m',
-        'vault_replication_dr_check{check="version"} == 2',
-        "A DR secondary in the replication set of {node} runs a version too old to serve all data: see 'holdfast operator dr readiness'",
-      ),
+      page('SecondaryTooOld', '5m', {
+        expr: 'vault_replication_dr_check{check="version"} == 2',
+        summary:
+          "A DR secondary in the replication set of {node} runs a version too old to serve all data: see 'holdfast operator dr readiness'",
+      }),
     ],
   },
   plugins: {
     ...OF_CHECK,
     checks: [{ name: 'plugins' }],
     alerts: [
-      warn(
-        'PluginBinaryUnusable',
-        '10m',
-        'vault_plugin_unusable_binaries > 0',
-        "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
-      ),
+      warn('PluginBinaryUnusable', '10m', {
+        expr: 'vault_plugin_unusable_binaries > 0',
+        summary:
+          "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
+      }),
     ],
   },
   'safety-suspended': {
@@ -192,12 +179,10 @@ export const REPLICATION_CONDITIONS = {
     causes: UNPROTECTED,
     checks: [{ name: 'link', subject: 'writes' }],
     alerts: [
-      warn(
-        'SafetySuspended',
-        '1h',
-        'vault_replication_dr_safety_suspended == 1',
-        'Synchronous mode and the write lease of {node} are still suspended',
-      ),
+      warn('SafetySuspended', '1h', {
+        expr: 'vault_replication_dr_safety_suspended == 1',
+        summary: 'Synchronous mode and the write lease of {node} are still suspended',
+      }),
     ],
   },
   'drill-due': { ...OF_CHECK, checks: [{ name: 'drill' }] },
@@ -205,7 +190,6 @@ export const REPLICATION_CONDITIONS = {
   /** The doctor finds that nodes differ from each other, or from their files. */
   drift: { ...OF_CHECK, checks: [{ name: 'settings' }, { name: 'configuration' }, { name: 'files' }] },
   witness: {
-    severity: 'warning',
     kind: 'witness',
     text: '{reason}',
     risk: BY_HAND,
@@ -214,16 +198,14 @@ export const REPLICATION_CONDITIONS = {
     causes: { 'writes-blocked': 'site' },
     checks: [{ name: 'witness' }],
     alerts: [
-      page(
-        'WitnessUnreachable',
-        '2m',
-        'vault_replication_dr_witness_reachable == 0',
-        "{node} cannot use the witness, so the loss of either cluster would be an outage: run 'holdfast operator dr doctor'",
-      ),
+      page('WitnessUnreachable', '2m', {
+        expr: 'vault_replication_dr_witness_reachable == 0',
+        summary:
+          "{node} cannot use the witness, so the loss of either cluster would be an outage: run 'holdfast operator dr doctor'",
+      }),
     ],
   },
   'not-armed': {
-    severity: 'warning',
     kind: 'not-armed',
     text: '{reason}',
     risk: BY_HAND,
@@ -233,12 +215,10 @@ export const REPLICATION_CONDITIONS = {
     causes: { ...UNPROTECTED, witness: 'set' },
     checks: [{ name: 'auto-failover' }],
     alerts: [
-      warn(
-        'AutoFailoverNotArmed',
-        '10m',
-        'vault_replication_dr_auto_failover_armed == 0',
-        "Automatic failover is not armed on {node}: see 'holdfast operator dr auto-failover status'",
-      ),
+      warn('AutoFailoverNotArmed', '10m', {
+        expr: 'vault_replication_dr_auto_failover_armed == 0',
+        summary: "Automatic failover is not armed on {node}: see 'holdfast operator dr auto-failover status'",
+      }),
     ],
   },
   'no-secondary': {
@@ -253,7 +233,6 @@ export const REPLICATION_CONDITIONS = {
     variants: { disabled: { text: 'DR replication is not enabled.' } },
   },
   backup: {
-    severity: 'warning',
     kind: 'backups',
     text: 'The {what} "{name}" has failed: {reason}',
     risk: NO_RECOVERY,
@@ -271,22 +250,18 @@ export const REPLICATION_CONDITIONS = {
     },
     checks: [{ name: 'backup' }, { name: 'backups' }],
     alerts: [
-      warn(
-        'BackupFailing',
-        '15m',
-        'holdfast_backup_failing == 1 or holdfast_backup_destination_unknown == 1',
-        'The backup {{ $labels.name }} or its restore test is failing: {status}',
-      ),
-      warn(
-        'BackupProofStale',
-        '15m',
-        'holdfast_backup_proof_overdue == 1',
-        "The backup {{ $labels.name }} has not passed a restore test for two intervals: run 'holdfast operator dr backup verify'",
-      ),
+      warn('BackupFailing', '15m', {
+        expr: 'holdfast_backup_failing == 1 or holdfast_backup_destination_unknown == 1',
+        summary: 'The backup {{ $labels.name }} or its restore test is failing: {status}',
+      }),
+      warn('BackupProofStale', '15m', {
+        expr: 'holdfast_backup_proof_overdue == 1',
+        summary:
+          "The backup {{ $labels.name }} has not passed a restore test for two intervals: run 'holdfast operator dr backup verify'",
+      }),
     ],
   },
   'no-backup': {
-    severity: 'warning',
     kind: 'no-backup',
     text: 'Nothing is backed up.',
     risk: NO_RECOVERY,
@@ -297,7 +272,6 @@ export const REPLICATION_CONDITIONS = {
     section: 'backups-are-failing',
   },
   token: {
-    severity: 'warning',
     kind: 'token',
     text: 'Your on-call token expires at {time}.',
     risk: 'After that, a failover needs a quorum of key holders.',
@@ -308,54 +282,43 @@ export const REPLICATION_CONDITIONS = {
     section: 'the-on-call-token',
     checks: [{ name: 'token' }],
     alerts: [
-      page(
-        'OnCallTokenExpiring',
-        '10m',
-        `${TOKEN_LEFT} < 86400`,
-        'The last on-call token of {node} expires within a day, has expired or was revoked: a failover needs a valid one',
-      ),
-      warn(
-        'OnCallTokenRenewalDue',
-        '10m',
-        `${TOKEN_LEFT} < ${THRESHOLDS.tokenSeconds} >= 86400`,
-        'The last on-call token of {node} expires in {{ $value | humanizeDuration }}: replace it',
-      ),
+      page('OnCallTokenExpiring', '10m', {
+        expr: `${TOKEN_LEFT} < 86400`,
+        summary:
+          'The last on-call token of {node} expires within a day, has expired or was revoked: a failover needs a valid one',
+      }),
+      warn('OnCallTokenRenewalDue', '10m', {
+        expr: `${TOKEN_LEFT} < ${THRESHOLDS.tokenSeconds} >= 86400`,
+        summary: 'The last on-call token of {node} expires in {{ $value | humanizeDuration }}: replace it',
+      }),
     ],
   },
   'performance-fenced': {
-    severity: 'warning',
-    kind: 'alert',
     text: 'The performance primary is fenced {where}.',
     risk: 'Shared writes fail there.',
     next: { text: 'Rejoin it to the new performance primary, as the runbook describes.' },
     alerts: [
-      page(
-        'PerformancePrimaryFenced',
-        '',
-        'vault_replication_performance_fenced == 1',
-        '{node} is fenced because a performance secondary was promoted: rejoin it with update-primary',
-      ),
+      page('PerformancePrimaryFenced', '', {
+        expr: 'vault_replication_performance_fenced == 1',
+        summary:
+          '{node} is fenced because a performance secondary was promoted: rejoin it with update-primary',
+      }),
     ],
   },
   'performance-link': {
-    severity: 'warning',
-    kind: 'alert',
     text: 'The link to the performance primary is down {where}.',
     risk: 'Shared writes fail there, and reads may be stale.',
     next: { text: 'Check whether the performance primary serves, and repair the link.' },
     alerts: [
-      page(
-        'PerformanceLinkDown',
-        '1m',
-        'vault_replication_performance_connected == 0',
-        'The performance secondary {node} has no link to its primary: it refuses shared writes and serves stale data',
-      ),
-      warn(
-        'PerformanceSecondaryBehind',
-        '2m',
-        'vault_replication_performance_lag_seconds > 30',
-        'The shared data of {node} is up to {{ $value }} s old',
-      ),
+      page('PerformanceLinkDown', '1m', {
+        expr: 'vault_replication_performance_connected == 0',
+        summary:
+          'The performance secondary {node} has no link to its primary: it refuses shared writes and serves stale data',
+      }),
+      warn('PerformanceSecondaryBehind', '2m', {
+        expr: 'vault_replication_performance_lag_seconds > 30',
+        summary: 'The shared data of {node} is up to {{ $value }} s old',
+      }),
     ],
   },
   unchecked: {
@@ -372,12 +335,10 @@ export const REPLICATION_CONDITIONS = {
       revived: { next: run('revived', 'List the revived credentials with the on-call token.') },
     },
     alerts: [
-      page(
-        'NotScraped',
-        '5m',
-        'absent(up{job="holdfast"})',
-        'Prometheus has no target in the job holdfast, so no other rule can fire',
-      ),
+      page('NotScraped', '5m', {
+        expr: 'absent(up{job="holdfast"})',
+        summary: 'Prometheus has no target in the job holdfast, so no other rule can fire',
+      }),
     ],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, Declaration>;

@@ -1,6 +1,6 @@
 /** The conditions of disks, stored data and audit devices. */
 
-import { type Condition, page, type Step, THRESHOLDS, warn } from './condition.ts';
+import { type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
 import { REMEDY } from './shared-advice.ts';
 
 const FREE_SPACE: Step = {
@@ -19,17 +19,13 @@ export const STORAGE_CONDITIONS = {
     variants: { check: { next: REMEDY.next } },
     checks: [{ name: 'audit', state: 'stop' }],
     alerts: [
-      page(
-        'AuditFailing',
-        '',
-        'increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0',
-        'Requests to {node} fail because no audit device logs them',
-      ),
+      page('AuditFailing', '', {
+        expr: 'increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0',
+        summary: 'Requests to {node} fail because no audit device logs them',
+      }),
     ],
   },
   audit: {
-    severity: 'warning',
-    kind: 'alert',
     text: 'An audit device has failed in the last 5 minutes {where}.',
     risk: 'Its log lacks entries. Requests fail unless another device works.',
     next: { text: 'Free its disk, or repair its collector. The server log names the device.' },
@@ -37,12 +33,10 @@ export const STORAGE_CONDITIONS = {
     causes: { 'no-audit-device': 'node' },
     checks: [{ name: 'audit' }],
     alerts: [
-      warn(
-        'AuditDeviceFailing',
-        '',
-        'increase(vault_audit_sink_failure[5m]) > 0',
-        'An audit device of {node} is missing entries: the log names it',
-      ),
+      warn('AuditDeviceFailing', '', {
+        expr: 'increase(vault_audit_sink_failure[5m]) > 0',
+        summary: 'An audit device of {node} is missing entries: the log names it',
+      }),
     ],
   },
   'writes-refused': {
@@ -64,17 +58,17 @@ export const STORAGE_CONDITIONS = {
     },
     checks: [{ name: 'disk', state: 'stop' }],
     alerts: [
-      page('DiskFull', '1m', 'vault_storage_disk_full == 1', 'The disk of {node} has no room for writes'),
-      page(
-        'StorageReadOnly',
-        '',
-        'increase(vault_storage_writes_refused[5m]) > 0',
-        '{node} refuses writes because its storage is full or read-only',
-      ),
+      page('DiskFull', '1m', {
+        expr: 'vault_storage_disk_full == 1',
+        summary: 'The disk of {node} has no room for writes',
+      }),
+      page('StorageReadOnly', '', {
+        expr: 'increase(vault_storage_writes_refused[5m]) > 0',
+        summary: '{node} refuses writes because its storage is full or read-only',
+      }),
     ],
   },
   'disk-filling': {
-    severity: 'warning',
     kind: 'disk',
     text: 'The disk is nearly full {where}.',
     risk: 'Writes fail once it is full.',
@@ -82,13 +76,11 @@ export const STORAGE_CONDITIONS = {
     section: 'a-disk-is-full',
     checks: [{ name: 'disk' }],
     alerts: [
-      warn(
-        'DiskFilling',
-        '10m',
-        'vault_storage_disk_free_bytes < 5e9 and vault_storage_disk_free_bytes / vault_storage_disk_size_bytes < 0.15',
-        'The disk of {node} has {{ $value | humanize1024 }}B left',
-        { causes: { 'writes-refused': 'node' } },
-      ),
+      warn('DiskFilling', '10m', {
+        expr: 'vault_storage_disk_free_bytes < 5e9 and vault_storage_disk_free_bytes / vault_storage_disk_size_bytes < 0.15',
+        summary: 'The disk of {node} has {{ $value | humanize1024 }}B left',
+        causes: { 'writes-refused': 'node' },
+      }),
     ],
   },
   commits: {
@@ -102,12 +94,10 @@ export const STORAGE_CONDITIONS = {
     causes: { 'writes-refused': 'node', quorum: 'node', 'no-active-node': 'site' },
     checks: [{ name: 'storage' }],
     alerts: [
-      page(
-        'CommitsFailing',
-        '1m',
-        'vault_core_unfit{cause="commits"} == 1 and on (instance) vault_core_active == 1',
-        'The commits of {node} fail or hang, and no other node has taken over: {status}',
-      ),
+      page('CommitsFailing', '1m', {
+        expr: 'vault_core_unfit{cause="commits"} == 1 and on (instance) vault_core_active == 1',
+        summary: 'The commits of {node} fail or hang, and no other node has taken over: {status}',
+      }),
     ],
   },
   damage: {
@@ -126,22 +116,18 @@ export const STORAGE_CONDITIONS = {
       },
     },
     alerts: [
-      page(
-        'DataDamaged',
-        '1m',
-        'vault_storage_damaged == 1',
-        '{node} has damaged data that no copy has repaired',
-      ),
-      warn(
-        'RaftNodeDamaged',
-        '1m',
-        'vault_autopilot_node_damaged == 1 and on (instance) vault_core_active == 1',
-        "The Raft node {{ $labels.node_id }} has damaged data: see 'holdfast operator raft autopilot state'",
-      ),
+      page('DataDamaged', '1m', {
+        expr: 'vault_storage_damaged == 1',
+        summary: '{node} has damaged data that no copy has repaired',
+      }),
+      warn('RaftNodeDamaged', '1m', {
+        expr: 'vault_autopilot_node_damaged == 1 and on (instance) vault_core_active == 1',
+        summary:
+          "The Raft node {{ $labels.node_id }} has damaged data: see 'holdfast operator raft autopilot state'",
+      }),
     ],
   },
   'etcd-corrupt': {
-    severity: 'warning',
     kind: 'damage',
     text: 'etcd has raised its CORRUPT alarm {where}.',
     risk: 'etcd refuses all requests.',
@@ -149,59 +135,47 @@ export const STORAGE_CONDITIONS = {
     section: 'data-corruption',
     alert: 'HoldfastEtcdCorrupt',
     alerts: [
-      page(
-        'EtcdCorrupt',
-        '1m',
-        'vault_etcd_corrupt_alarm == 1',
-        'The etcd cluster of {node} has raised its CORRUPT alarm, and refuses requests',
-      ),
+      page('EtcdCorrupt', '1m', {
+        expr: 'vault_etcd_corrupt_alarm == 1',
+        summary: 'The etcd cluster of {node} has raised its CORRUPT alarm, and refuses requests',
+      }),
     ],
   },
   'size-limit': {
-    severity: 'warning',
-    kind: 'alert',
     text: 'The storage is near its size limit {where}.',
     risk: 'Writes fail at the limit.',
     next: {
       text: 'With Raft storage, look for failed etcd maintenance in the server log. Otherwise retain less WAL.',
     },
     alerts: [
-      page(
-        'StorageNearLimit',
-        '10m',
-        `vault_etcd_used_bytes / vault_etcd_limit_bytes > ${THRESHOLDS.etcdShare} or vault_etcd_nospace_alarm == 1`,
-        'The storage of {node} is near its size limit: delete data or retain less WAL; on Raft, look for failed etcd maintenance in the log',
-      ),
+      page('StorageNearLimit', '10m', {
+        expr: `vault_etcd_used_bytes / vault_etcd_limit_bytes > ${THRESHOLDS.etcdShare} or vault_etcd_nospace_alarm == 1`,
+        summary:
+          'The storage of {node} is near its size limit: delete data or retain less WAL; on Raft, look for failed etcd maintenance in the log',
+      }),
     ],
   },
   'writes-lost': {
-    severity: 'warning',
-    kind: 'alert',
     text: 'The storage has lost acknowledged writes {where}.',
     risk: 'Clients may read older values than they wrote.',
     next: { text: 'Find the WAL entries in the server log, and follow the runbook.' },
     alerts: [
-      page(
-        'WritesLost',
-        '',
-        'vault_storage_lost_records > 0',
-        'The storage of {node} has lost {{ $value }} acknowledged writes',
-      ),
+      page('WritesLost', '', {
+        expr: 'vault_storage_lost_records > 0',
+        summary: 'The storage of {node} has lost {{ $value }} acknowledged writes',
+      }),
     ],
   },
   'isolated-copy': {
-    severity: 'warning',
     kind: 'storage',
     text: 'The server runs as an isolated copy {where}.',
     risk: 'Its writes are neither replicated nor backed up.',
     next: { text: 'Unless you are testing a disk image, read raft/isolated in its data directory.' },
     alerts: [
-      page(
-        'IsolatedCopy',
-        '1m',
-        'vault_storage_isolated == 1',
-        '{node} is an isolated copy: it has no replication and no backups',
-      ),
+      page('IsolatedCopy', '1m', {
+        expr: 'vault_storage_isolated == 1',
+        summary: '{node} is an isolated copy: it has no replication and no backups',
+      }),
     ],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, Declaration>;

@@ -20,7 +20,13 @@ export type Variant<C extends Code> = C extends unknown
     : never
   : never;
 
-export const CONDITIONS: Readonly<Record<Code, Condition>> = TABLE;
+/** `Object.fromEntries` loses the type of the keys. */
+export const CONDITIONS = Object.fromEntries(
+  Object.entries(TABLE).map(([code, one]): [string, Condition] => [
+    code,
+    { severity: 'warning', kind: 'alert', ...one },
+  ]),
+) as Readonly<Record<Code, Condition>>;
 
 /** The most specific first. `Object.keys` loses the type of the keys. */
 const PATTERNS = (Object.keys(TABLE) as Code[])

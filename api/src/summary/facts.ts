@@ -48,6 +48,8 @@ export type Facts = PrimaryFacts & {
   readonly asked: NodeHealth;
   /** It shows its status only to a valid token, and got none. */
   readonly isDenied: boolean;
+  /** The client has refused its certificate as expired. */
+  readonly isExpired?: boolean;
   /** False in a browser, which may not send requests to another site. */
   readonly readsOtherSites: boolean;
   readonly sites: readonly Site[];

@@ -1,6 +1,6 @@
 /** What is wrong with the nodes of one site. Pure. */
 import { NO_FAILOVER, NO_SERVICE } from '../conditions/shared-advice.ts';
-import { CONDITIONS } from '../conditions/table.ts';
+import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { isUp, NODE_FAULTS, type NodeHealth } from '../node-health.ts';
 import {
   checksOf,
@@ -16,12 +16,12 @@ import {
 import { found, type Occurrence } from './problem.ts';
 
 /** The other causes lie outside the node, and show as a problem of the link or the witness. */
-const UNFIT = new Map([
-  ['audit', 'no-audit-device'],
-  ['storage', 'writes-refused'],
-  ['disk', 'disk-filling'],
-  ['commits', 'commits'],
-] as const satisfies readonly (readonly [NodeHealth['unfit'], Occurrence['code']])[]);
+const UNFIT: Readonly<Record<string, Code>> = {
+  audit: 'no-audit-device',
+  storage: 'writes-refused',
+  disk: 'disk-filling',
+  commits: 'commits',
+};
 
 /** Some nodes respond, but too few voters, and unsealing them would not help. */
 export function lacksQuorum(site: Site): boolean {
@@ -59,7 +59,7 @@ function raftCheckOf(site: Site) {
 function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
   const isActive = node.state === 'active';
   const at = { site, nodes: [node], target: node, isMinor: !(site.state === 'serving' && isActive) };
-  const unfit = [...UNFIT].find(([cause]) => cause === node.unfit && isUp(node))?.[1];
+  const unfit = isUp(node) ? UNFIT[node.unfit ?? ''] : undefined;
   const path = `sys/replication/${site.state === 'standby' ? 'dr/secondary/' : ''}merkle-check`;
   return [
     unfit && found(unfit, at),
@@ -71,7 +71,7 @@ function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
 /** What the nodes find in their own metrics. The code of a fault is that of its condition. */
 function faultProblems(site: Site): readonly Occurrence[] {
   const isInStatus = (state: Site['state']) => site.state !== state || site.status !== undefined;
-  const ignored = {
+  const ignored: { readonly [code in Code]?: boolean } = {
     // A cluster that is fenced or out of service refuses requests by design.
     requests: site.state !== 'serving' && site.state !== 'standby',
     'public-address': site.state !== 'serving',
@@ -81,7 +81,7 @@ function faultProblems(site: Site): readonly Occurrence[] {
   };
   return NODE_FAULTS.flatMap((code) => {
     const nodes = site.nodes.filter((node) => isUp(node) && node.faults?.includes(code));
-    if (nodes.length === 0 || Object(ignored)[code]) return [];
+    if (nodes.length === 0 || ignored[code]) return [];
     return { code, variant: 'fault', site, nodes, isMinor: site.state !== 'serving' };
   });
 }

@@ -89,6 +89,11 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'critical address',
     /^Do not fail over/,
   ],
+  'only the client finds the certificate expired': [
+    { ...UNREAD, isExpired: true },
+    'critical readiness',
+    /^Install/,
+  ],
   'one load balancer down': [of(a(), b({}, { faults: ['load-balancer'] })), 'warning address', /^Start that/],
   'certificate expired': [
     of(a({}, { faults: ['certificate', 'public-address', 'certificate-expired'] }), b()),

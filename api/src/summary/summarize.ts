@@ -111,9 +111,17 @@ function roleOf(site: Site): string {
   return site.state === 'unreachable' && responds(site) ? 'no active node' : ROLES[site.state];
 }
 
-/** The address that was asked is dead, and is no known node. */
-function addressProblems({ asked, sites }: Facts, primary: Site | undefined): readonly Occurrence[] {
+/** The address that was asked has an expired certificate that no node reports, or it is dead and is no known node. */
+function addressProblems(
+  { asked, sites, isExpired }: Facts,
+  primary: Site | undefined,
+): readonly Occurrence[] {
   const isNode = sites.some(({ isAsked }) => isAsked);
+  if (
+    isExpired &&
+    !sites.some(({ nodes }) => nodes.some(({ faults }) => faults?.includes('certificate-expired')))
+  )
+    return [found('certificate-expired', { site: primary, values: { where: `on ${asked.api_address}` } })];
   if (asked.state !== 'down' || isNode || (primary === undefined && sites.length > 0)) return [];
   return [found('public-address', { site: primary, variant: primary ? 'asked' : 'blind' })];
 }

@@ -4,6 +4,7 @@ import type { BackupFiles, BackupRestored, BackupStatus, RecoveryWindow } from '
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
+import { messageOf } from '@holdfast/api/values';
 import { utf8 } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
@@ -305,7 +306,7 @@ export class Backups {
     const givenKeys = givenKeysOf(deps, order);
     const settings = this.#settingsOf(order, caller);
     const archiver = this.#archiverOf(settings);
-    if (order.time) await this.#catchUp(archiver, archiver?.looked === undefined);
+    const failure = order.time && (await this.#catchUp(archiver, archiver?.looked === undefined));
     const stored = archiver?.stored;
     const source = await this.#open(settings);
     // A restore is also the remedy for damaged data, in which the deletions may be unreadable.
@@ -316,6 +317,7 @@ export class Backups {
         this.#scheduleOf(settings),
         parseMoment(order.time),
         planRestore(deps, source, order, stored),
+        failure,
       ));
     const restored_to = rfc3339(plan.restoredTo);
     let answer: BackupRestored = {
@@ -379,8 +381,13 @@ export class Backups {
     const loadFrom = async (name: string | undefined) => {
       const settings = this.#settingsOf({ ...order, name, lineage: undefined }, caller);
       const schedule = this.#scheduleOf(settings);
-      if (time) await this.#catchUp(schedule?.archiver, true);
-      return withCause(schedule, moment, this.#load(settings, { ...order, name, time }, false, deletions));
+      const failure = time && (await this.#catchUp(schedule?.archiver, true));
+      return withCause(
+        schedule,
+        moment,
+        this.#load(settings, { ...order, name, time }, false, deletions),
+        failure,
+      );
     };
     if (order.name || order.path_prefix || order.aws_s3_bucket) return loadFrom(order.name);
     const names = rankBackups(this.#schedules, moment);
@@ -447,15 +454,17 @@ export class Backups {
     return [{ needs: this.#heads.length > 1 ? this.#heads[0]?.index : undefined, silentMs: 0 }];
   }
 
-  /** Stores the newest records first. A destination that is full or read-only still serves a restore. */
-  async #catchUp(archiver: Archiver | undefined, looksFirst: boolean): Promise<void> {
+  /** Stores the newest records first, and returns why that failed, or ''. A destination that is full or read-only still serves a restore. */
+  async #catchUp(archiver: Archiver | undefined, looksFirst: boolean): Promise<string> {
     try {
       if (looksFirst) await archiver?.look();
       await archiver?.increment(true);
+      return '';
     } catch (error) {
       this.#deps.env.log
         .named('backup')
         .write('warn', 'could not back up the latest writes before a restore', { reason: String(error) });
+      return messageOf(error);
     }
   }
 

@@ -31,11 +31,12 @@ export async function withAnyBackup<T>(
   );
 }
 
-/** Adds the cause and its remedy to the refusal of a time that was in the recovery window, or that a failing backup has not reached. */
+/** Adds the cause and its remedy to the refusal of a time that was in the recovery window, or that the backup has not reached for `failure`. */
 export async function withCause<T>(
   schedule: Schedule | undefined,
   moment: number | undefined,
   work: Promise<T>,
+  failure = '',
 ): Promise<T> {
   try {
     return await work;
@@ -44,7 +45,6 @@ export async function withCause<T>(
     await schedule?.refresh();
     const loss = schedule?.window.lossAt(moment);
     if (loss) throw badRequest(`${error.message}. ${lossText(loss)} ${lossRemedy(loss)}`);
-    const failure = schedule?.lastError();
     if (!failure || schedule?.window.spans().some((span) => span.to > moment)) throw error;
     throw badRequest(
       `${error.message}. The backup is failing, so it lacks the latest changes: ${failure}. Repair its destination, and try again. "operator dr backup status" has the details.`,

@@ -205,7 +205,7 @@ export class Schedule {
       last_full: shownMoment(lastFull?.time),
       last_backup: shownMoment(this.#lastBackup()),
       next_full: looked === undefined ? '' : rfc3339(Math.max(this.#nextFull(), this.#deps.env.clock.now())),
-      last_error: this.lastError(),
+      last_error: this.#error(),
       files: catalog.files.length,
       bytes: catalog.bytes,
       windows: this.window.spans().map(shownSpan),
@@ -228,7 +228,7 @@ export class Schedule {
     const state = this.#destinationState();
     if (state === 'unknown') return 'The contents of the destination are unknown.';
     if (state === 'incomplete') return 'Files of the backup are missing or damaged.';
-    if (this.lastError() !== '') return 'The last backup failed.';
+    if (this.#error() !== '') return 'The last backup failed.';
     if (state === 'empty') return 'The destination contains no full backup.';
     return this.#hasFailedProof() ? 'The last restore test failed.' : '';
   }
@@ -531,7 +531,7 @@ export class Schedule {
       replication.history.record('backup-failed', 'error', `${what} failed.`, { name: this.#name });
   }
 
-  lastError(): string {
+  #error(): string {
     return this.#last.full?.error || this.#last.increment?.error || this.#destinationError();
   }
 
@@ -561,7 +561,7 @@ export class Schedule {
     const gauge = (name: string, value: number) =>
       this.#deps.env.metrics.gauge(name, value, { name: this.#name });
     const isUnknown = this.#destinationState() === 'unknown';
-    gauge('holdfast.backup.failing', Number(this.lastError() !== '' || this.#hasFailedProof()));
+    gauge('holdfast.backup.failing', Number(this.#error() !== '' || this.#hasFailedProof()));
     gauge('holdfast.backup.last_verified_time', Math.floor((this.#proofs.verified ?? 0) / 1000));
     gauge('holdfast.backup.proof_overdue', Number(this.#isProofOverdue()));
     gauge('holdfast.backup.destination_unknown', Number(isUnknown));

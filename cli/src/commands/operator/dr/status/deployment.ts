@@ -6,7 +6,7 @@ import type { Facts } from '@holdfast/api/summary/facts';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { isStatusClosed } from '../../../../client/dr-status.ts';
-import { ApiError, isSealedError } from '../../../../client/errors.ts';
+import { ApiError, isSealedError, TransportError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
@@ -69,7 +69,7 @@ export async function readDeployment(
     },
   });
   if (status !== undefined && status.mode !== 'disabled') rememberSites(call, client, facts.sites);
-  return facts;
+  return { ...facts, isExpired: outcome instanceof TransportError && outcome.tls === 'expired' };
 }
 
 function readerOf(client: Client): Read {
