@@ -28,6 +28,7 @@ describe('the guide in a browser', () => {
   }
 
   test('first start: keys are shown once, and each share counts', async () => {
+    await a.heading('Initialize this cluster');
     await accessible(a);
     keys = await initialise(a);
     assert.equal(keys.unseal.length, 5);
