@@ -16,9 +16,12 @@ groups:
       # The cluster and the replication set of each node, also while it is down or sealed.
       - record: holdfast:member
         expr: holdfast_node_info or on (job, instance) (last_over_time(holdfast:member[1h]) and on (job, instance) up)
-      # The nodes of the clusters that have no active node.
+      # The nodes of the clusters that have no active node, in replication sets of at most two clusters.
       - record: holdfast:stopped
-        expr: holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) (vault_core_active + vault_core_fenced) > 0)
+        expr: holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) (vault_core_active + vault_core_fenced) > 0) unless on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:member)) > 2
+      # A certificate that has expired keeps Prometheus from scraping its node, so its last value stays.
+      - record: holdfast:certificate_expiry
+        expr: holdfast_listener_certificate_expiry_time or on (job, instance) (holdfast:certificate_expiry < time() + 60 and on (job, instance) up == 0)
       # The active node of each primary that serves, with its epoch.
       - record: holdfast:serving
         expr: holdfast:member * on (job, instance) group_left () (vault_replication_dr_serving_epoch > 0)
@@ -29,7 +32,7 @@ groups:
         annotations:
           summary: "Split brain: {{ $labels.instance }} and another primary both accept writes: run 'holdfast operator dr status -brief'"
           condition: split-brain
-          next_step: "Stop the cluster of {{ $labels.instance }}, the former primary. It keeps its writes, and can then rejoin."
+          next_step: "Stop the cluster of {{ $labels.instance }}, the former primary. It keeps its writes, and can then rejoin. Ask the status first, because neither may be newer."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsplitbrain"
       - record: holdfast:cause
         labels: { cause: SplitBrain }
@@ -83,10 +86,39 @@ groups:
       - record: holdfast:cause
         labels: { cause: FormerPrimaryAway }
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) ALERTS{alertname="HoldfastFormerPrimaryAway",alertstate="firing"})
+      - alert: HoldfastWritesBlocked
+        expr: |
+          ((vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1)
+          unless on (instance) (holdfast:cause{cause=~"SplitBrain|Replaced"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"SplitBrain|Replaced"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"} unless on (dr_cluster) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"})
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes, because its write lease or synchronous mode lacks a DR secondary: run 'holdfast operator dr status -brief'"
+          condition: writes-blocked
+          next_step: "Bring back the DR secondary or its link. If that takes too long and it was not promoted, suspend the requirement as the runbook describes."
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastwritesblocked"
+      - record: holdfast:cause
+        labels: { cause: WritesBlocked }
+        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastWritesBlocked",alertstate="firing"} or (ALERTS{alertname="HoldfastWritesBlocked",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastWritesBlocked",alertstate="pending"}[10m] offset 3m))))
+      - alert: HoldfastSecondaryDown
+        expr: |
+          ((holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1)) and on (dr_set) (holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0))
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FormerPrimaryAway|WritesBlocked"})
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} and all other nodes of its DR secondary are down: run 'holdfast operator dr status -brief'"
+          condition: secondary-down
+          next_step: "Start and unseal the servers of the other cluster, or repair their network. Do not fail over: the primary serves."
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsecondarydown"
+      - record: holdfast:cause
+        labels: { cause: SecondaryDown }
+        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastSecondaryDown",alertstate="firing"} or (ALERTS{alertname="HoldfastSecondaryDown",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastSecondaryDown",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastRaftNoQuorum
         expr: |
           (vault_raft_quorum == 0)
-          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"})
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|WritesBlocked"})
         for: 30s
         labels: { severity: page }
         annotations:
@@ -100,6 +132,7 @@ groups:
       - alert: HoldfastSealed
         expr: |
           (vault_core_unsealed == 0)
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"WritesBlocked"})
           unless on (instance) holdfast:cause{cause=~"RaftNoQuorum"}
         for: 1m
         labels: { severity: page }
@@ -126,8 +159,8 @@ groups:
       - alert: HoldfastStorageUnreachable
         expr: |
           (vault_storage_reachable == 0 unless vault_raft_quorum == 0)
-          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"})
-          unless on (instance) (holdfast:cause{cause=~"RaftNoQuorum|Sealed|EtcdCorrupt"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"RaftNoQuorum|Sealed|EtcdCorrupt"}))
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|WritesBlocked"})
+          unless on (instance) (holdfast:cause{cause=~"RaftNoQuorum|EtcdCorrupt"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"RaftNoQuorum|EtcdCorrupt"}))
         for: 1m
         labels: { severity: page }
         annotations:
@@ -139,7 +172,7 @@ groups:
         labels: { cause: StorageUnreachable }
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastStorageUnreachable",alertstate="firing"} or (ALERTS{alertname="HoldfastStorageUnreachable",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastStorageUnreachable",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastCertificateExpired
-        expr: last_over_time(holdfast_listener_certificate_expiry_time[1h]) < time() and on (instance) up
+        expr: holdfast:certificate_expiry < time()
         labels: { severity: page }
         annotations:
           summary: "The TLS certificate of the listener {{ $labels.address }} of {{ $labels.instance }} has expired"
@@ -152,8 +185,8 @@ groups:
       - alert: HoldfastNoActiveNode
         expr: |
           (max by (job, cluster, exported_cluster) (vault_core_active + vault_core_fenced) == 0 and max by (job, cluster, exported_cluster) (vault_core_unsealed) == 1)
-          unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|Sealed|EtcdCorrupt|CertificateExpired"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|Sealed|EtcdCorrupt|CertificateExpired"})))
-          unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"}))
+          unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|EtcdCorrupt|CertificateExpired"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"StorageUnreachable|RaftNoQuorum|EtcdCorrupt|CertificateExpired"})))
+          unless on (job, cluster, exported_cluster) (vault_core_unsealed and on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|WritesBlocked"}))
         for: 1m
         labels: { severity: page }
         annotations:
@@ -167,7 +200,8 @@ groups:
       - alert: HoldfastPrimarySilent
         expr: |
           ((vault_replication_dr_seconds_since_contact > 15 unless on (instance) (holdfast:member and on (dr_set) holdfast:serving)) unless on (instance) vault_replication_dr_auto_failover_armed == 1)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"WritesBlocked"})
         for: 15s
         labels: { severity: page }
         annotations:
@@ -184,43 +218,13 @@ groups:
         annotations:
           summary: "{{ $value }} revoked credentials are valid again on {{ $labels.instance }}: run 'holdfast operator dr status -brief'"
           condition: revived
-          next_step: "Revoke them again."
+          next_step: "Revoke them again. After a restore, revoke only those that it was not meant to bring back."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcredentialsrevived"
-      - alert: HoldfastSecondaryDown
-        expr: |
-          (holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0 and on (dr_set) (holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1)))
-          unless on (instance) (holdfast:cause{cause=~"FormerPrimaryAway"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"FormerPrimaryAway"}))
-        for: 1m
-        labels: { severity: page }
-        annotations:
-          summary: "No node of a DR secondary of {{ $labels.instance }} is up: run 'holdfast operator dr status -brief'"
-          condition: secondary-down
-          next_step: "Start and unseal the servers of the other cluster, or repair their network. Do not fail over: the primary serves."
-          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsecondarydown"
-      - record: holdfast:cause
-        labels: { cause: SecondaryDown }
-        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastSecondaryDown",alertstate="firing"} or (ALERTS{alertname="HoldfastSecondaryDown",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastSecondaryDown",alertstate="pending"}[10m] offset 3m))))
-      - alert: HoldfastWritesBlocked
-        expr: |
-          ((vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway"})
-          unless on (instance) (holdfast:cause{cause=~"SecondaryDown"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"SecondaryDown"}))
-        for: 30s
-        labels: { severity: page }
-        annotations:
-          summary: "{{ $labels.instance }} refuses writes, because its write lease or synchronous mode lacks a DR secondary: run 'holdfast operator dr status -brief'"
-          condition: writes-blocked
-          next_step: "Reconnect the DR secondary. If that takes too long and it was not promoted, suspend the requirement as the runbook describes."
-          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastwritesblocked"
-      - record: holdfast:cause
-        labels: { cause: WritesBlocked }
-        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastWritesBlocked",alertstate="firing"} or (ALERTS{alertname="HoldfastWritesBlocked",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastWritesBlocked",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastPrimaryUnprotected
         expr: |
           (vault_replication_dr_protected == 0)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked"})
         for: 2m
         labels: { severity: page }
         annotations:
@@ -234,8 +238,8 @@ groups:
       - alert: HoldfastSourceNeedsKeys
         expr: |
           (vault_replication_dr_source_needs_keys == 1)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PrimaryUnprotected"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PrimaryUnprotected"})
         for: 5m
         labels: { severity: page }
         annotations:
@@ -250,8 +254,8 @@ groups:
         expr: |
           (vault_replication_dr_connected == 0)
           unless on (instance) (holdfast:cause{cause=~"SourceNeedsKeys"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"SourceNeedsKeys"}))
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PrimaryUnprotected"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PrimaryUnprotected"})
         for: 2m
         labels: { severity: warn }
         annotations:
@@ -262,8 +266,8 @@ groups:
       - alert: HoldfastStandbyBehind
         expr: |
           (vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PrimaryUnprotected"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PrimaryUnprotected"})
         for: 2m
         labels: { severity: warn }
         annotations:
@@ -350,7 +354,7 @@ groups:
         expr: |
           (vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0)
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway"})
-          unless on (instance) (holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|DataDamaged|CommitsFailing|CertificateExpired|SecondaryTooOld|SourceNeedsKeys"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|DataDamaged|CommitsFailing|CertificateExpired|SecondaryTooOld|SourceNeedsKeys"}))
+          unless on (instance) (holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|DataDamaged|CommitsFailing|SecondaryTooOld|CertificateExpired|SourceNeedsKeys"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|DataDamaged|CommitsFailing|SecondaryTooOld|CertificateExpired|SourceNeedsKeys"}))
         for: 5m
         labels: { severity: page }
         annotations:
@@ -370,8 +374,8 @@ groups:
       - alert: HoldfastSafetySuspended
         expr: |
           (vault_replication_dr_safety_suspended == 1)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PrimaryUnprotected"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PrimaryUnprotected"})
         for: 1h
         labels: { severity: warn }
         annotations:
@@ -396,8 +400,8 @@ groups:
       - alert: HoldfastAutoFailoverNotArmed
         expr: |
           (vault_replication_dr_auto_failover_armed == 0)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PrimaryUnprotected|WitnessUnreachable"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PrimaryUnprotected|WitnessUnreachable"})
         for: 10m
         labels: { severity: warn }
         annotations:
@@ -494,8 +498,8 @@ groups:
       - alert: HoldfastDown
         expr: |
           (up{job="holdfast"} == 0)
-          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|PrimarySilent|SecondaryDown|WritesBlocked"})
-          unless on (instance) (holdfast:cause{cause=~"RaftNoQuorum"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"RaftNoQuorum"}))
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|PrimarySilent|WritesBlocked"})
+          unless on (instance) (holdfast:cause{cause=~"RaftNoQuorum|SecondaryDown"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"RaftNoQuorum|SecondaryDown"}))
           unless on (instance) holdfast:cause{cause=~"CertificateExpired"}
         for: 1m
         labels: { severity: page }
@@ -510,8 +514,8 @@ groups:
       - alert: HoldfastRaftNoFailureTolerance
         expr: |
           (vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1 and on (instance) vault_core_active == 1)
-          unless on (instance) (holdfast:cause{cause=~"Down|RaftNoQuorum|Sealed|DiskFull|StorageReadOnly"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"Down|RaftNoQuorum|Sealed|DiskFull|StorageReadOnly"}))
-          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|PrimarySilent|SecondaryDown|WritesBlocked"})
+          unless on (instance) (holdfast:cause{cause=~"Down|RaftNoQuorum|SecondaryDown|Sealed|DiskFull|StorageReadOnly"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"Down|RaftNoQuorum|SecondaryDown|Sealed|DiskFull|StorageReadOnly"}))
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|PrimarySilent|WritesBlocked"})
           unless on (instance) holdfast:cause{cause=~"CertificateExpired"}
         for: 10m
         labels: { severity: page }
@@ -526,8 +530,8 @@ groups:
       - alert: HoldfastRaftNodeUnhealthy
         expr: |
           (vault_autopilot_healthy == 0 and on (instance) vault_core_active == 1)
-          unless on (instance) (holdfast:cause{cause=~"Down|RaftNoFailureTolerance|RaftNoQuorum|Sealed|DiskFull|StorageReadOnly"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"Down|RaftNoFailureTolerance|RaftNoQuorum|Sealed|DiskFull|StorageReadOnly"}))
-          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|PrimarySilent|SecondaryDown|WritesBlocked"})
+          unless on (instance) (holdfast:cause{cause=~"Down|RaftNoFailureTolerance|RaftNoQuorum|SecondaryDown|Sealed|DiskFull|StorageReadOnly"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"Down|RaftNoFailureTolerance|RaftNoQuorum|SecondaryDown|Sealed|DiskFull|StorageReadOnly"}))
+          unless on (instance) (holdfast:stopped and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway|PrimarySilent|WritesBlocked"})
           unless on (instance) holdfast:cause{cause=~"CertificateExpired"}
         for: 5m
         labels: { severity: warn }
@@ -575,23 +579,11 @@ groups:
           condition: seal
           next_step: "Do not restart a node. Find the affected nodes, and repair their key service."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealnotready"
-      - alert: HoldfastHookFailing
-        expr: vault_replication_hook_failing == 1
-        for: 1m
-        labels: { severity: page }
-        annotations:
-          summary: "The hook {{ $labels.hook }} of {{ $labels.instance }} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'"
-          condition: hook
-          next_step: "If the hook moves your clients, move them by hand. Then repair its receiver."
-          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfasthookfailing"
-      - record: holdfast:cause
-        labels: { cause: HookFailing }
-        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastHookFailing",alertstate="firing"} or (ALERTS{alertname="HoldfastHookFailing",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastHookFailing",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastPublicAddressDown
         expr: |
           (vault_replication_dr_public_address_reached == 0)
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain"})
-          unless on (instance) (holdfast:cause{cause=~"CertificateExpired|HookFailing"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"CertificateExpired|HookFailing"}))
+          unless on (instance) (holdfast:cause{cause=~"CertificateExpired"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"CertificateExpired"}))
         for: 1m
         labels: { severity: page }
         annotations:
@@ -605,8 +597,8 @@ groups:
       - alert: HoldfastLoadBalancerDown
         expr: |
           (holdfast_listener_proxy_idle_seconds > 30)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PublicAddressDown"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PublicAddressDown"})
         for: 1m
         labels: { severity: warn }
         annotations:
@@ -614,6 +606,15 @@ groups:
           condition: load-balancer
           next_step: "Start that load balancer, or repair its route to the nodes. Their log names it."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastloadbalancerdown"
+      - alert: HoldfastHookFailing
+        expr: vault_replication_hook_failing == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The hook {{ $labels.hook }} of {{ $labels.instance }} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'"
+          condition: hook
+          next_step: "If the hook moves your clients, move them by hand. Then repair its receiver."
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfasthookfailing"
       - alert: HoldfastCertificateExpiring
         expr: |
           (holdfast_listener_certificate_expiry_time - time() < 86400)
@@ -718,6 +719,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps losing the active role, or failing to take it"
           condition: leadership-unstable
+          next_step: "Read the reason in the log. Check the latency of disks and network, and CPU limits."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastleadershipunstable"
       - alert: HoldfastOnRecoveryKeys
         expr: vault_seal_recovered == 1
@@ -726,6 +728,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} was unsealed with recovery keys: repair its key service, or configure another"
           condition: on-recovery-keys
+          next_step: "Repair its key service, or configure another."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastonrecoverykeys"
       - alert: HoldfastSealNotWrapped
         expr: vault_seal_fully_wrapped == 0
@@ -734,6 +737,7 @@ groups:
         annotations:
           summary: "The root key of {{ $labels.instance }} is not wrapped under the current key of every seal: keep the previous keys"
           condition: seal-not-wrapped
+          next_step: "Keep the previous keys, and repair the seal that fails."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealnotwrapped"
       - alert: HoldfastPerformanceResync
         expr: vault_replication_performance_partial == 1
@@ -742,6 +746,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is still resynchronizing its shared data: see 'holdfast read sys/replication/performance/status'"
           condition: performance-resync
+          next_step: "Wait. If it makes no progress, check the link to its primary."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformanceresync"
       - alert: HoldfastPerformanceStrandedWrites
         expr: vault_replication_performance_stranded_sets > 0
@@ -750,6 +755,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps shared writes that its primary lacks: put them back, then drop the stranded set"
           condition: performance-stranded-writes
+          next_step: "Put them back, then drop the stranded set."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancestrandedwrites"
       - alert: HoldfastPerformanceFilterUndecided
         expr: vault_replication_performance_undecided_filters > 0
@@ -758,6 +764,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} withholds data from a secondary, because it may have lost a paths filter: write or delete that filter"
           condition: performance-filter-undecided
+          next_step: "Write or delete that filter on the primary."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancefilterundecided"
       - alert: HoldfastPerformancePurgePending
         expr: vault_replication_performance_purge_pending > 0
@@ -766,6 +773,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} still has the data of a filtered mount on disk"
           condition: performance-purge-pending
+          next_step: "Check its primary, backups, DR secondaries, Raft nodes and disk space."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancepurgepending"
       - alert: HoldfastPerformanceMountConflict
         expr: vault_replication_performance_check{check="mounts"} > 0
@@ -774,6 +782,7 @@ groups:
         annotations:
           summary: "A local mount of {{ $labels.instance }} hides a shared one: see 'holdfast operator performance readiness'"
           condition: performance-mount-conflict
+          next_step: "Apply the remedy that the readiness check names."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancemountconflict"
       - alert: HoldfastProcessCrashing
         expr: increase(vault_raft_etcd_restarts[15m]) > 0 or increase(vault_core_worker_failures[15m]) > 0
@@ -781,12 +790,13 @@ groups:
         annotations:
           summary: "The etcd or a request worker of {{ $labels.instance }} has crashed: see its log"
           condition: process-crashing
+          next_step: "Find the cause in the log, and check the memory and disk of the host."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastprocesscrashing"
       - alert: HoldfastNodeUnfit
         expr: |
           (vault_core_unfit == 1)
-          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode"}))
-          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|SecondaryDown|WritesBlocked|PrimaryUnprotected"})
+          unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
+          unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked|PrimaryUnprotected"})
           unless on (instance) holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|CommitsFailing"}
           unless on (instance) (holdfast:cause{cause=~"WitnessUnreachable"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"WitnessUnreachable"}))
         for: 1m
@@ -794,6 +804,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is unfit to serve clients: {{ $labels.cause }}"
           condition: node-unfit
+          next_step: "Ask the node for its status, and repair the cause."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastnodeunfit"
       - alert: HoldfastAuditDiskFilling
         expr: |
@@ -804,6 +815,7 @@ groups:
         annotations:
           summary: "The disk of the audit log of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           condition: audit-disk-filling
+          next_step: "Free space there, or limit the audit log."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastauditdiskfilling"
       - alert: HoldfastManyLeases
         expr: vault_expire_num_leases > 100000
@@ -812,6 +824,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} leases: look for a client that logs in for every request"
           condition: many-leases
+          next_step: "Have the client that logs in for every request reuse its token."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastmanyleases"
       - alert: HoldfastUpkeepFailing
         expr: vault_expire_num_irrevocable_leases > 0 or increase(holdfast_database_upkeep_failures[15m]) > 0 or increase(holdfast_ldap_upkeep_failures[15m]) > 0 or increase(holdfast_aws_upkeep_failures[15m]) > 0
@@ -820,6 +833,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot revoke or rotate credentials in an external system"
           condition: upkeep-failing
+          next_step: "Repair the system that the log names, or the credentials of its mount."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastupkeepfailing"
       - alert: HoldfastReloadFailed
         expr: holdfast_config_reload_failed == 1
@@ -828,6 +842,7 @@ groups:
         annotations:
           summary: "The last reload of {{ $labels.instance }} failed: it runs with its earlier settings, and may not start again"
           condition: reload-failed
+          next_step: "Do not restart it. Correct the files that the doctor names, and reload."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastreloadfailed"
       - alert: HoldfastRestartPending
         expr: holdfast_config_pending_restart > 0
@@ -836,6 +851,7 @@ groups:
         annotations:
           summary: "A changed setting of {{ $labels.instance }} waits for a restart"
           condition: restart-pending
+          next_step: "Restart one node at a time, or undo the change and reload."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastrestartpending"
       - alert: HoldfastRegistrationFailing
         expr: holdfast_service_registration_healthy == 0
@@ -844,6 +860,7 @@ groups:
         annotations:
           summary: "Kubernetes or Consul does not accept the state of {{ $labels.instance }}: clients may reach the wrong node"
           condition: registration-failing
+          next_step: "Check the token and the permissions of the node there."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastregistrationfailing"
       - alert: HoldfastFewFileDescriptors
         expr: process_open_fds{job="holdfast"} / process_max_fds > 0.8
@@ -852,6 +869,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is near its limit of open files"
           condition: few-file-descriptors
+          next_step: "Look for a client that leaks connections, or raise the limit."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastfewfiledescriptors"
       - alert: HoldfastDataRepaired
         expr: increase(vault_storage_repaired_entries[1h]) > 0
@@ -859,6 +877,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged entries: its disk is suspect"
           condition: data-repaired
+          next_step: "Check the disk and memory of the host."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastdatarepaired"
       - alert: HoldfastScrubOverdue
         expr: vault_storage_scrub_age_seconds > 172800
@@ -867,6 +886,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not completed a scrub for two days"
           condition: scrub-overdue
+          next_step: "Look for its errors in the log, and start a Merkle check."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastscruboverdue"
       - alert: HoldfastBackupWindowShrunk
         expr: holdfast_backup_window_shrunk == 1
@@ -875,6 +895,7 @@ groups:
         annotations:
           summary: "The backup {{ $labels.name }} has lost part of its recovery window: see 'holdfast operator dr backup status'"
           condition: backup-window-shrunk
+          next_step: "Copy the missing files back, or accept the loss."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastbackupwindowshrunk"
       - alert: HoldfastBackupNotShared
         expr: holdfast_backup_window_nodes_without_access > 0 unless holdfast_backup_destination_unknown == 1
@@ -883,6 +904,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes cannot read the backup {{ $labels.name }}: an election or a failover would lose its recovery window"
           condition: backup-not-shared
+          next_step: "Mount the shared directory there, or repair their credentials for the bucket."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastbackupnotshared"
       - alert: HoldfastBackupAccessUnknown
         expr: holdfast_backup_window_any_node_seconds == -1 and holdfast_backup_window_seconds >= 0
@@ -891,6 +913,7 @@ groups:
         annotations:
           summary: "It is unknown whether every node can read the backup {{ $labels.name }}: 'holdfast operator dr backup status' names the nodes"
           condition: backup-access-unknown
+          next_step: "Unseal, start or upgrade the node that the backup status names."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastbackupaccessunknown"
       - alert: HoldfastBackupNeedsOldKeys
         expr: holdfast_backup_window_needs_old_keys == 1
@@ -899,4 +922,5 @@ groups:
         annotations:
           summary: "The backup {{ $labels.name }} lacks the last rekey: keep the old key shares, and run 'holdfast operator dr backup run'"
           condition: backup-needs-old-keys
+          next_step: "Keep the old key shares until a new backup has succeeded."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastbackupneedsoldkeys"

@@ -15,7 +15,7 @@ type Declared = Pick<Condition, 'causes' | 'alerts'> & Partial<Pick<Condition, '
 
 export type Rule = Alert & {
   readonly code: string;
-  readonly nextStep: string | undefined;
+  readonly nextStep: string;
   readonly hiddenBy: readonly (readonly [Alert, Scope])[];
 };
 
@@ -30,7 +30,7 @@ const IN_ALERT = {
   peer: 'the other cluster',
   voters: 'the missing voters',
   remedy: 'Apply the remedy that the status names.',
-  ...{ addresses: '', caution: '', compare: '', failover: '' },
+  ...{ addresses: '', compare: '', failover: '' },
 };
 
 const HEADER = `# Prometheus rules for Holdfast. Load this file with "rule_files:"; the thresholds are starting points.
@@ -51,9 +51,12 @@ groups:
       # The cluster and the replication set of each node, also while it is down or sealed.
       - record: holdfast:member
         expr: holdfast_node_info or on (job, instance) (last_over_time(holdfast:member[1h]) and on (job, instance) up)
-      # The nodes of the clusters that have no active node.
+      # The nodes of the clusters that have no active node, in replication sets of at most two clusters.
       - record: holdfast:stopped
-        expr: holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) (vault_core_active + vault_core_fenced) > 0)
+        expr: holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) (vault_core_active + vault_core_fenced) > 0) unless on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:member)) > 2
+      # A certificate that has expired keeps Prometheus from scraping its node, so its last value stays.
+      - record: holdfast:certificate_expiry
+        expr: holdfast_listener_certificate_expiry_time or on (job, instance) (holdfast:certificate_expiry < time() + 60 and on (job, instance) up == 0)
       # The active node of each primary that serves, with its epoch.
       - record: holdfast:serving
         expr: holdfast:member * on (job, instance) group_left () (vault_replication_dr_serving_epoch > 0)
@@ -63,6 +66,7 @@ groups:
 const HIDDEN: Readonly<Record<Scope, (cause: string) => string>> = {
   node: (cause) => cause,
   site: (cause) => `(${cause} or (holdfast:member and on (dr_cluster) ${cause}))`,
+  peer: (cause) => `(holdfast:member and on (dr_set) ${cause} unless on (dr_cluster) ${cause})`,
   set: (cause) => `(holdfast:member and on (dr_set) ${cause})`,
   'stopped-cause': (cause) =>
     `(holdfast:member and on (dr_set) (holdfast:stopped and on (instance) ${cause}))`,
@@ -84,7 +88,10 @@ export function alertRules(): readonly Rule[] {
       (alert, at): Rule => ({
         ...alert,
         code,
-        nextStep: next && fill(next.text, IN_ALERT).replace(/^./, (first) => first.toUpperCase()),
+        nextStep: fill(next?.text ?? alert.next ?? '', { ...IN_ALERT, caution: alert.caution ?? '' }).replace(
+          /^./,
+          (first) => first.toUpperCase(),
+        ),
         hiddenBy: [
           ...alerts.slice(0, at).map((earlier) => [earlier, 'site'] as const),
           ...Object.entries({ ...causes, ...alert.causes }).flatMap(([cause, scope]) =>
@@ -140,7 +147,7 @@ function ruleText({ name, code, level, delay, expr, summary, nextStep, hiddenBy,
     '  annotations:',
     `    summary: ${JSON.stringify(fill(summary, IN_ALERT))}`,
     `    condition: ${code}`,
-    nextStep && `    next_step: ${JSON.stringify(nextStep)}`,
+    `    next_step: ${JSON.stringify(nextStep)}`,
     `    runbook_url: "{{ with query \`holdfast:manual\` }}{{ first . | label \`url\` }}{{ end }}${link}"`,
   );
 }

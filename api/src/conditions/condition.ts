@@ -24,10 +24,11 @@ export const THRESHOLDS = {
 } as const;
 
 /**
- * Where a cause must be to explain a consequence: on the same `node`, at the same `site`, or in the same replication `set`.
- * With `stopped-cause` or `stopped-consequence` it is in the same set, and the site of the one named has no active node.
+ * Where a cause must be to explain a consequence: on the same `node`, at the same `site`, at a `peer` site, or anywhere in the
+ * replication `set`. The last two apply only to a pair of sites, of which the one named has no active node. With more sites, a stopped
+ * one may have nothing to do with the incident.
  */
-export type Scope = 'node' | 'site' | 'set' | 'stopped-cause' | 'stopped-consequence';
+export type Scope = 'node' | 'site' | 'peer' | 'set' | 'stopped-cause' | 'stopped-consequence';
 
 /** By the code of each cause. */
 export type Causes = Readonly<Record<string, Scope>>;
@@ -40,8 +41,12 @@ export type Alert = {
   readonly delay: string;
   readonly expr: string;
   readonly summary: string;
-  /** In addition to those of its condition, for a rule that cannot tell several conditions apart. */
+  /** In addition to those of its condition: what pages in its place, while the status shows both. */
   readonly causes?: Causes;
+  /** The next step of a condition that is only this alert. */
+  readonly next?: string;
+  /** What the rule cannot tell, for `{caution}` in the next step. */
+  readonly caution?: string;
   /** The labels that identify it, if it has no `instance`. */
   readonly by?: string;
 };

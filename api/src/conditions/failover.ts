@@ -1,7 +1,15 @@
 /** The conditions of a failover: from the loss of the primary until its last writes are back. */
 
 import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
-import { ask, MAYBE_NO_SERVICE, NO_FAILOVER, NO_SERVICE, run, SITE_STOPPED } from './shared-advice.ts';
+import {
+  ask,
+  BLOCKING,
+  MAYBE_NO_SERVICE,
+  NO_FAILOVER,
+  NO_SERVICE,
+  run,
+  SITE_STOPPED,
+} from './shared-advice.ts';
 
 /** A DR secondary has lost its primary, and Prometheus sees no primary serve. */
 const SILENT =
@@ -20,7 +28,10 @@ export const FAILOVER_CONDITIONS = {
     kind: 'two-primaries',
     text: '{primary} and {site} both accept writes (split brain).',
     risk: 'Their data diverges, and a revocation on one does not apply on the other.',
-    next: run('demote', 'Stop {site}, the former primary. It keeps its writes, and can then rejoin.'),
+    next: run(
+      'demote',
+      'Stop {site}, the former primary. It keeps its writes, and can then rejoin.{caution}',
+    ),
     section: 'two-clusters-are-primary',
     variants: {
       undecided: { next: ask('Ask {site} for its epoch. Unless one is newer, choose which to demote.') },
@@ -28,6 +39,7 @@ export const FAILOVER_CONDITIONS = {
     alerts: [
       page('SplitBrain', '30s', {
         expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
+        caution: ' Ask the status first, because neither may be newer.',
         summary: 'Split brain: {node} and another primary both accept writes: {status}',
       }),
     ],
@@ -95,10 +107,10 @@ export const FAILOVER_CONDITIONS = {
         next: run('doctor', 'Do not fail over while it may serve. Find out why it refuses the link.'),
       },
     },
-    causes: SITE_STOPPED,
     alerts: [
       page('PrimarySilent', '15s', {
         expr: `${SILENT} unless ${ARMED}`,
+        causes: { ...SITE_STOPPED, 'writes-blocked': 'set' },
         summary:
           '{node} has had no contact with its primary for {{ $value }} s. The primary or the network is down: {status}',
       }),
@@ -152,7 +164,7 @@ export const FAILOVER_CONDITIONS = {
     kind: 'revived',
     text: 'Revoked credentials that a {event} made valid again: {count}.',
     risk: ACCESS,
-    next: run('revived', 'Revoke them again.', '-revoke'),
+    next: run('revived', 'Revoke them again.{caution}', '-revoke'),
     section: 'revoked-credentials-are-valid-again',
     variants: {
       restore: {
@@ -166,6 +178,7 @@ export const FAILOVER_CONDITIONS = {
     alerts: [
       page('CredentialsRevived', '', {
         expr: 'vault_replication_dr_revived_credentials > 0',
+        caution: ' After a restore, revoke only those that it was not meant to bring back.',
         summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',
       }),
     ],
@@ -199,11 +212,12 @@ export const FAILOVER_CONDITIONS = {
     risk: NO_FAILOVER,
     next: { text: `${START} Do not fail over: {primary} serves.` },
     section: 'the-dr-secondary-is-behind-or-not-ready',
-    causes: { 'old-primary-away': 'site' },
+    causes: { 'old-primary-away': 'stopped-consequence' },
     alerts: [
       page('SecondaryDown', '1m', {
-        expr: 'holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0 and on (dr_set) (holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1))',
-        summary: 'No node of a DR secondary of {node} is up: {status}',
+        expr: '(holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1)) and on (dr_set) (holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0)',
+        summary: '{node} and all other nodes of its DR secondary are down: {status}',
+        causes: BLOCKING,
       }),
     ],
   },

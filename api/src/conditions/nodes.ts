@@ -1,7 +1,7 @@
 /** The conditions of nodes and their clusters, and of the way by which clients reach them. */
 
 import { causesIn, type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
-import { ask, FAILING_OVER, NO_REPLICATION, run, WRITES_BLOCKED } from './shared-advice.ts';
+import { ask, BLOCKING, FAILING_OVER, NO_REPLICATION, run, WRITES_BLOCKED } from './shared-advice.ts';
 
 const ASK_NODE: Step = {
   text: 'A start or an election takes seconds. If this lasts, ask the node for the cause.',
@@ -52,7 +52,7 @@ export const NODE_CONDITIONS = {
       page('Sealed', '1m', {
         expr: 'vault_core_unsealed == 0',
         summary: '{node} is sealed: {status}',
-        causes: { quorum: 'node' },
+        causes: { ...BLOCKING, quorum: 'node' },
       }),
     ],
   },
@@ -77,6 +77,7 @@ export const NODE_CONDITIONS = {
     alerts: [
       page('RaftNoQuorum', '30s', {
         expr: 'vault_raft_quorum == 0',
+        causes: BLOCKING,
         summary: '{node} cannot reach a quorum of its Raft cluster: {status}',
       }),
     ],
@@ -89,10 +90,11 @@ export const NODE_CONDITIONS = {
     next: ASK_NODE,
     section: 'a-cluster-has-no-active-node',
     variants: { 'not-joined': { text: '{site} is not initialized, or has not joined its cluster.' } },
-    causes: { ...REPLACED, ...causesIn('site', 'quorum', 'sealed', 'etcd-corrupt') },
+    causes: { ...REPLACED, ...causesIn('site', 'quorum', 'etcd-corrupt') },
     alerts: [
       page('StorageUnreachable', '1m', {
         expr: 'vault_storage_reachable == 0 unless vault_raft_quorum == 0',
+        causes: BLOCKING,
         summary: "{node} cannot read its storage: see 'holdfast status'",
       }),
       page('NoActiveNode', '1m', {
@@ -100,7 +102,7 @@ export const NODE_CONDITIONS = {
         summary:
           'No node of the cluster {{ or $labels.exported_cluster $labels.cluster }} is active: {status}',
         by: CLUSTER,
-        causes: { 'certificate-expired': 'site' },
+        causes: { ...BLOCKING, 'certificate-expired': 'site' },
       }),
     ],
   },
@@ -120,8 +122,8 @@ export const NODE_CONDITIONS = {
     },
     causes: {
       ...REPLACED,
-      ...causesIn('stopped-consequence', 'primary-down', 'secondary-down', 'writes-blocked'),
-      quorum: 'site',
+      ...causesIn('stopped-consequence', 'primary-down', 'writes-blocked'),
+      ...causesIn('site', 'quorum', 'secondary-down'),
       'certificate-expired': 'node',
     },
     checks: [{ name: 'storage', subject: 'raft' }, { name: 'nodes' }],
@@ -188,7 +190,7 @@ export const NODE_CONDITIONS = {
         section: 'the-primary-is-down',
       },
     },
-    causes: { 'split-brain': 'set', ...causesIn('site', 'certificate-expired', 'hook') },
+    causes: { 'split-brain': 'set', 'certificate-expired': 'site' },
     checks: [{ name: 'public-name' }],
     alerts: [
       page('PublicAddressDown', '1m', {
@@ -234,10 +236,9 @@ export const NODE_CONDITIONS = {
       { name: 'certificate', state: 'stop' },
       { name: 'certificates', state: 'stop' },
     ],
-    // Prometheus may no longer be able to scrape the node.
     alerts: [
       page('CertificateExpired', '', {
-        expr: `last_over_time(${EXPIRY}[1h]) < time() and on (instance) up`,
+        expr: 'holdfast:certificate_expiry < time()',
         summary: 'The TLS certificate of the listener {{ $labels.address }} of {node} has expired',
       }),
     ],

@@ -35,3 +35,8 @@ export function isObstacle({ serving_obstacles, obstacles, other }: Plan, cluste
 export function isSealedResponse(errors: unknown): boolean {
   return String(errors).includes('Vault is sealed');
 }
+
+/** Whether this body of an error of the doctor says that the cluster has no connection to check. */
+export function lacksConnection(body: string): boolean {
+  return body.includes('"code":"no-target"') || body.includes('the doctor needs an activation token');
+}

@@ -9,7 +9,6 @@ import {
   NO_SERVICE,
   REMEDY,
   run,
-  SITE_STOPPED,
   WRITES_BLOCKED,
 } from './shared-advice.ts';
 
@@ -51,7 +50,7 @@ export const REPLICATION_CONDITIONS = {
     risk: 'Writes and logins fail.',
     next: run(
       'doctor',
-      'Reconnect the DR secondary. If that takes too long and it was not promoted, suspend the requirement as the runbook describes.',
+      'Bring back the DR secondary or its link. If that takes too long and it was not promoted, suspend the requirement as the runbook describes.',
     ),
     section: 'the-primary-refuses-writes',
     variants: {
@@ -64,7 +63,11 @@ export const REPLICATION_CONDITIONS = {
         },
       },
     },
-    causes: { ...SITE_STOPPED, ...FAILING_OVER, 'secondary-down': 'site' },
+    // Only on a primary that is being replaced does it not matter.
+    causes: {
+      ...causesIn('site', 'split-brain', 'fenced'),
+      ...causesIn('peer', 'failover-pending', 'old-primary-away'),
+    },
     checks: [{ name: 'link', subject: 'writes', state: 'stop' }],
     alerts: [
       page('WritesBlocked', '30s', {
@@ -122,10 +125,8 @@ export const REPLICATION_CONDITIONS = {
   /** Every check that belongs to no other condition. */
   'not-ready': {
     ...OF_CHECK,
-    severity: 'critical',
     variants: {
       fault: {
-        severity: 'warning',
         text: 'A readiness check fails {where}.',
         risk: 'This DR secondary cannot take over.',
         next: ask('Read the cause in the status of that cluster.'),
@@ -138,16 +139,8 @@ export const REPLICATION_CONDITIONS = {
         summary: '{node} fails a failover readiness check: {status}',
         causes: {
           ...FAILING_OVER,
-          ...causesIn(
-            'site',
-            'no-audit-device',
-            'writes-refused',
-            'damage',
-            'commits',
-            'certificate-expired',
-            'version',
-            'link-down',
-          ),
+          ...causesIn('site', 'no-audit-device', 'writes-refused', 'damage', 'commits', 'version'),
+          ...causesIn('site', 'certificate-expired', 'link-down'),
         },
       }),
     ],

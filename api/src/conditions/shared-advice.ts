@@ -32,8 +32,14 @@ export const REMEDY: Pick<Advice, 'kind' | 'next'> = {
   next: { text: 'On {address}: {remedy}' },
 };
 
-/** A site of the replication set has stopped, for a reason that its own nodes report. */
-export const SITE_STOPPED: Causes = causesIn('stopped-cause', 'quorum', 'sealed', 'no-active-node');
+/** The other site has stopped, and has an alert that says why. */
+export const SITE_STOPPED: Causes = causesIn(
+  'stopped-cause',
+  'quorum',
+  'sealed',
+  'no-active-node',
+  'secondary-down',
+);
 
 /** The roles are changing, or the former primary has not rejoined yet. */
 export const FAILING_OVER: Causes = causesIn(
@@ -46,11 +52,10 @@ export const FAILING_OVER: Causes = causesIn(
 );
 
 /** Whatever interrupts replication as a whole. */
-export const NO_REPLICATION: Causes = {
-  ...SITE_STOPPED,
-  ...FAILING_OVER,
-  ...causesIn('set', 'secondary-down', 'writes-blocked'),
-};
+export const NO_REPLICATION: Causes = { ...SITE_STOPPED, ...FAILING_OVER, 'writes-blocked': 'set' };
+
+/** If a stopped DR secondary makes the primary refuse writes, on-call is paged for that. */
+export const BLOCKING: Causes = { 'writes-blocked': 'stopped-consequence' };
 
 /** The expression of a primary that refuses writes. It also explains server errors while its own alert is hidden. */
 export const WRITES_BLOCKED =

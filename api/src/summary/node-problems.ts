@@ -99,7 +99,7 @@ function missingNodes(site: Site): readonly Occurrence[] {
 
 function missingNode(node: NodeHealth, site: Site): Occurrence {
   const subject = `The node ${node.api_address} of ${nameOf(site)}`;
-  const values = { subject, risk: CONDITIONS['node-down'].risk, caution: '' };
+  const values = { subject, risk: CONDITIONS['node-down'].risk };
   const at = { site, nodes: [node], target: node, values, isMinor: true };
   if (node.state === 'sealed') return found('sealed', { ...at, variant: node.seal_state });
   if (node.state === 'no-quorum') return found('quorum', { ...at, variant: 'node' });

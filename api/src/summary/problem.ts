@@ -4,7 +4,7 @@ import { CONDITIONS, type Code, type Variant } from '../conditions/table.ts';
 import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
 import type { NodeHealth } from '../node-health.ts';
 import { shellWord } from '../shell-word.ts';
-import { addressOf, isRunning, listOf, nameOf, type Site } from './facts.ts';
+import { addressOf, type Facts, isRunning, listOf, nameOf, type Site } from './facts.ts';
 
 export type Occurrence = {
   readonly code: Code;
@@ -51,12 +51,13 @@ export function found<C extends Code>(
 /** Causes first, and of those the worst. A cause is as severe as its worst consequence. */
 export function problemsOf(
   all: readonly Occurrence[],
-  asked: string,
-  manualHost: string,
+  { asked, sites }: Pick<Facts, 'asked' | 'sites'>,
 ): readonly Problem[] {
+  const manualHost = [asked, ...sites.flatMap(({ nodes }) => nodes)].find(({ state }) => state !== 'down');
+  const stopped = sites.filter((site) => sites.length <= 2 && !isRunning(site));
   const rank = (one: Occurrence) => SEVERITIES.indexOf(adviceOf(one).severity);
   const causeOf = (one: Occurrence): Occurrence | undefined => {
-    const cause = all.find((other) => isIn(CONDITIONS[one.code].causes?.[other.code], other, one));
+    const cause = all.find((other) => isIn(CONDITIONS[one.code].causes?.[other.code], other, one, stopped));
     return cause && (causeOf(cause) ?? cause);
   };
   return all
@@ -64,7 +65,7 @@ export function problemsOf(
       const cause = causeOf(one);
       const worst = Math.min(...all.filter((other) => other === one || causeOf(other) === one).map(rank));
       return {
-        ...problemOf(one, asked, manualHost),
+        ...problemOf(one, asked.api_address, manualHost?.api_address ?? ''),
         severity: SEVERITIES[worst] ?? 'unknown',
         ...(cause && { caused_by: cause.code }),
       };
@@ -82,16 +83,22 @@ export function commandAt(address: string, name: string, ...args: readonly strin
   return [name, ...[`-address=${address}`, ...args].map(shellWord)].join(' ');
 }
 
-function isIn(scope: Scope | undefined, cause: Occurrence, { site, nodes = [] }: Occurrence): boolean {
+function isIn(
+  scope: Scope | undefined,
+  cause: Occurrence,
+  { site, nodes = [] }: Occurrence,
+  stopped: readonly Site[],
+): boolean {
   switch (scope) {
     case 'node':
       return cause.site === site && (!cause.nodes || nodes.every((node) => cause.nodes?.includes(node)));
     case 'site':
       return cause.site === site;
+    case 'peer':
+      return cause.site !== site;
     case 'stopped-cause':
-      return cause.site !== undefined && !isRunning(cause.site);
     case 'stopped-consequence':
-      return site !== undefined && !isRunning(site);
+      return stopped.some((one) => one === (scope === 'stopped-cause' ? cause.site : site));
     default:
       return scope === 'set';
   }
@@ -109,7 +116,15 @@ function problemOf(occurrence: Occurrence, asked: string, manualHost: string): P
   const isAsked = target && 'nodes' in target ? target.isAsked : address === asked;
   const name = site ? nameOf(site) : '';
   const where = `on ${listOf(nodes)} (${name})`;
-  const values = { site: name, nodes: listOf(nodes), where, address, asked, ...occurrence.values };
+  const values = {
+    site: name,
+    nodes: listOf(nodes),
+    where,
+    address,
+    asked,
+    caution: '',
+    ...occurrence.values,
+  };
   const filled = (template: string) => fill(template, values).trim();
   const [command, ...args] = next.command?.split(/ (?=[-{])/) ?? [];
   const entry = alert ?? (section ? undefined : `Holdfast${CONDITIONS[code].alerts?.[0]?.name}`);

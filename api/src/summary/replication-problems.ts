@@ -57,10 +57,10 @@ function peerProblem(site: Site, primary: Site): Occurrence | undefined {
   const { lost_writes, last_promotion } = primary.status ?? {};
   const addresses = ` (${listOf(site.nodes) || site.api_address})`;
   const away = tookOverAutomatically(primary) ? 'auto-failover' : 'old-primary-away';
-  return found(lost_writes?.state === 'unknown' ? away : 'secondary-down', {
-    site: primary,
-    values: { ...values, addresses, time: utcOf(last_promotion?.time ?? '') },
-  });
+  const all = { ...values, addresses, time: utcOf(last_promotion?.time ?? '') };
+  return lost_writes?.state === 'unknown'
+    ? found(away, { site: primary, values: all })
+    : found('secondary-down', { site, values: all });
 }
 
 function tookOverAutomatically({ status, epoch }: Site): boolean {

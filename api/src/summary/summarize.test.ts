@@ -94,6 +94,16 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'critical readiness',
     /^Install/,
   ],
+  'primary down beside a sealed secondary': [
+    of(dead('a'), b(CUT), site('c', 'sealed', undefined, SEALED, SEALED, SEALED)),
+    'critical primary-down sealed',
+    /failover \S+b1$/,
+  ],
+  'the new primary refuses writes': [
+    of(a({ ...PROMOTED, ...check('link', 'stop', 'writes') }), dead('b')),
+    'critical writes-blocked old-primary-away',
+    /doctor \S+a1/,
+  ],
   'one load balancer down': [of(a(), b({}, { faults: ['load-balancer'] })), 'warning address', /^Start that/],
   'certificate expired': [
     of(a({}, { faults: ['certificate', 'public-address', 'certificate-expired'] }), b()),
@@ -237,8 +247,8 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   'secondary down': [of(a(ALONE), dead('b')), 'warning secondary-down', /Do not fail over/],
   'secondary down under a write lease': [
     of(a({ ...ALONE, ...check('link', 'stop', 'writes') }), dead('b')),
-    'critical secondary-down writes-blocked',
-    /^Start/,
+    'critical writes-blocked secondary-down',
+    /doctor/,
   ],
   'secondary behind': [of(a(), b(check('lag'))), 'warning secondary-behind', /doctor/],
   'backups failing': [of(a(check('backup')), b()), 'warning backups', /a1: Remedy/],
@@ -345,13 +355,13 @@ test('the status and the list of who serves name the same failover target, the o
   assert.match(whoServes(sightings).summary, /in the latest epoch is b /);
 });
 
-test('a cause takes the severity of its consequence, which names it', () => {
-  const { problems } = summarize(of(a({ ...ALONE, ...check('link', 'stop', 'writes') }), dead('b')));
+test('a cause hides its consequence, and takes its severity', () => {
+  const { problems } = summarize(of(a(check('storage', 'stop'), { faults: ['writes-refused'] }), b()));
   assert.deepEqual(
     problems.map(({ code, severity, caused_by }) => [code, severity, caused_by]),
     [
-      ['secondary-down', 'critical', undefined],
-      ['writes-blocked', 'critical', 'secondary-down'],
+      ['writes-refused', 'critical', undefined],
+      ['commits', 'critical', 'writes-refused'],
     ],
   );
 });

@@ -63,14 +63,11 @@ export function summarize(facts: Facts): Summary {
     ]),
     ...addressProblems(facts, primary),
   ];
-  const manualHost = [facts.asked, ...sites.flatMap(({ nodes }) => nodes)].find(
-    ({ state }) => state !== 'down',
-  );
-  const problems = problemsOf(
-    occurrences.length > 0 ? occurrences : gaps.flatMap(({ problem }) => problem ?? []).slice(0, 1),
-    facts.asked.api_address,
-    manualHost?.api_address ?? '',
-  );
+  const unchecked = gaps.flatMap(({ problem }) => problem ?? []).slice(0, 1);
+  const problems = problemsOf(occurrences.length > 0 ? occurrences : unchecked, {
+    asked: facts.asked,
+    sites,
+  });
   return {
     health: problems[0]?.severity ?? (primary && gaps.length === 0 ? 'ok' : 'unknown'),
     serving: primary

@@ -221,7 +221,7 @@ test('each incident pages once, and the status and the Web UI name its condition
     assert.deepEqual([inUi.code, inUi.next], [inCli.code, inCli.next], name);
     const own = rules.filter(({ code }) => code === inCli.code);
     const step = new RegExp(`^${CONDITIONS[inCli.code].next.text.replace(/\{\w+\}/g, '.*')}$`, 'i');
-    for (const text of [inCli.next.text, ...own.map(({ nextStep = '' }) => nextStep)])
+    for (const text of [inCli.next.text, ...own.map(({ nextStep }) => nextStep)])
       assert.match(text, step, name);
     const names = `"${own.map((rule) => `Holdfast${rule.name}`).join('|')}"`;
     return {
@@ -249,6 +249,67 @@ test('a cause that flaps hides its consequence only at first', (t) => {
     t,
     SHIPPED,
     [{ interval: '15s', input_series, promql_expr_test: [pages('="HoldfastCommitsFailing"', 1)] }],
+    '15s',
+  );
+});
+
+test('a standing alert, or a recent failover, hides no later outage', (t) => {
+  const node = (instance: string, cluster: string, samples: Readonly<Record<string, string>>) =>
+    Object.entries({
+      up: '1x40',
+      [`holdfast_node_info{dr_set="s",dr_cluster="${cluster}"}`]: '1x4 stale',
+      ...samples,
+    }).map(([metric, values]) => ({
+      series: metric.replace(
+        /\{|$/,
+        `{job="holdfast",instance="${instance}"${metric.includes('{') ? ',' : '}'}`,
+      ),
+      values,
+    }));
+  const [active, dies] = [{ vault_core_active: '1x40', vault_core_fenced: '0x40' }, { up: '1x19 0x20' }];
+  const serving = {
+    ...active,
+    vault_replication_dr_serving_epoch: '1x40',
+    'vault_replication_dr_check{check="link"}': '1x40',
+  };
+  const fires = (name: string, instance: string, ...nodes: readonly object[][]) => ({
+    interval: '15s',
+    input_series: nodes.flat(),
+    promql_expr_test: [pages(`="Holdfast${name}",instance="${instance}"`, 1)].map((one) => ({
+      ...one,
+      eval_time: '10m',
+    })),
+  });
+  const silent = { ...active, vault_replication_dr_seconds_since_contact: '0x19 15+15x20' };
+  const blocked = {
+    vault_replication_dr_former_primary_away_seconds: '0+15x40',
+    vault_replication_dr_write_lease_held: '0x40',
+  };
+  evaluate(
+    t,
+    SHIPPED,
+    [
+      fires(
+        'PrimarySilent',
+        'b',
+        node('a', 'a', dies),
+        node('b', 'b', silent),
+        node('c', 'c', { vault_core_unsealed: '0x40' }),
+      ),
+      fires(
+        'SecondaryDown',
+        'b',
+        node('a', 'a', serving),
+        node('b', 'b', dies),
+        node('c', 'c', { up: '1x4 0x35' }),
+      ),
+      fires(
+        'WritesBlocked',
+        'b',
+        node('a', 'a', { up: '1x4 0x35' }),
+        node('b', 'b', { ...serving, ...blocked }),
+      ),
+    ],
     '15s',
   );
 });

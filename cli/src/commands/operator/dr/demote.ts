@@ -56,7 +56,10 @@ Usage: {program} operator dr demote [options]
       terminal.output(`${name} is not a primary, and serves no clients. Nothing has changed.`);
       return 0;
     }
-    const rivals = await rivalsOf(reader, status);
+    // Behind a load balancer, the two clusters may take turns to respond.
+    const rivals = (await rivalsOf(reader, status)).filter(
+      ({ cluster_id }) => cluster_id !== cluster.cluster_id,
+    );
     const successor = rivals.find(({ epoch }) => (epoch ?? 0) >= (status.epoch?.counter ?? 0));
     if (successor === undefined && !status.fenced && !flags.force) {
       const cause = rivals[0]

@@ -1,5 +1,6 @@
 /** `operator dr doctor`: checks a whole deployment, or the connection from a future secondary to its primary. */
 
+import { lacksConnection } from '@holdfast/api/conditions/released';
 import type { Generated } from '@holdfast/api/doctor/files';
 import { certificatesPem } from '@holdfast/api/pem';
 import type { Client } from '../../../client/client.ts';
@@ -162,8 +163,7 @@ async function diagnoseAll(
   options: Parameters<typeof checkDeployment>[2],
 ): Promise<Secret | undefined> {
   const connection = await ownConnection(client).catch((error: unknown) => {
-    if (error instanceof ApiError && error.message.includes('the doctor needs an activation token'))
-      return error;
+    if (error instanceof ApiError && lacksConnection(error.body)) return error;
     throw error;
   });
   const found = await checkDeployment(call, client.forPreflight(), options);

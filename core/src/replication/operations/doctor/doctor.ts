@@ -2,7 +2,7 @@
 
 import type { Check } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
-import { badRequest } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { resolveToken } from '../../dr/commands/resolve-token.ts';
 import type { Dr } from '../../dr/dr.ts';
@@ -85,7 +85,7 @@ export async function doctor(
   const witness = mode === 'dr' ? await witnessRows(dr, dr.state.signal()) : [];
   const links = mode === 'dr' ? linkRows(dr) : [];
   if (apiAddress === '' && given === undefined && token === undefined) {
-    if (witness.length === 0) throw badRequest(NO_TARGET);
+    if (witness.length === 0) throw new Refusal(400, NO_TARGET, { code: 'no-target' });
     return { data: reportOf(witness, await sealChecks(parts, mode), links) };
   }
   if (prober === undefined) throw badRequest('this server has no network to check');

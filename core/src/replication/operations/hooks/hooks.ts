@@ -127,6 +127,12 @@ export class Hooks {
     return this.#checking;
   }
 
+  /** Whether `public_addr` leads to this cluster, also without DR replication. Undefined if it is not set. */
+  async isReachedByClients(): Promise<boolean | undefined> {
+    const { publicAddress } = this.#edge;
+    return publicAddress && (await checkPublicAddress(this.#dr, publicAddress)).state === 'reaches';
+  }
+
   /** Sends a test event once to the hook `name`, or to all for ''. It is not journalled. */
   async test(name: string): Promise<HooksTest> {
     const { clock, entropy } = this.#dr.deps.env;

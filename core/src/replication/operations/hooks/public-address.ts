@@ -55,6 +55,8 @@ function findingOf(own: RoleInEpoch, status: number, health: Fields): Finding {
   if (sealed !== false) return ['unknown', `returned HTTP ${status} and no health status`];
   // Another server wrote the name, and a terminal will show it.
   const name = typeof given === 'string' && /^[ -~]{1,100}$/.test(given) ? given : 'a cluster';
+  if (own.role === 'disabled' && mode === 'disabled' && SERVING_STATUSES.includes(status))
+    return ['reaches', `reaches ${name}`];
   if (mode !== 'primary' || !SERVING_STATUSES.includes(status))
     return ['elsewhere', `reaches ${name}, which is not a serving DR primary`];
   const { counter, id }: Fields = Object(health['replication_dr_epoch']);

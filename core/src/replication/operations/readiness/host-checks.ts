@@ -131,7 +131,12 @@ export function certificateCheck(certificate: HostFacts['certificates'][number],
   const remedy = 'Install a valid certificate and send SIGHUP to the server.';
   const base = { name: 'certificate', subject: listener, remedy } as const;
   if (problem !== undefined || validUntil === undefined) {
-    return { ...base, state: 'stop', reason: `The certificate cannot be read: ${problem ?? 'no date'}.` };
+    return {
+      ...base,
+      state: 'stop',
+      code: 'drift',
+      reason: `The certificate cannot be read: ${problem ?? 'no date'}.`,
+    };
   }
   if (validFrom > now) {
     return {

@@ -26,7 +26,7 @@ import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 
 type Source = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
-type PublicName = Pick<Hooks, 'publicUrl' | 'publicAddress'>;
+type PublicName = Pick<Hooks, 'isReachedByClients'>;
 
 /** A load balancer needs a moment to follow a role change, and a busy host can miss one deadline. */
 const PUBLIC_RETRY_MS = 1000;
@@ -102,15 +102,15 @@ export class Gauges {
     this.#publishReadiness(readiness);
     this.#announce(readiness);
     if (readiness !== undefined) this.#recordChange(readiness);
-    const hasPublicName = serves && this.#hooks.publicUrl !== undefined;
-    this.#publish({ public_address_reached: hasPublicName ? await this.#isReachedByClients() : undefined });
+    const hasClients = serves || mode === 'disabled';
+    this.#publish({ public_address_reached: hasClients ? await this.#isReachedByClients() : undefined });
   }
 
-  async #isReachedByClients(): Promise<boolean> {
-    const reaches = async () => (await this.#hooks.publicAddress())?.state === 'reaches';
-    if (await reaches()) return true;
+  async #isReachedByClients(): Promise<boolean | undefined> {
+    const first = await this.#hooks.isReachedByClients();
+    if (first !== false) return first;
     await this.#dr.deps.env.timers.sleep(PUBLIC_RETRY_MS);
-    return reaches();
+    return this.#hooks.isReachedByClients();
   }
 
   async #protection(): Promise<Protection> {
