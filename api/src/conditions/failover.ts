@@ -79,6 +79,13 @@ export const FAILOVER_CONDITIONS = {
         risk: `${NO_SERVICE} {loss}`,
         next: run('failover', 'Unless a switchover is still running, promote {site}.', '{override}'),
       },
+      stopped: {
+        text: '{site} was demoted, and {primary} does not respond here.',
+        risk: MAYBE_NO_SERVICE,
+        next: {
+          text: 'Ask {primary} for its status. Promote {site} only if {primary} is lost, and otherwise repair the link.',
+        },
+      },
       unread: { next: ask('Ask {site} whether it can take over, with the on-call token.') },
       unready: {
         text: '{outage} {site} cannot take over: {reason}',

@@ -207,15 +207,15 @@ async function siteOf(
     .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
   const hasAllNodes = all.length > 0 && nodes.length === all.length;
   const speaker = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
-  const isSeenServing = sightings?.some((seen) => seen.cluster_id === cluster_id && seen.serves);
-  const hearsay = isSeenServing ? 'serving' : (listed?.state ?? lead.state ?? 'unreachable');
+  const seenServing = sightings?.find((seen) => seen.cluster_id === cluster_id && seen.serves);
+  const hearsay = seenServing ? 'serving' : (listed?.state ?? lead.state ?? 'unreachable');
   return {
     cluster_name,
     cluster_id,
     api_address,
     isAsked,
     state: stateOf(nodes, speaker, hearsay, isAsked),
-    epoch: speaker?.epoch ?? lead.epoch ?? 0,
+    epoch: speaker?.epoch ?? seenServing?.epoch ?? lead.epoch ?? 0,
     nodes,
     hasAllNodes,
   };

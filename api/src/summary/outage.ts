@@ -42,6 +42,8 @@ export function outageProblems({ sites }: Facts): readonly Occurrence[] {
   if (best === undefined) return down('alone');
 
   const { status } = best;
+  // In a split brain, on-call demotes the former primary, and its successor may serve out of sight.
+  if (status?.role === 'idle' && suspects.length > 0) return down('stopped');
   const isDemoted = status?.primary_sealed === true || status?.role === 'idle';
   const outage = isDemoted
     ? 'The primary was demoted, and no cluster has taken over.'

@@ -104,6 +104,16 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'critical writes-blocked old-primary-away',
     /doctor \S+a1/,
   ],
+  'a demoted primary that cannot see its successor': [
+    of(site('a', 'standby', { role: 'idle' }), dead('b')),
+    'critical primary-down',
+    /^Ask b/,
+  ],
+  'a switchover that has stopped halfway': [
+    of(site('a', 'standby', { role: 'idle' }), b({ primary_sealed: true, last_wal: 1 })),
+    'critical primary-down',
+    /failover \S+b1$/,
+  ],
   'one load balancer down': [of(a(), b({}, { faults: ['load-balancer'] })), 'warning address', /^Start that/],
   'certificate expired': [
     of(a({}, { faults: ['certificate', 'public-address', 'certificate-expired'] }), b()),

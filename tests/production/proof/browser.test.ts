@@ -74,7 +74,6 @@ test('on-call fails over, recovers a mount and fails back in the browser', async
   );
   const back = await Visitor.open(browser, primary.node.address, '/dr/failback');
   await paste(back, onCallToken);
-  await back.fill('Token of dublin', onCallToken);
   await back.press('Make frankfurt the primary');
   await back.confirm('Make frankfurt the primary', 'frankfurt');
   await back.see(/frankfurt took over from dublin/);

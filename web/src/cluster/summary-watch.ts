@@ -8,7 +8,6 @@ import { useEffect, useRef } from 'react';
 import { readerUntil } from '../api/reader.ts';
 import { currentToken } from '../session/session.ts';
 import { useStore } from '../session/use-store.ts';
-import { withOwnSightings } from './lookout.ts';
 import { settlingStore } from './settling.ts';
 import { summaryShownStore, summaryStore } from './summary-store.ts';
 import { useCluster } from './use-cluster.ts';
@@ -53,7 +52,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
         isDenied,
         asked,
         status,
-        read: withSightings(read, sightings.current),
+        read,
         sightings: sightings.current?.clusters,
       });
       if (abort.signal.aborted) return;
@@ -67,16 +66,6 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
     };
   }, [screen, isShown, isDenied, situation]);
   return null;
-}
-
-/** In a split brain only the browser may know the epoch of the other primary, which tells the former from the current one. */
-function withSightings(read: Read, own: WhoServes | undefined): Read {
-  return async <T>(path: string, query?: Readonly<Record<string, string>>) => {
-    const answer = await read<T>(path, query);
-    // The server that responds also served this page, so the type of this path holds.
-    const isServing = answer !== undefined && path === 'sys/replication/dr/serving';
-    return isServing ? (withOwnSightings(answer as WhoServes, own) as typeof answer) : answer;
-  };
 }
 
 /** An idle page must not fill the audit log. */

@@ -338,6 +338,16 @@ test('wrong settings are refused with the cause, and store nothing', async (t) =
   await assert.rejects(a.task('run'), /404 no backup has this name/);
 });
 
+test('a load of a time that a failing backup has not reached names the failure', async (t) => {
+  const a = await sites(t).start('a');
+  await a.configure({});
+  await a.task('run');
+  await a.configure({ local_max_space: 100 });
+  await put(a, 1);
+  const load = a.call('POST', `${DR}/backup/load`, { time: new Date().toISOString() });
+  await assert.rejects(load, /no backup covers .* The backup is failing.*raise local_max_space/);
+});
+
 test("Vault's automated snapshots are backups with Vault's defaults", async (t) => {
   const world = sites(t);
   const a = await world.start('a');

@@ -7,7 +7,6 @@ import type { Client } from '../../../client/client.ts';
 import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
-import { printWarnings } from '../../../output/print.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { askDr } from './answers.ts';
 import { askName, checkName } from './cluster-name.ts';
@@ -76,8 +75,8 @@ Usage: {program} operator dr demote [options]
       checkName(plan, answer);
     }
     const body = { cluster: cluster.cluster_id };
-    const response = await orFail('Error demoting', client.write('sys/replication/dr/primary/demote', body));
-    if (response !== undefined && flags.force) printWarnings(terminal, response);
+    // Its warnings are about a planned promotion of this cluster's secondaries.
+    await orFail('Error demoting', client.write('sys/replication/dr/primary/demote', body));
     terminal.output(
       `Success! ${name} no longer serves clients. Once it can reach the new primary,\nrejoin it:\n\n    ${program} operator dr follow -address=${client.addressText}`,
     );
