@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is sealed: run 'holdfast operator dr status -brief'"
           condition: sealed
-          next_step: "Have a quorum of key holders unseal it. A DR secondary takes the primary's shares."
+          next_step: "Have a quorum of key holders unseal it. A DR secondary takes the primary's shares. Under an auto seal, no key is needed: the status names the step instead."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealed"
       - record: holdfast:cause
         labels: { cause: Sealed }
@@ -230,7 +230,7 @@ groups:
         annotations:
           summary: "No DR secondary of {{ $labels.instance }} is connected and caught up, so a failover would lose writes: run 'holdfast operator dr status -brief'"
           condition: unprotected
-          next_step: "Do not fail over. Find out where the link fails."
+          next_step: "Do not fail over. A start or an election takes seconds. If this lasts, find out where the link fails."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastprimaryunprotected"
       - record: holdfast:cause
         labels: { cause: PrimaryUnprotected }
@@ -245,7 +245,7 @@ groups:
         annotations:
           summary: "The warm standby {{ $labels.instance }} gets no updates until the key holders of its source run 'holdfast operator dr source key'"
           condition: link-down
-          next_step: "Do not fail over. Find out where the link fails."
+          next_step: "Do not fail over. A start or an election takes seconds. If this lasts, find out where the link fails."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsourceneedskeys"
       - record: holdfast:cause
         labels: { cause: SourceNeedsKeys }
@@ -261,7 +261,7 @@ groups:
         annotations:
           summary: "The DR secondary {{ $labels.instance }} gets no updates: run 'holdfast operator dr status -brief'"
           condition: link-down
-          next_step: "Do not fail over. Find out where the link fails."
+          next_step: "Do not fail over. A start or an election takes seconds. If this lasts, find out where the link fails."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastlinkdown"
       - alert: HoldfastStandbyBehind
         expr: |
@@ -726,7 +726,7 @@ groups:
         for: 5m
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} was unsealed with recovery keys: repair its key service, or configure another"
+          summary: "{{ $labels.instance }} was unsealed with recovery keys"
           condition: on-recovery-keys
           next_step: "Repair its key service, or configure another."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastonrecoverykeys"
@@ -735,7 +735,7 @@ groups:
         for: 30m
         labels: { severity: warn }
         annotations:
-          summary: "The root key of {{ $labels.instance }} is not wrapped under the current key of every seal: keep the previous keys"
+          summary: "The root key of {{ $labels.instance }} is not wrapped under the current key of every seal"
           condition: seal-not-wrapped
           next_step: "Keep the previous keys, and repair the seal that fails."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealnotwrapped"
@@ -753,7 +753,7 @@ groups:
         for: 1h
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} keeps shared writes that its primary lacks: put them back, then drop the stranded set"
+          summary: "{{ $labels.instance }} keeps shared writes that its primary lacks"
           condition: performance-stranded-writes
           next_step: "Put them back, then drop the stranded set."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancestrandedwrites"
@@ -762,7 +762,7 @@ groups:
         for: 1m
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} withholds data from a secondary, because it may have lost a paths filter: write or delete that filter"
+          summary: "{{ $labels.instance }} withholds data from a secondary, because it may have lost a paths filter"
           condition: performance-filter-undecided
           next_step: "Write or delete that filter on the primary."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancefilterundecided"
@@ -788,7 +788,7 @@ groups:
         expr: increase(vault_raft_etcd_restarts[15m]) > 0 or increase(vault_core_worker_failures[15m]) > 0
         labels: { severity: warn }
         annotations:
-          summary: "The etcd or a request worker of {{ $labels.instance }} has crashed: see its log"
+          summary: "The etcd or a request worker of {{ $labels.instance }} has crashed"
           condition: process-crashing
           next_step: "Find the cause in the log, and check the memory and disk of the host."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastprocesscrashing"
@@ -822,7 +822,7 @@ groups:
         for: 10m
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value }} leases: look for a client that logs in for every request"
+          summary: "{{ $labels.instance }} has {{ $value }} leases"
           condition: many-leases
           next_step: "Have the client that logs in for every request reuse its token."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastmanyleases"

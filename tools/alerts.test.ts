@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { alertsOf } from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { manualPath } from '@holdfast/api/manual';
 import { anchorOf } from './documents.ts';
@@ -51,8 +52,9 @@ test('the rules are those of the table of conditions', () => {
 
 test('every critical condition pages, and has a runbook section of its own', () => {
   const critical = Object.entries(CONDITIONS).filter(([, { severity }]) => severity === 'critical');
-  for (const [code, { alerts, section }] of critical) {
-    assert.equal(alerts?.[0]?.level, 'page', code);
+  for (const [code, condition] of critical) {
+    const { section } = condition;
+    assert.equal(alertsOf(condition)[0]?.level, 'page', code);
     assert.equal(critical.filter(([, other]) => section && other.section === section).length, 1, code);
   }
 });

@@ -4,14 +4,20 @@
  * A rule hides its own consequences, so that one incident pages once with any receiver. Prometheus evaluates a group in order: each
  * cause comes first, and records the nodes that it applies to for the rules after it.
  */
-import { type Alert, type Condition, fill, type Scope } from '@holdfast/api/conditions/condition';
+import assert from 'node:assert/strict';
+import {
+  type Alert,
+  alertsOf,
+  type Condition,
+  fill,
+  type Scope,
+  stepOf,
+} from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { WARNINGS } from '@holdfast/api/conditions/warnings';
 import { manualPath } from '@holdfast/api/manual';
 
 export const ALERT_RULES = 'docs/alerts.yml';
-
-type Declared = Pick<Condition, 'causes' | 'alerts'> & Partial<Pick<Condition, 'next'>>;
 
 export type Rule = Alert & {
   readonly code: string;
@@ -75,26 +81,26 @@ const HIDDEN: Readonly<Record<Scope, (cause: string) => string>> = {
 
 /** Each after its causes. Throws Error for an unknown cause, or a cycle. */
 export function alertRules(): readonly Rule[] {
-  const declared = new Map<string, Declared>([
+  const declared = new Map<string, Pick<Condition, 'causes' | 'alerts' | 'next'>>([
     ...Object.entries(CONDITIONS),
-    ...Object.entries(WARNINGS).map(([code, alert]) => [code, { alerts: [alert] }] as const),
+    ...Object.entries(WARNINGS).map(([code, alerts]) => [code, { alerts, next: alerts.next ?? '' }] as const),
   ]);
   const asCause = (code: string) => {
-    const { alerts = [] } = declared.get(code) ?? fail(`the cause ${code} is no condition`);
+    const alerts = alertsOf(declared.get(code) ?? assert.fail(`the cause ${code} is no condition`));
     return alerts.filter(({ level }) => level === alerts[0]?.level);
   };
-  const rules = [...declared].flatMap(([code, { causes, next, alerts = [] }]) =>
-    alerts.map(
-      (alert, at): Rule => ({
+  const rules = [...declared].flatMap(([code, condition]) =>
+    alertsOf(condition).map(
+      (alert, at, alerts): Rule => ({
         ...alert,
         code,
-        nextStep: fill(next?.text ?? alert.next ?? '', { ...IN_ALERT, caution: alert.caution ?? '' }).replace(
+        nextStep: fill(stepOf(condition).text, { ...IN_ALERT, caution: alert.caution ?? '' }).replace(
           /^./,
           (first) => first.toUpperCase(),
         ),
         hiddenBy: [
           ...alerts.slice(0, at).map((earlier) => [earlier, 'site'] as const),
-          ...Object.entries({ ...causes, ...alert.causes }).flatMap(([cause, scope]) =>
+          ...Object.entries({ ...condition.causes, ...alert.causes }).flatMap(([cause, scope]) =>
             asCause(cause).map((other) => [other, scope] as const),
           ),
         ].filter(([other]) => mayHide(other, alert)),
@@ -103,7 +109,7 @@ export function alertRules(): readonly Rule[] {
   );
   const ordered = new Set<Rule>();
   const visit = (rule: Rule, path: readonly string[]): void => {
-    if (path.includes(rule.name)) fail(`causes form a cycle: ${[...path, rule.name].join(', ')}`);
+    assert.ok(!path.includes(rule.name), `causes form a cycle: ${[...path, rule.name].join(', ')}`);
     if (ordered.has(rule)) return;
     for (const cause of rules.filter(({ name }) => rule.hiddenBy.some(([other]) => other.name === name)))
       visit(cause, [...path, rule.name]);
@@ -167,8 +173,4 @@ function causeText({ name, by, delay }: Rule): string {
 
 function lines(...all: readonly (string | undefined)[]): string {
   return all.map((line) => (line ? `      ${line}\n` : '')).join('');
-}
-
-function fail(message: string): never {
-  throw new Error(message);
 }

@@ -53,7 +53,7 @@ export type Alert = {
 
 export type Step = {
   readonly text: string;
-  /** Without the name of the program and `-address`. Absent for an action on a host. */
+  /** Without the name of the program and `-address`. */
   readonly command?: string;
   /** The label and the path below /ui/ of the same step in the Web UI. */
   readonly page?: readonly [label: string, path: string];
@@ -66,7 +66,8 @@ export type Advice = {
   readonly kind: (typeof KINDS)[number];
   readonly text: string;
   readonly risk: string;
-  readonly next: Step;
+  /** Only its text, for an action on a host. */
+  readonly next: Step | string;
   /** Without one, the entry of its first alert in docs/alerts.md is linked. */
   readonly section?: RunbookSection;
   /** The alert whose entry is linked in spite of a section. */
@@ -82,26 +83,25 @@ export type Condition = Advice & {
   readonly causes?: Causes;
   readonly checks?: readonly CheckPattern[];
   /** Each hides the later ones at its site. */
-  readonly alerts?: readonly Alert[];
+  readonly alerts?: Alert | readonly Alert[];
 };
 
 /** Unless it says otherwise, it is a `warning` of the kind `alert`. */
 export type Declaration = Omit<Condition, 'severity' | 'kind'> & Partial<Condition>;
 
-type Rule = Omit<Alert, 'name' | 'level' | 'delay'>;
+const rule =
+  (level: Alert['level']) =>
+  (name: string, delay: string, rest: Omit<Alert, 'name' | 'level' | 'delay'>): Alert => ({
+    name,
+    level,
+    delay,
+    ...rest,
+  });
+export const [page, warn] = [rule('page'), rule('warn')];
 
-export const page = (name: string, delay: string, rule: Rule): Alert => ({
-  name,
-  level: 'page',
-  delay,
-  ...rule,
-});
-export const warn = (name: string, delay: string, rule: Rule): Alert => ({
-  name,
-  level: 'warn',
-  delay,
-  ...rule,
-});
+export const stepOf = ({ next }: Pick<Advice, 'next'>): Step =>
+  typeof next === 'string' ? { text: next } : next;
+export const alertsOf = ({ alerts = [] }: Pick<Condition, 'alerts'>): readonly Alert[] => [alerts].flat();
 
 export function causesIn(scope: Scope, ...codes: readonly string[]): Causes {
   return Object.fromEntries(codes.map((code) => [code, scope]));

@@ -36,13 +36,11 @@ export const FAILOVER_CONDITIONS = {
     variants: {
       undecided: { next: ask('Ask {site} for its epoch. Unless one is newer, choose which to demote.') },
     },
-    alerts: [
-      page('SplitBrain', '30s', {
-        expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
-        caution: ' Ask the status first, because neither may be newer.',
-        summary: 'Split brain: {node} and another primary both accept writes: {status}',
-      }),
-    ],
+    alerts: page('SplitBrain', '30s', {
+      expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
+      caution: ' Ask the status first, because neither may be newer.',
+      summary: 'Split brain: {node} and another primary both accept writes: {status}',
+    }),
   },
   'failover-pending': {
     severity: 'critical',
@@ -59,12 +57,10 @@ export const FAILOVER_CONDITIONS = {
         next: ask('Wait: {site} takes over by itself after {delay} s of silence. Then check again.'),
       },
     },
-    alerts: [
-      page('FailoverPending', '1m', {
-        expr: `${SILENT} and ${ARMED}`,
-        summary: '{node} has lost its primary, and has not taken over yet: {status}',
-      }),
-    ],
+    alerts: page('FailoverPending', '1m', {
+      expr: `${SILENT} and ${ARMED}`,
+      summary: '{node} has lost its primary, and has not taken over yet: {status}',
+    }),
   },
   'primary-down': {
     severity: 'critical',
@@ -82,31 +78,27 @@ export const FAILOVER_CONDITIONS = {
       stopped: {
         text: '{site} was demoted, and {primary} does not respond here.',
         risk: MAYBE_NO_SERVICE,
-        next: {
-          text: 'Ask {primary} for its status. Promote {site} only if {primary} is lost, and otherwise repair the link.',
-        },
+        next: 'Ask {primary} for its status. Promote {site} only if {primary} is lost, and otherwise repair the link.',
       },
       unread: { next: ask('Ask {site} whether it can take over, with the on-call token.') },
       unready: {
         text: '{outage} {site} cannot take over: {reason}',
-        next: { text: 'Start {primary} if you can. Otherwise repair {site} first: {remedy}' },
+        next: 'Start {primary} if you can. Otherwise repair {site} first: {remedy}',
       },
       left: {
         text: '{site} has left this replication set, and may still serve.',
         risk: 'Its writes are not replicated.',
         next: ask('Do not fail over while it serves. Read its status.'),
       },
-      sealed: { text: '{primary} is sealed.', next: { text: 'Unseal {primary}.' } },
+      sealed: { text: '{primary} is sealed.', next: 'Unseal {primary}.' },
       alone: {
         text: '{primary} does not respond, and no DR secondary is known to be ready.',
-        next: { text: 'Check your own network, then start the servers of {primary}.' },
+        next: 'Check your own network, then start the servers of {primary}.',
       },
       connected: {
         text: '{primary} does not respond here, but {site} is still connected to it.',
         risk: MAYBE_NO_SERVICE,
-        next: {
-          text: 'Do not fail over. Check again in a few seconds, and then check the route to the API of the primary.',
-        },
+        next: 'Do not fail over. Check again in a few seconds, and then check the route to the API of the primary.',
       },
       refusing: {
         text: '{primary} does not respond here, but it is up and refuses {site}. {reason}',
@@ -114,42 +106,36 @@ export const FAILOVER_CONDITIONS = {
         next: run('doctor', 'Do not fail over while it may serve. Find out why it refuses the link.'),
       },
     },
-    alerts: [
-      page('PrimarySilent', '15s', {
-        expr: `${SILENT} unless ${ARMED}`,
-        causes: { ...SITE_STOPPED, 'writes-blocked': 'set' },
-        summary:
-          '{node} has had no contact with its primary for {{ $value }} s. The primary or the network is down: {status}',
-      }),
-    ],
+    alerts: page('PrimarySilent', '15s', {
+      expr: `${SILENT} unless ${ARMED}`,
+      causes: { ...SITE_STOPPED, 'writes-blocked': 'set' },
+      summary:
+        '{node} has had no contact with its primary for {{ $value }} s. The primary or the network is down: {status}',
+    }),
   },
   'auto-failover': {
     kind: 'old-primary-away',
     text: '{primary} took over automatically at {time}, and {peer} is not back.',
     risk: UNKNOWN_LOSS,
-    next: { text: `${START} It rejoins by itself.` },
+    next: `${START} It rejoins by itself.`,
     section: 'after-an-automatic-failover',
-    alerts: [
-      page('AutoFailover', '', {
-        expr: `vault_replication_dr_seconds_since_auto_failover >= 0 < ${THRESHOLDS.failoverSeconds}`,
-        summary: '{node} took over automatically, and revoked credentials may be valid again: {status}',
-      }),
-    ],
+    alerts: page('AutoFailover', '', {
+      expr: `vault_replication_dr_seconds_since_auto_failover >= 0 < ${THRESHOLDS.failoverSeconds}`,
+      summary: '{node} took over automatically, and revoked credentials may be valid again: {status}',
+    }),
   },
   'old-primary-away': {
     kind: 'old-primary-away',
     text: '{primary} took over at {time}, and {peer} is not back.',
     risk: UNKNOWN_LOSS,
-    next: { text: `${START} Keep clients away from it, and check again.` },
+    next: `${START} Keep clients away from it, and check again.`,
     section: 'the-old-primary-is-back',
     causes: causesIn('set', 'split-brain', 'fenced'),
     // The only warning that hides pages: somebody has just failed over, or was paged for it. So it ends by itself.
-    alerts: [
-      warn('FormerPrimaryAway', '', {
-        expr: `vault_replication_dr_former_primary_away_seconds >= 0 < ${THRESHOLDS.failoverSeconds}`,
-        summary: '{node} took over, and the former primary has not rejoined yet: {status}',
-      }),
-    ],
+    alerts: warn('FormerPrimaryAway', '', {
+      expr: `vault_replication_dr_former_primary_away_seconds >= 0 < ${THRESHOLDS.failoverSeconds}`,
+      summary: '{node} took over, and the former primary has not rejoined yet: {status}',
+    }),
   },
   fenced: {
     kind: 'fenced',
@@ -159,12 +145,10 @@ export const FAILOVER_CONDITIONS = {
     section: 'the-old-primary-is-back',
     variants: { rejoining: { next: ask('Wait: it rejoins by itself. Its own status says if that fails.') } },
     causes: { 'auto-failover': 'set' },
-    alerts: [
-      page('Replaced', '', {
-        expr: 'vault_core_fenced == 1',
-        summary: '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
-      }),
-    ],
+    alerts: page('Replaced', '', {
+      expr: 'vault_core_fenced == 1',
+      summary: '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
+    }),
   },
   revived: {
     severity: 'critical',
@@ -182,13 +166,11 @@ export const FAILOVER_CONDITIONS = {
         section: 'the-whole-cluster-must-go-back-in-time',
       },
     },
-    alerts: [
-      page('CredentialsRevived', '', {
-        expr: 'vault_replication_dr_revived_credentials > 0',
-        caution: ' After a restore, revoke only those that it was not meant to bring back.',
-        summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',
-      }),
-    ],
+    alerts: page('CredentialsRevived', '', {
+      expr: 'vault_replication_dr_revived_credentials > 0',
+      caution: ' After a restore, revoke only those that it was not meant to bring back.',
+      summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',
+    }),
   },
   'lost-writes': {
     kind: 'lost-writes',
@@ -217,15 +199,13 @@ export const FAILOVER_CONDITIONS = {
     kind: 'secondary-down',
     text: '{peer} is down or cut off, so it cannot take over.',
     risk: NO_FAILOVER,
-    next: { text: `${START} Do not fail over: {primary} serves.` },
+    next: `${START} Do not fail over: {primary} serves.`,
     section: 'the-dr-secondary-is-behind-or-not-ready',
     causes: { 'old-primary-away': 'stopped-consequence' },
-    alerts: [
-      page('SecondaryDown', '1m', {
-        expr: '(holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1)) and on (dr_set) (holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0)',
-        summary: '{node} and all other nodes of its DR secondary are down: {status}',
-        causes: BLOCKING,
-      }),
-    ],
+    alerts: page('SecondaryDown', '1m', {
+      expr: '(holdfast:member unless on (dr_cluster) (holdfast:member and on (instance) up == 1)) and on (dr_set) (holdfast:serving and on (instance) vault_replication_dr_check{check="link"} > 0)',
+      summary: '{node} and all other nodes of its DR secondary are down: {status}',
+      causes: BLOCKING,
+    }),
   },
 } as const satisfies Record<string, Declaration>;

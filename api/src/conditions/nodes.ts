@@ -1,7 +1,7 @@
 /** The conditions of nodes and their clusters, and of the way by which clients reach them. */
 
 import { causesIn, type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
-import { ask, BLOCKING, FAILING_OVER, NO_REPLICATION, run, WRITES_BLOCKED } from './shared-advice.ts';
+import { ask, BLOCKING, NO_REPLICATION, ROLE_CHANGES, run, WRITES_BLOCKED } from './shared-advice.ts';
 
 const ASK_NODE: Step = {
   text: 'A start or an election takes seconds. If this lasts, ask the node for the cause.',
@@ -13,7 +13,7 @@ const unseal = (command: string, text: string): Step => ({
   command,
   page: OPEN_NODE,
 });
-const RENEW: Step = { text: 'Install a new certificate, and send SIGHUP to the server.' };
+const RENEW = 'Install a new certificate, and send SIGHUP to the server.';
 const EXPIRY = 'holdfast_listener_certificate_expiry_time';
 const CLUSTER = 'job, cluster, exported_cluster';
 /** The other site is taking over, or has done so. */
@@ -48,39 +48,34 @@ export const NODE_CONDITIONS = {
         },
       },
     },
-    alerts: [
-      page('Sealed', '1m', {
-        expr: 'vault_core_unsealed == 0',
-        summary: '{node} is sealed: {status}',
-        causes: { ...BLOCKING, quorum: 'node' },
-      }),
-    ],
+    alerts: page('Sealed', '1m', {
+      expr: 'vault_core_unsealed == 0',
+      summary: '{node} is sealed: {status}',
+      caution: ' Under an auto seal, no key is needed: the status names the step instead.',
+      causes: { ...BLOCKING, quorum: 'node' },
+    }),
   },
   quorum: {
     severity: 'critical',
     kind: 'quorum',
     text: '{site} has no Raft quorum.',
     risk: '{risk}',
-    next: {
-      text: 'Start {voters}, or repair the network between the nodes. {failover}Only if they are lost for good, rebuild the quorum as the runbook describes.',
-    },
+    next: 'Start {voters}, or repair the network between the nodes. {failover}Only if they are lost for good, rebuild the quorum as the runbook describes.',
     section: 'a-cluster-has-lost-its-quorum',
     variants: {
       node: {
         kind: 'node-down',
         text: '{subject} runs, but takes no part in its cluster.',
-        next: { text: 'Repair the network between {nodes} and the other nodes. It catches up by itself.' },
+        next: 'Repair the network between {nodes} and the other nodes. It catches up by itself.',
         section: 'a-node-is-down',
       },
     },
     causes: REPLACED,
-    alerts: [
-      page('RaftNoQuorum', '30s', {
-        expr: 'vault_raft_quorum == 0',
-        causes: BLOCKING,
-        summary: '{node} cannot reach a quorum of its Raft cluster: {status}',
-      }),
-    ],
+    alerts: page('RaftNoQuorum', '30s', {
+      expr: 'vault_raft_quorum == 0',
+      causes: BLOCKING,
+      summary: '{node} cannot reach a quorum of its Raft cluster: {status}',
+    }),
   },
   'no-active-node': {
     severity: 'critical',
@@ -110,7 +105,7 @@ export const NODE_CONDITIONS = {
     kind: 'node-down',
     text: '{subject} does not respond.',
     risk: 'The cluster still works, but the loss of another node may stop it.',
-    next: { text: 'Start the server on {nodes}, or repair its network. It catches up by itself.' },
+    next: 'Start the server on {nodes}, or repair its network. It catches up by itself.',
     section: 'a-node-is-down',
     variants: {
       apart: { text: '{subject} runs, but takes no part in its cluster.', next: ASK_NODE },
@@ -177,53 +172,45 @@ export const NODE_CONDITIONS = {
     kind: 'address',
     text: 'The public address does not lead to {site}, which serves.',
     risk: 'Clients that use this address may get no secrets.',
-    next: { text: 'Do not fail over. Repair the load balancer, its DNS record or the route to it.' },
+    next: 'Do not fail over. Repair the load balancer, its DNS record or the route to it.',
     section: 'the-public-address-is-down',
     variants: {
       asked: { text: 'No node responds at {asked}, although {site} serves.' },
       blind: {
         severity: 'unknown',
         text: 'No node responds at {asked}.',
-        next: {
-          text: 'Run this command with the -address of another node, first one of the DR secondary. A load balancer does not respond while no cluster serves.',
-        },
+        next: 'Run this command with the -address of another node, first one of the DR secondary. A load balancer does not respond while no cluster serves.',
         section: 'the-primary-is-down',
       },
     },
     causes: { 'split-brain': 'set', 'certificate-expired': 'site' },
     checks: [{ name: 'public-name' }],
-    alerts: [
-      page('PublicAddressDown', '1m', {
-        expr: 'vault_replication_dr_public_address_reached == 0',
-        summary: 'The public address does not lead to {node}, which serves: {status}',
-      }),
-    ],
+    alerts: page('PublicAddressDown', '1m', {
+      expr: 'vault_replication_dr_public_address_reached == 0',
+      summary: 'The public address does not lead to {node}, which serves: {status}',
+    }),
   },
   'load-balancer': {
     kind: 'address',
     text: 'A load balancer has stopped its health checks {where}.',
     risk: 'Clients that use it get no secrets.',
-    next: { text: 'Start that load balancer, or repair its route to the nodes. Their log names it.' },
+    next: 'Start that load balancer, or repair its route to the nodes. Their log names it.',
     section: 'the-public-address-is-down',
     causes: { ...NO_REPLICATION, 'public-address': 'set' },
-    alerts: [
-      warn('LoadBalancerDown', '1m', {
-        expr: `holdfast_listener_proxy_idle_seconds > ${THRESHOLDS.proxyIdleSeconds}`,
-        summary: 'The load balancer {{ $labels.proxy }} has stopped its health checks of {node}',
-      }),
-    ],
+    alerts: warn('LoadBalancerDown', '1m', {
+      expr: `holdfast_listener_proxy_idle_seconds > ${THRESHOLDS.proxyIdleSeconds}`,
+      summary: 'The load balancer {{ $labels.proxy }} has stopped its health checks of {node}',
+    }),
   },
   hook: {
     text: 'A hook is failing {where}.',
     risk: 'Clients may not reach the primary.',
-    next: { text: 'If the hook moves your clients, move them by hand. Then repair its receiver.' },
-    alerts: [
-      page('HookFailing', '1m', {
-        expr: 'vault_replication_hook_failing == 1',
-        summary:
-          "The hook {{ $labels.hook }} of {node} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'",
-      }),
-    ],
+    next: 'If the hook moves your clients, move them by hand. Then repair its receiver.',
+    alerts: page('HookFailing', '1m', {
+      expr: 'vault_replication_hook_failing == 1',
+      summary:
+        "The hook {{ $labels.hook }} of {node} is failing, so clients may not reach the primary: see 'holdfast operator dr hooks status'",
+    }),
   },
   'certificate-expired': {
     severity: 'critical',
@@ -236,12 +223,10 @@ export const NODE_CONDITIONS = {
       { name: 'certificate', state: 'stop' },
       { name: 'certificates', state: 'stop' },
     ],
-    alerts: [
-      page('CertificateExpired', '', {
-        expr: 'holdfast:certificate_expiry < time()',
-        summary: 'The TLS certificate of the listener {{ $labels.address }} of {node} has expired',
-      }),
-    ],
+    alerts: page('CertificateExpired', '', {
+      expr: 'holdfast:certificate_expiry < time()',
+      summary: 'The TLS certificate of the listener {{ $labels.address }} of {node} has expired',
+    }),
   },
   certificate: {
     text: 'A TLS certificate has less than a day left {where}.',
@@ -267,19 +252,17 @@ export const NODE_CONDITIONS = {
   requests: {
     text: 'Over 5% of the latest requests ended in a server error {where}.',
     risk: 'If clients use this cluster, some get no secrets.',
-    next: { text: 'Find the error in the log of a client or the server, and look it up in the runbook.' },
+    next: 'Find the error in the log of a client or the server, and look it up in the runbook.',
     causes: {
       ...causesIn('site', 'quorum', 'no-active-node', 'writes-blocked', 'no-audit-device'),
       ...causesIn('site', 'writes-refused', 'commits', 'damage', 'etcd-corrupt'),
-      ...causesIn('stopped-consequence', ...Object.keys(FAILING_OVER)),
+      ...causesIn('stopped-consequence', ...ROLE_CHANGES),
     },
     // A sealed node, and every node of a fenced cluster, answers the health checks of its load balancer with 503.
     // The delay exceeds the 3m of its last rate, so that those responses do not page after an unseal or a rejoin.
-    alerts: [
-      page('RequestsFailing', '5m', {
-        expr: `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0 unless on (instance) (${WRITES_BLOCKED})`,
-        summary: '{node} answers {{ $value | humanizePercentage }} of its requests with a server error',
-      }),
-    ],
+    alerts: page('RequestsFailing', '5m', {
+      expr: `sum without (code, type) (rate(vault_core_response_status_code{type="5xx",code!="501"}[5m])) / sum without (code, type) (rate(vault_core_response_status_code[5m])) > ${THRESHOLDS.errorShare} and on (instance) (vault_core_unsealed == 1 unless on (job, cluster, exported_cluster) vault_core_fenced == 1) and on (instance) rate(vault_core_response_status_code{type="5xx",code!="501"}[3m]) > 0 unless on (instance) (${WRITES_BLOCKED})`,
+      summary: '{node} answers {{ $value | humanizePercentage }} of its requests with a server error',
+    }),
   },
 } as const satisfies Record<string, Declaration>;

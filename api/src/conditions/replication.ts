@@ -19,7 +19,8 @@ const UNPROTECTED = { ...NO_REPLICATION, unprotected: 'set' } as const;
 const OF_SECONDARY = { section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
 const OF_CHECK = {
   ...OF_SECONDARY,
-  ...REMEDY,
+  kind: 'readiness',
+  next: REMEDY,
   text: '{reason}',
   risk: 'A failover may fail, or lose data.',
 } as const;
@@ -28,7 +29,10 @@ const LINK_DOWN = {
   kind: 'link-down',
   text: '{primary} serves, but its replication link to {peer} is down.',
   risk: NO_FAILOVER,
-  next: run('doctor', 'Do not fail over. Find out where the link fails.'),
+  next: run(
+    'doctor',
+    'Do not fail over. A start or an election takes seconds. If this lasts, find out where the link fails.',
+  ),
 } as const;
 const BEHIND = {
   ...LINK_DOWN,
@@ -58,9 +62,7 @@ export const REPLICATION_CONDITIONS = {
         kind: 'primary-down',
         text: '{site} has lost its write lease, and refuses requests.',
         risk: NO_SERVICE,
-        next: {
-          text: 'Start the DR secondary or the witness, or repair the route to either. The primary then resumes by itself, unless it was replaced.',
-        },
+        next: 'Start the DR secondary or the witness, or repair the route to either. The primary then resumes by itself, unless it was replaced.',
       },
     },
     // Only on a primary that is being replaced does it not matter.
@@ -69,26 +71,22 @@ export const REPLICATION_CONDITIONS = {
       ...causesIn('peer', 'failover-pending', 'old-primary-away'),
     },
     checks: [{ name: 'link', subject: 'writes', state: 'stop' }],
-    alerts: [
-      page('WritesBlocked', '30s', {
-        expr: WRITES_BLOCKED,
-        summary:
-          '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
-      }),
-    ],
+    alerts: page('WritesBlocked', '30s', {
+      expr: WRITES_BLOCKED,
+      summary:
+        '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
+    }),
   },
   /** No DR secondary is caught up. The next two apply while another one is. */
   unprotected: {
     ...LINK_DOWN,
     variants: { behind: BEHIND, counted: COUNTED },
     causes: NO_REPLICATION,
-    alerts: [
-      page('PrimaryUnprotected', '2m', {
-        expr: 'vault_replication_dr_protected == 0',
-        summary:
-          'No DR secondary of {node} is connected and caught up, so a failover would lose writes: {status}',
-      }),
-    ],
+    alerts: page('PrimaryUnprotected', '2m', {
+      expr: 'vault_replication_dr_protected == 0',
+      summary:
+        'No DR secondary of {node} is connected and caught up, so a failover would lose writes: {status}',
+    }),
   },
   'link-down': {
     ...LINK_DOWN,
@@ -115,12 +113,10 @@ export const REPLICATION_CONDITIONS = {
     },
     causes: UNPROTECTED,
     checks: [{ name: 'lag' }, { name: 'epoch' }, { name: 'equality' }],
-    alerts: [
-      warn('StandbyBehind', '2m', {
-        expr: 'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
-        summary: 'The DR secondary {node} has a replication lag (RPO) of {{ $value }} s: {status}',
-      }),
-    ],
+    alerts: warn('StandbyBehind', '2m', {
+      expr: 'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
+      summary: 'The DR secondary {node} has a replication lag (RPO) of {{ $value }} s: {status}',
+    }),
   },
   /** Every check that belongs to no other condition. */
   'not-ready': {
@@ -133,50 +129,42 @@ export const REPLICATION_CONDITIONS = {
         alert: 'HoldfastStandbyCannotTakeOver',
       },
     },
-    alerts: [
-      page('StandbyCannotTakeOver', '5m', {
-        expr: 'vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0',
-        summary: '{node} fails a failover readiness check: {status}',
-        causes: {
-          ...FAILING_OVER,
-          ...causesIn('site', 'no-audit-device', 'writes-refused', 'damage', 'commits', 'version'),
-          ...causesIn('site', 'certificate-expired', 'link-down'),
-        },
-      }),
-    ],
+    alerts: page('StandbyCannotTakeOver', '5m', {
+      expr: 'vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0',
+      summary: '{node} fails a failover readiness check: {status}',
+      causes: {
+        ...FAILING_OVER,
+        ...causesIn('site', 'no-audit-device', 'writes-refused', 'damage', 'commits', 'version'),
+        ...causesIn('site', 'certificate-expired', 'link-down'),
+      },
+    }),
   },
   version: {
     ...OF_CHECK,
     checks: [{ name: 'version' }],
-    alerts: [
-      page('SecondaryTooOld', '5m', {
-        expr: 'vault_replication_dr_check{check="version"} == 2',
-        summary:
-          "A DR secondary in the replication set of {node} runs a version too old to serve all data: see 'holdfast operator dr readiness'",
-      }),
-    ],
+    alerts: page('SecondaryTooOld', '5m', {
+      expr: 'vault_replication_dr_check{check="version"} == 2',
+      summary:
+        "A DR secondary in the replication set of {node} runs a version too old to serve all data: see 'holdfast operator dr readiness'",
+    }),
   },
   plugins: {
     ...OF_CHECK,
     checks: [{ name: 'plugins' }],
-    alerts: [
-      warn('PluginBinaryUnusable', '10m', {
-        expr: 'vault_plugin_unusable_binaries > 0',
-        summary:
-          "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
-      }),
-    ],
+    alerts: warn('PluginBinaryUnusable', '10m', {
+      expr: 'vault_plugin_unusable_binaries > 0',
+      summary:
+        "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
+    }),
   },
   'safety-suspended': {
     ...OF_CHECK,
     causes: UNPROTECTED,
     checks: [{ name: 'link', subject: 'writes' }],
-    alerts: [
-      warn('SafetySuspended', '1h', {
-        expr: 'vault_replication_dr_safety_suspended == 1',
-        summary: 'Synchronous mode and the write lease of {node} are still suspended',
-      }),
-    ],
+    alerts: warn('SafetySuspended', '1h', {
+      expr: 'vault_replication_dr_safety_suspended == 1',
+      summary: 'Synchronous mode and the write lease of {node} are still suspended',
+    }),
   },
   'drill-due': { ...OF_CHECK, checks: [{ name: 'drill' }] },
   'recovery-keys-untested': OF_CHECK,
@@ -190,13 +178,11 @@ export const REPLICATION_CONDITIONS = {
     section: 'automatic-failover-is-not-armed',
     causes: { 'writes-blocked': 'site' },
     checks: [{ name: 'witness' }],
-    alerts: [
-      page('WitnessUnreachable', '2m', {
-        expr: 'vault_replication_dr_witness_reachable == 0',
-        summary:
-          "{node} cannot use the witness, so the loss of either cluster would be an outage: run 'holdfast operator dr doctor'",
-      }),
-    ],
+    alerts: page('WitnessUnreachable', '2m', {
+      expr: 'vault_replication_dr_witness_reachable == 0',
+      summary:
+        "{node} cannot use the witness, so the loss of either cluster would be an outage: run 'holdfast operator dr doctor'",
+    }),
   },
   'not-armed': {
     kind: 'not-armed',
@@ -207,12 +193,10 @@ export const REPLICATION_CONDITIONS = {
     variants: { held: { next: run('auto-failover resume', 'Once both sites are stable, arm it again.') } },
     causes: { ...UNPROTECTED, witness: 'set' },
     checks: [{ name: 'auto-failover' }],
-    alerts: [
-      warn('AutoFailoverNotArmed', '10m', {
-        expr: 'vault_replication_dr_auto_failover_armed == 0',
-        summary: "Automatic failover is not armed on {node}: see 'holdfast operator dr auto-failover status'",
-      }),
-    ],
+    alerts: warn('AutoFailoverNotArmed', '10m', {
+      expr: 'vault_replication_dr_auto_failover_armed == 0',
+      summary: "Automatic failover is not armed on {node}: see 'holdfast operator dr auto-failover status'",
+    }),
   },
   'no-secondary': {
     ...OF_SECONDARY,
@@ -229,12 +213,10 @@ export const REPLICATION_CONDITIONS = {
     kind: 'backups',
     text: 'The {what} "{name}" has failed: {reason}',
     risk: NO_RECOVERY,
-    next: {
-      text: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
-    },
+    next: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
     section: 'backups-are-failing',
     variants: {
-      check: { next: REMEDY.next },
+      check: { next: REMEDY },
       fault: {
         text: 'A backup or its restore test is failing {where}.',
         next: ask('Read the error in the status of that cluster.'),
@@ -289,19 +271,16 @@ export const REPLICATION_CONDITIONS = {
   'performance-fenced': {
     text: 'The performance primary is fenced {where}.',
     risk: 'Shared writes fail there.',
-    next: { text: 'Rejoin it to the new performance primary, as the runbook describes.' },
-    alerts: [
-      page('PerformancePrimaryFenced', '', {
-        expr: 'vault_replication_performance_fenced == 1',
-        summary:
-          '{node} is fenced because a performance secondary was promoted: rejoin it with update-primary',
-      }),
-    ],
+    next: 'Rejoin it to the new performance primary, as the runbook describes.',
+    alerts: page('PerformancePrimaryFenced', '', {
+      expr: 'vault_replication_performance_fenced == 1',
+      summary: '{node} is fenced because a performance secondary was promoted: rejoin it with update-primary',
+    }),
   },
   'performance-link': {
     text: 'The link to the performance primary is down {where}.',
     risk: 'Shared writes fail there, and reads may be stale.',
-    next: { text: 'Check whether the performance primary serves, and repair the link.' },
+    next: 'Check whether the performance primary serves, and repair the link.',
     alerts: [
       page('PerformanceLinkDown', '1m', {
         expr: 'vault_replication_performance_connected == 0',
@@ -319,19 +298,17 @@ export const REPLICATION_CONDITIONS = {
     kind: 'unchecked',
     text: 'Part of the deployment could not be checked.',
     risk: 'Unknown.',
-    next: { text: 'Correct the error, or ask another node.' },
+    next: 'Correct the error, or ask another node.',
     section: 'a-node-is-down',
     variants: {
-      token: { next: { text: 'Check again with a valid on-call token.' }, section: 'the-on-call-token' },
+      token: { next: 'Check again with a valid on-call token.', section: 'the-on-call-token' },
       site: { next: ask('Ask {site} itself, with the on-call token.') },
       nodes: { next: run('doctor', 'Check again in a few seconds. If this lasts, check each node.') },
       revived: { next: run('revived', 'List the revived credentials with the on-call token.') },
     },
-    alerts: [
-      page('NotScraped', '5m', {
-        expr: 'absent(up{job="holdfast"})',
-        summary: 'Prometheus has no target in the job holdfast, so no other rule can fire',
-      }),
-    ],
+    alerts: page('NotScraped', '5m', {
+      expr: 'absent(up{job="holdfast"})',
+      summary: 'Prometheus has no target in the job holdfast, so no other rule can fire',
+    }),
   },
 } as const satisfies Record<string, Declaration>;

@@ -1,5 +1,5 @@
 /** The steps, risks and causes that several conditions share. */
-import { type Advice, type Causes, causesIn, type Step } from './condition.ts';
+import { type Causes, causesIn, type Step } from './condition.ts';
 
 export const NO_SERVICE = 'Clients get no secrets.';
 export const MAYBE_NO_SERVICE = 'Clients may get no secrets.';
@@ -27,29 +27,14 @@ export function ask(text: string): Step {
 }
 
 /** For a check whose remedy depends on what it has found. */
-export const REMEDY: Pick<Advice, 'kind' | 'next'> = {
-  kind: 'readiness',
-  next: { text: 'On {address}: {remedy}' },
-};
+export const REMEDY = 'On {address}: {remedy}';
 
 /** The other site has stopped, and has an alert that says why. */
-export const SITE_STOPPED: Causes = causesIn(
-  'stopped-cause',
-  'quorum',
-  'sealed',
-  'no-active-node',
-  'secondary-down',
-);
+export const SITE_STOPPED = causesIn('stopped-cause', 'quorum', 'sealed', 'no-active-node', 'secondary-down');
 
 /** The roles are changing, or the former primary has not rejoined yet. */
-export const FAILING_OVER: Causes = causesIn(
-  'set',
-  'split-brain',
-  'failover-pending',
-  'primary-down',
-  'fenced',
-  'old-primary-away',
-);
+export const ROLE_CHANGES = ['split-brain', 'failover-pending', 'primary-down', 'fenced', 'old-primary-away'];
+export const FAILING_OVER = causesIn('set', ...ROLE_CHANGES);
 
 /** Whatever interrupts replication as a whole. */
 export const NO_REPLICATION: Causes = { ...SITE_STOPPED, ...FAILING_OVER, 'writes-blocked': 'set' };

@@ -1,11 +1,10 @@
 /** The conditions of disks, stored data and audit devices. */
 
-import { type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
+import { type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import { REMEDY } from './shared-advice.ts';
 
-const FREE_SPACE: Step = {
-  text: 'Free space on the data disk of that host, or make its storage writable. No restart is needed.',
-};
+const FREE_SPACE =
+  'Free space on the data disk of that host, or make its storage writable. No restart is needed.';
 const WRITES_FAIL = 'Writes and logins fail there.';
 
 export const STORAGE_CONDITIONS = {
@@ -14,30 +13,26 @@ export const STORAGE_CONDITIONS = {
     kind: 'audit',
     text: 'No audit device works {where}.',
     risk: 'Every request that the node serves fails.',
-    next: { text: 'Free space on the disk of the audit log on that host, or repair its collector.' },
+    next: 'Free space on the disk of the audit log on that host, or repair its collector.',
     section: 'no-audit-device-works',
-    variants: { check: { next: REMEDY.next } },
+    variants: { check: { next: REMEDY } },
     checks: [{ name: 'audit', state: 'stop' }],
-    alerts: [
-      page('AuditFailing', '', {
-        expr: 'increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0',
-        summary: 'Requests to {node} fail because no audit device logs them',
-      }),
-    ],
+    alerts: page('AuditFailing', '', {
+      expr: 'increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0',
+      summary: 'Requests to {node} fail because no audit device logs them',
+    }),
   },
   audit: {
     text: 'An audit device has failed in the last 5 minutes {where}.',
     risk: 'Its log lacks entries. Requests fail unless another device works.',
-    next: { text: 'Free its disk, or repair its collector. The server log names the device.' },
-    variants: { check: { kind: 'audit', next: REMEDY.next, section: 'no-audit-device-works' } },
+    next: 'Free its disk, or repair its collector. The server log names the device.',
+    variants: { check: { kind: 'audit', next: REMEDY, section: 'no-audit-device-works' } },
     causes: { 'no-audit-device': 'node' },
     checks: [{ name: 'audit' }],
-    alerts: [
-      warn('AuditDeviceFailing', '', {
-        expr: 'increase(vault_audit_sink_failure[5m]) > 0',
-        summary: 'An audit device of {node} is missing entries: the log names it',
-      }),
-    ],
+    alerts: warn('AuditDeviceFailing', '', {
+      expr: 'increase(vault_audit_sink_failure[5m]) > 0',
+      summary: 'An audit device of {node} is missing entries: the log names it',
+    }),
   },
   'writes-refused': {
     severity: 'critical',
@@ -75,30 +70,26 @@ export const STORAGE_CONDITIONS = {
     next: FREE_SPACE,
     section: 'a-disk-is-full',
     checks: [{ name: 'disk' }],
-    alerts: [
-      warn('DiskFilling', '10m', {
-        expr: 'vault_storage_disk_free_bytes < 5e9 and vault_storage_disk_free_bytes / vault_storage_disk_size_bytes < 0.15',
-        summary: 'The disk of {node} has {{ $value | humanize1024 }}B left',
-        causes: { 'writes-refused': 'node' },
-      }),
-    ],
+    alerts: warn('DiskFilling', '10m', {
+      expr: 'vault_storage_disk_free_bytes < 5e9 and vault_storage_disk_free_bytes / vault_storage_disk_size_bytes < 0.15',
+      summary: 'The disk of {node} has {{ $value | humanize1024 }}B left',
+      causes: { 'writes-refused': 'node' },
+    }),
   },
   commits: {
     severity: 'critical',
     kind: 'storage',
     text: 'Commits fail or hang {where}.',
     risk: WRITES_FAIL,
-    next: { text: 'Check the disk or database of that host, and the server log.' },
+    next: 'Check the disk or database of that host, and the server log.',
     section: 'commits-fail-or-hang',
-    variants: { check: { next: REMEDY.next } },
+    variants: { check: { next: REMEDY } },
     causes: { 'writes-refused': 'node', quorum: 'node', 'no-active-node': 'site' },
     checks: [{ name: 'storage' }],
-    alerts: [
-      page('CommitsFailing', '1m', {
-        expr: 'vault_core_unfit{cause="commits"} == 1 and on (instance) vault_core_active == 1',
-        summary: 'The commits of {node} fail or hang, and no other node has taken over: {status}',
-      }),
-    ],
+    alerts: page('CommitsFailing', '1m', {
+      expr: 'vault_core_unfit{cause="commits"} == 1 and on (instance) vault_core_active == 1',
+      summary: 'The commits of {node} fail or hang, and no other node has taken over: {status}',
+    }),
   },
   damage: {
     severity: 'critical',
@@ -112,7 +103,7 @@ export const STORAGE_CONDITIONS = {
     section: 'data-corruption',
     variants: {
       standby: {
-        next: { text: 'Wait while the node copies the data from the other nodes, then check its disk.' },
+        next: 'Wait while the node copies the data from the other nodes, then check its disk.',
       },
     },
     alerts: [
@@ -131,51 +122,41 @@ export const STORAGE_CONDITIONS = {
     kind: 'damage',
     text: 'etcd has raised its CORRUPT alarm {where}.',
     risk: 'etcd refuses all requests.',
-    next: { text: 'Replace the corrupt etcd member, and clear the alarm.' },
+    next: 'Replace the corrupt etcd member, and clear the alarm.',
     section: 'data-corruption',
     alert: 'HoldfastEtcdCorrupt',
-    alerts: [
-      page('EtcdCorrupt', '1m', {
-        expr: 'vault_etcd_corrupt_alarm == 1',
-        summary: 'The etcd cluster of {node} has raised its CORRUPT alarm, and refuses requests',
-      }),
-    ],
+    alerts: page('EtcdCorrupt', '1m', {
+      expr: 'vault_etcd_corrupt_alarm == 1',
+      summary: 'The etcd cluster of {node} has raised its CORRUPT alarm, and refuses requests',
+    }),
   },
   'size-limit': {
     text: 'The storage is near its size limit {where}.',
     risk: 'Writes fail at the limit.',
-    next: {
-      text: 'With Raft storage, look for failed etcd maintenance in the server log. Otherwise retain less WAL.',
-    },
-    alerts: [
-      page('StorageNearLimit', '10m', {
-        expr: `vault_etcd_used_bytes / vault_etcd_limit_bytes > ${THRESHOLDS.etcdShare} or vault_etcd_nospace_alarm == 1`,
-        summary:
-          'The storage of {node} is near its size limit: delete data or retain less WAL; on Raft, look for failed etcd maintenance in the log',
-      }),
-    ],
+    next: 'With Raft storage, look for failed etcd maintenance in the server log. Otherwise retain less WAL.',
+    alerts: page('StorageNearLimit', '10m', {
+      expr: `vault_etcd_used_bytes / vault_etcd_limit_bytes > ${THRESHOLDS.etcdShare} or vault_etcd_nospace_alarm == 1`,
+      summary:
+        'The storage of {node} is near its size limit: delete data or retain less WAL; on Raft, look for failed etcd maintenance in the log',
+    }),
   },
   'writes-lost': {
     text: 'The storage has lost acknowledged writes {where}.',
     risk: 'Clients may read older values than they wrote.',
-    next: { text: 'Find the WAL entries in the server log, and follow the runbook.' },
-    alerts: [
-      page('WritesLost', '', {
-        expr: 'vault_storage_lost_records > 0',
-        summary: 'The storage of {node} has lost {{ $value }} acknowledged writes',
-      }),
-    ],
+    next: 'Find the WAL entries in the server log, and follow the runbook.',
+    alerts: page('WritesLost', '', {
+      expr: 'vault_storage_lost_records > 0',
+      summary: 'The storage of {node} has lost {{ $value }} acknowledged writes',
+    }),
   },
   'isolated-copy': {
     kind: 'storage',
     text: 'The server runs as an isolated copy {where}.',
     risk: 'Its writes are neither replicated nor backed up.',
-    next: { text: 'Unless you are testing a disk image, read raft/isolated in its data directory.' },
-    alerts: [
-      page('IsolatedCopy', '1m', {
-        expr: 'vault_storage_isolated == 1',
-        summary: '{node} is an isolated copy: it has no replication and no backups',
-      }),
-    ],
+    next: 'Unless you are testing a disk image, read raft/isolated in its data directory.',
+    alerts: page('IsolatedCopy', '1m', {
+      expr: 'vault_storage_isolated == 1',
+      summary: '{node} is an isolated copy: it has no replication and no backups',
+    }),
   },
 } as const satisfies Record<string, Declaration>;

@@ -11,13 +11,12 @@ export const WARNINGS: Readonly<Record<string, Alert>> = {
   }),
   'on-recovery-keys': warn('OnRecoveryKeys', '5m', {
     expr: 'vault_seal_recovered == 1',
-    summary: '{node} was unsealed with recovery keys: repair its key service, or configure another',
+    summary: '{node} was unsealed with recovery keys',
     next: 'Repair its key service, or configure another.',
   }),
   'seal-not-wrapped': warn('SealNotWrapped', '30m', {
     expr: 'vault_seal_fully_wrapped == 0',
-    summary:
-      'The root key of {node} is not wrapped under the current key of every seal: keep the previous keys',
+    summary: 'The root key of {node} is not wrapped under the current key of every seal',
     next: 'Keep the previous keys, and repair the seal that fails.',
   }),
   'performance-resync': warn('PerformanceResync', '5m', {
@@ -28,13 +27,12 @@ export const WARNINGS: Readonly<Record<string, Alert>> = {
   }),
   'performance-stranded-writes': warn('PerformanceStrandedWrites', '1h', {
     expr: 'vault_replication_performance_stranded_sets > 0',
-    summary: '{node} keeps shared writes that its primary lacks: put them back, then drop the stranded set',
+    summary: '{node} keeps shared writes that its primary lacks',
     next: 'Put them back, then drop the stranded set.',
   }),
   'performance-filter-undecided': warn('PerformanceFilterUndecided', '1m', {
     expr: 'vault_replication_performance_undecided_filters > 0',
-    summary:
-      '{node} withholds data from a secondary, because it may have lost a paths filter: write or delete that filter',
+    summary: '{node} withholds data from a secondary, because it may have lost a paths filter',
     next: 'Write or delete that filter on the primary.',
   }),
   'performance-purge-pending': warn('PerformancePurgePending', '1h', {
@@ -49,7 +47,7 @@ export const WARNINGS: Readonly<Record<string, Alert>> = {
   }),
   'process-crashing': warn('ProcessCrashing', '', {
     expr: 'increase(vault_raft_etcd_restarts[15m]) > 0 or increase(vault_core_worker_failures[15m]) > 0',
-    summary: 'The etcd or a request worker of {node} has crashed: see its log',
+    summary: 'The etcd or a request worker of {node} has crashed',
     next: 'Find the cause in the log, and check the memory and disk of the host.',
   }),
   'node-unfit': warn('NodeUnfit', '1m', {
@@ -71,7 +69,7 @@ export const WARNINGS: Readonly<Record<string, Alert>> = {
   }),
   'many-leases': warn('ManyLeases', '10m', {
     expr: 'vault_expire_num_leases > 100000',
-    summary: '{node} has {{ $value }} leases: look for a client that logs in for every request',
+    summary: '{node} has {{ $value }} leases',
     next: 'Have the client that logs in for every request reuse its token.',
   }),
   'upkeep-failing': warn('UpkeepFailing', '20m', {

@@ -1,5 +1,5 @@
 /** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
-import { fill } from '../conditions/condition.ts';
+import { fill, stepOf } from '../conditions/condition.ts';
 import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
 import type { Sighting } from '../failover.ts';
 import { whoServes } from '../who-serves.ts';
@@ -46,7 +46,7 @@ const SPLIT_BRAIN = {
   subject: '',
   state: 'stop',
   code: 'split-brain',
-  remedy: `${fill(CONDITIONS['split-brain'].next.text, { site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
+  remedy: `${fill(stepOf(CONDITIONS['split-brain']).text, { caution: '', site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
 } as const;
 
 /** `sightings` says which clusters serve, including those that gave no report. Files are checked only with `generated`. */

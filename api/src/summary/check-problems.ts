@@ -28,7 +28,7 @@ export function checkProblems(site: Site, primary: Site | undefined, facts: Fact
         code: Object.hasOwn(CONDITIONS, code) ? code : 'not-ready',
         variant: name === 'auto-failover' && isHeld ? 'held' : 'check',
         site,
-        text: `${nameOf(site)}${subject && ` (${subject})`}: ${reason}`,
+        text: `${nameOf(site)}${subject && ` (${name === 'backup' ? 'backup ' : ''}${subject})`}: ${reason}`,
         values: { remedy },
         isMinor: state !== 'stop' || site.state !== 'serving',
       }),

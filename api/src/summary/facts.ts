@@ -72,7 +72,8 @@ export function addressOf({ nodes, api_address }: Site): string {
   return (inState('active') ?? inState('standby'))?.api_address ?? api_address;
 }
 
-export function checksOf({ status }: Site) {
+/** An earlier release has no verdict, and checks only its host. */
+export function checksOf({ status }: Pick<Site, 'status'>) {
   return status?.verdict?.checks ?? status?.checks ?? [];
 }
 

@@ -1,5 +1,13 @@
 /** An occurrence of a condition, and the problem that a summary shows for it. Pure. */
-import { type Advice, fill, KINDS, type Scope, type Severity } from '../conditions/condition.ts';
+import {
+  type Advice,
+  alertsOf,
+  fill,
+  KINDS,
+  type Scope,
+  type Severity,
+  stepOf,
+} from '../conditions/condition.ts';
 import { CONDITIONS, type Code, type Variant } from '../conditions/table.ts';
 import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
 import type { NodeHealth } from '../node-health.ts';
@@ -111,7 +119,8 @@ function adviceOf({ code, variant = '', isMinor }: Occurrence): Advice {
 
 function problemOf(occurrence: Occurrence, asked: string, manualHost: string): Problem {
   const { code, site, nodes = [], target = site } = occurrence;
-  const { severity, kind, text, risk, next, section, alert } = adviceOf(occurrence);
+  const advice = adviceOf(occurrence);
+  const [{ severity, kind, text, risk, section, alert }, next] = [advice, stepOf(advice)];
   const address = target && 'nodes' in target ? addressOf(target) : (target?.api_address ?? asked);
   const isAsked = target && 'nodes' in target ? target.isAsked : address === asked;
   const name = site ? nameOf(site) : '';
@@ -127,7 +136,7 @@ function problemOf(occurrence: Occurrence, asked: string, manualHost: string): P
   };
   const filled = (template: string) => fill(template, values).trim();
   const [command, ...args] = next.command?.split(/ (?=[-{])/) ?? [];
-  const entry = alert ?? (section ? undefined : `Holdfast${CONDITIONS[code].alerts?.[0]?.name}`);
+  const entry = alert ?? (section ? undefined : `Holdfast${alertsOf(CONDITIONS[code])[0]?.name}`);
   return {
     code,
     kind,

@@ -147,7 +147,7 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
   const unseen = sites.filter((site) => site.state === 'unreachable' && !responds(site)).map(nameOf);
   if (unseen.length > 0 && primary.status.lost_writes?.state !== 'unknown')
     gaps.push({
-      text: `The role of ${unseen.join(', ')}: if it is only cut off, it may have been promoted.`,
+      text: `The role of ${unseen.join(', ')}: if it is only cut off, it may have been promoted. Ask it from its own site.`,
     });
   if (facts.backups === undefined && !checksOf(primary).some(({ name }) => name === 'backup'))
     gaps.push(gap('Backups: their status could not be read.', 'token'));

@@ -133,7 +133,7 @@ function linksTo(url: string, series: readonly object[]): object {
     exp_annotations: {
       summary: 'The disk of x has no room for writes',
       condition: 'writes-refused',
-      next_step: CONDITIONS['writes-refused'].next.text,
+      next_step: CONDITIONS['writes-refused'].next,
       runbook_url: `${url}/ui/manual/alerts.html#holdfastdiskfull`,
     },
   };

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { stepOf } from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { Facts, Site } from '@holdfast/api/summary/facts';
@@ -220,7 +221,7 @@ test('each incident pages once, and the status and the Web UI name its condition
     assert.ok(inCli && inUi, name);
     assert.deepEqual([inUi.code, inUi.next], [inCli.code, inCli.next], name);
     const own = rules.filter(({ code }) => code === inCli.code);
-    const step = new RegExp(`^${CONDITIONS[inCli.code].next.text.replace(/\{\w+\}/g, '.*')}$`, 'i');
+    const step = new RegExp(`^${stepOf(CONDITIONS[inCli.code]).text.replace(/\{\w+\}/g, '.*')}$`, 'i');
     for (const text of [inCli.next.text, ...own.map(({ nextStep }) => nextStep)])
       assert.match(text, step, name);
     const names = `"${own.map((rule) => `Holdfast${rule.name}`).join('|')}"`;

@@ -2,6 +2,7 @@
 
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
+import { checksOf } from '@holdfast/api/summary/facts';
 import { askedNeedsShares } from '@holdfast/api/summary/node-problems';
 import { summarize } from '@holdfast/api/summary/summarize';
 import { utcOf } from '@holdfast/api/time';
@@ -419,7 +420,7 @@ function secondaryRow(row: Reported<SecondaryLink>): readonly string[] {
 /** Absent from an earlier release, and on a cluster that is no standby. */
 function checksRow(data: ReportedStatus): Rows {
   if (data.checks === undefined) return [];
-  const all = checksOf(data).length;
+  const all = checksOf({ status: data }).length;
   const failing = failingChecks(data).length;
   if (all === 0) return [['Checks', 'not run yet']];
   return [['Checks', failing === 0 ? `all ${all} passed` : `${failing} of ${all} need attention, see below`]];
@@ -434,12 +435,7 @@ function checkRow(row: Reported<Check>): readonly string[] {
 
 /** The checks that say warn or stop. */
 export function failingChecks(status: ReportedStatus): readonly Reported<Check>[] {
-  return checksOf(status).filter((check) => check.state !== 'go');
-}
-
-/** An earlier release has no verdict, and checks only its host. */
-function checksOf(status: ReportedStatus): readonly Reported<Check>[] {
-  return status.verdict?.checks ?? status.checks ?? [];
+  return checksOf({ status }).filter((check) => check.state !== 'go');
 }
 
 function clustersIn(status: ReportedStatus): readonly Cluster[] {
