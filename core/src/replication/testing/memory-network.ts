@@ -91,7 +91,8 @@ class MemoryConnection implements Connection {
   }
 
   get bytesReceived(): number {
-    return this.#in.bytes;
+    const undelivered = this.#held() ? this.#in.frames : [];
+    return this.#in.bytes - undelivered.reduce((sum, { length }) => sum + length, 0);
   }
 
   send(frame: Bytes): Promise<void> {
