@@ -179,10 +179,15 @@ test('no worker answers from the partial data of a resynchronization, not even a
   const deliver = reader.worker.toWriter.hold();
   const reads = [reader.try('list', 'kv/metadata/')];
   const { barrier, replication } = b.vault.core;
+  const { replicate } = barrier;
+  const applying = Promise.withResolvers<void>();
+  barrier.replicate = async (...commit) => {
+    await replicate.apply(barrier, commit);
+    if (replication.performance.isPartial()) await applying.promise;
+  };
   const unwatch = barrier.ledger.onChange(() => {
     if (!replication.performance.isPartial()) return;
     unwatch();
-    network.cut(a.address, b.address);
     deliver();
     reads.push(reader.try('read', 'kv/data/x'));
   });
@@ -190,7 +195,7 @@ test('no worker answers from the partial data of a resynchronization, not even a
   await regions.until('partial', () => reads.length === 2);
   assert.deepEqual(statuses(await regions.settle(Promise.all(reads))), { 503: 2 });
   assert.deepEqual(audit.lines, ['log request kv/metadata/', 'log response kv/metadata/']);
-  network.heal(a.address, b.address);
+  applying.resolve();
   await inStep();
   assert.equal(await reader.get('x'), 1);
 });
@@ -202,8 +207,12 @@ test('no worker answers between the commits of a WAL entry that is too large for
   assert.ok(role?.kind === 'secondary');
   const value = new Uint8Array(RECORD_BYTES_MAX / 16);
   const writes = Array.from({ length: 17 }, (_, n) => ({ key: `shared/logical/large/${n}`, value }));
-  const read = role.applier.add(writes).then(() => reader.try('read', 'kv/data/x'));
-  assert.equal((await regions.settle(read)).status, 503);
+  const statusAfter = async (step: Promise<void>) =>
+    (await regions.settle(step.then(() => reader.try('read', 'kv/data/x')))).status;
+  const { applier } = role;
+  assert.equal(await statusAfter(applier.add(writes).then(() => applier.flush())), 200);
+  assert.equal(await statusAfter(applier.commitStaged(undefined)), 503);
+  assert.equal(await statusAfter(applier.finishApplying()), 200);
 });
 
 async function servedValue(nodes: SeveralNodes, node: Node): Promise<unknown> {

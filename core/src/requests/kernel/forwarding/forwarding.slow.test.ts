@@ -315,9 +315,10 @@ test('during a resynchronization only operators are served, and a DR secondary c
   await ledger.truncateBefore(ledger.head().index + 1);
   const { barrier, replication } = b.vault.core;
   const replicate = barrier.replicate;
+  const applying = Promise.withResolvers<void>();
   barrier.replicate = async (...commit) => {
     await replicate.apply(barrier, commit);
-    if (replication.performance.isPartial()) network.cut(a.address, b.address);
+    if (replication.performance.isPartial()) await applying.promise;
   };
   network.heal(a.address, b.address);
   await regions.until('partial', () => replication.performance.isPartial());
@@ -326,7 +327,7 @@ test('during a resynchronization only operators are served, and a DR secondary c
   assert.equal((await b.read(`${PERFORMANCE}/status`)).status, 200);
   const token = (await b.write(`${DR}/primary/secondary-token`, { id: 'dr' })).text('wrap_info.token');
   assert.equal((await send(b, 'update', 'sys/wrapping/unwrap', {}, token)).status, 200);
-  network.heal(a.address, b.address);
+  applying.resolve();
   await regions.inStep(a, b);
   assert.equal(await version(b, 'q'), 1);
 });
