@@ -140,7 +140,7 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^write -f \S+dr\/secondary\/disable$|^operator dr source key/, clusters.blockedStandby],
   [/^operator dr source/, clusters.warmStandby],
   [/^operator dr (failover|promote)|dr\/secondary\/promote/, clusters.primaryLost],
-  [/^operator dr (follow|rejoin)|demote dr_operation_token/, clusters.fenced],
+  [/^operator dr (follow|rejoin|demote)|demote dr_operation_token/, clusters.fenced],
   [/^operator dr (failback|stranded.* -dr-token)/, clusters.rejoined],
   [/^operator dr stranded/, clusters.restored],
   [/^operator dr (put-back|revived|report)/, clusters.newPrimary],

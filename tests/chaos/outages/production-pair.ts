@@ -74,10 +74,12 @@ export class ProductionPair {
     const deployment = await startProduction(world, {
       names: SITES,
       seal: { stanza: seal },
-      // With the default second device, on standard output, a full log disk would fail no request.
+      // With the default second device, on standard output, a full log disk would fail no request. With the default limit,
+      // the server would free that disk by deleting its rotated files.
       description: `${witness.stanza}
 audit_files = ["/var/log/holdfast/audit.log"]
 config {
+  audit_log_max_size = 0
   enable_response_header_raft_node_id = true
   ${world.settings.extraConfig}
 }`,
