@@ -62,7 +62,7 @@ test('an operator sets up a warm standby, watches it and fails over', async (t) 
   });
 
   await t.test('the lag alert allows for the interval', async () => {
-    const rule = /HoldfastStandbyBehind\s+expr: (.*)/.exec(RULES)?.[1] ?? '';
+    const rule = /HoldfastStandbyBehind\s+expr: \|\s+(.*)/.exec(RULES)?.[1] ?? '';
     const atLag = (seconds: number) => rule.replace(/\w+_lag_seconds/g, `($& * 0 + ${seconds})`);
     await prometheus.holds(`(${atLag(631)}) unless (${atLag(630)})`);
     // Other secondaries report -1, and earlier versions nothing.
