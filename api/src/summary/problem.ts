@@ -68,10 +68,11 @@ export function problemsOf(
     const cause = all.find((other) => isIn(CONDITIONS[one.code].causes?.[other.code], other, one, stopped));
     return cause && (causeOf(cause) ?? cause);
   };
+  const causes = new Map(all.map((one) => [one, causeOf(one)]));
   return all
     .map((one): Problem => {
-      const cause = causeOf(one);
-      const worst = Math.min(...all.filter((other) => other === one || causeOf(other) === one).map(rank));
+      const cause = causes.get(one);
+      const worst = Math.min(...all.filter((other) => other === one || causes.get(other) === one).map(rank));
       return {
         ...problemOf(one, asked.api_address, manualHost?.api_address ?? ''),
         severity: SEVERITIES[worst] ?? 'unknown',

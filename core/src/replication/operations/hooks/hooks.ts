@@ -117,20 +117,25 @@ export class Hooks {
     return this.#edge.publicAddress?.url;
   }
 
-  /** Undefined without `public_addr` or DR replication. Callers need no token, so those that overlap share one request. */
+  /** Undefined without `public_addr` or DR replication. */
   async publicAddress(): Promise<PublicAddressCheck | undefined> {
-    const { publicAddress } = this.#edge;
-    if (publicAddress === undefined || drRole(this.#dr).role === 'disabled') return undefined;
-    this.#checking ??= checkPublicAddress(this.#dr, publicAddress).finally(() => {
-      this.#checking = undefined;
-    });
-    return this.#checking;
+    return drRole(this.#dr).role === 'disabled' ? undefined : this.#checkPublicAddress();
   }
 
   /** Whether `public_addr` leads to this cluster, also without DR replication. Undefined if it is not set. */
   async isReachedByClients(): Promise<boolean | undefined> {
+    const check = await this.#checkPublicAddress();
+    return check && check.state === 'reaches';
+  }
+
+  /** Callers need no token, so those that overlap share one request. */
+  #checkPublicAddress(): Promise<PublicAddressCheck> | undefined {
     const { publicAddress } = this.#edge;
-    return publicAddress && (await checkPublicAddress(this.#dr, publicAddress)).state === 'reaches';
+    if (publicAddress === undefined) return undefined;
+    this.#checking ??= checkPublicAddress(this.#dr, publicAddress).finally(() => {
+      this.#checking = undefined;
+    });
+    return this.#checking;
   }
 
   /** Sends a test event once to the hook `name`, or to all for ''. It is not journalled. */
