@@ -295,8 +295,8 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-version-comes-back',
     file: 'replication/dr/witness/client.ts',
-    find: 'uuid(this.#parts.deps.env.entropy)',
-    replace: "''",
+    find: 'nonce: uuid(env.entropy)',
+    replace: "nonce: ''",
     breaks: 'a renewal repeats the content of the record, so the secondary takes it for silence',
     profile: 'witness-races',
   },
@@ -311,8 +311,8 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'one-grant-of-two-suffices',
     file: GUARD,
-    find: 'Math.min(...grantors.map(grantMs))',
-    replace: 'Math.max(...grantors.map(grantMs))',
+    find: 'counted[required - 1]',
+    replace: 'counted[0]',
     breaks: 'a primary writes on after its other secondary was promoted',
     profile: 'witness-races-three',
   },
@@ -359,7 +359,7 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-seal-does-not-disarm',
     file: 'replication/dr/witness/auto-failover.ts',
-    find: 'if (!this.#mayBeArmed()) return seal();',
+    find: 'if (!mayBeArmed(this.#parts)) return seal();',
     replace: 'return seal();',
     breaks: 'an emergency seal of the primary opens its secondary',
     profile: 'witness-races',

@@ -184,7 +184,7 @@ export class WriteGuard {
   /** The lease has lapsed, as after a restart, and returns without an operator. */
   isOnProbation(): boolean {
     return (
-      this.#failover() !== undefined && !this.mayWrite() && this.#deps.witness?.()?.isOnProbation() === true
+      this.#deps.witness?.()?.isOnProbation() === true && this.#failover() !== undefined && !this.mayWrite()
     );
   }
 
@@ -243,44 +243,24 @@ export class WriteGuard {
   }
 
   lease(): WriteLease | undefined {
-    const failover = this.#failover();
-    if (failover !== undefined) return this.#witnessedLease(failover);
-    const { writeLease } = this.settings;
-    if (writeLease === undefined || !this.#isPrimary()) return undefined;
-    const promotable = this.#promotable?.length ?? Number.POSITIVE_INFINITY;
-    const required = Math.min(writeLease.secondaries, promotable);
-    const running = grants(this.#deps.sessions(), this.#deps.env.clock, writeLease.ttlMs);
-    const byGrants = required === 0 ? 'unneeded' : running.length >= required ? 'held' : 'lapsed';
-    const state = this.suspension()?.reason === 'operator' ? 'suspended' : byGrants;
-    const remainingMs = running[required - 1]?.remainingMs ?? 0;
-    return {
-      ...writeLease,
-      state,
-      required,
-      exclusive: required === promotable,
-      grants: running,
-      remainingMs,
-    };
-  }
-
-  /** Held by the grants of every cluster that could be promoted, or by a renewal. */
-  #witnessedLease({ ttlMs, secondaryClusterId }: FailoverSettings): WriteLease {
-    const witness = this.#deps.witness?.();
-    const grantors = witness?.grantors() ?? [secondaryClusterId];
+    const [failover, { writeLease }] = [this.#failover(), this.settings];
+    const ttlMs = (failover ?? writeLease)?.ttlMs;
+    if (ttlMs === undefined || !this.#isPrimary()) return undefined;
     const running = grants(this.#deps.sessions(), this.#deps.env.clock, ttlMs);
-    const grantMs = (id: string) => running.find(({ clusterId }) => clusterId === id)?.remainingMs ?? 0;
-    const remainingMs = witness ? Math.max(Math.min(...grantors.map(grantMs)), witness.renewalMs()) : 0;
-    const unsuspended = remainingMs > 0 ? 'held' : 'lapsed';
-    return {
-      state: this.suspension()?.reason === 'operator' ? 'suspended' : unsuspended,
-      secondaries: grantors.length,
-      required: grantors.length,
-      exclusive: true,
-      ttlMs,
-      stopsReads: this.guardsReads,
-      grants: running,
-      remainingMs,
-    };
+    const witness = failover && this.#deps.witness?.();
+    // With a witness it is held by the grants of every cluster that could be promoted, or by a renewal.
+    const grantors = failover && (witness?.grantors() ?? [failover.secondaryClusterId]);
+    const promotable = (grantors ?? this.#promotable)?.length ?? Number.POSITIVE_INFINITY;
+    const secondaries = grantors?.length ?? writeLease?.secondaries ?? 0;
+    const required = Math.min(secondaries, promotable);
+    const counted = failover
+      ? running.filter(({ clusterId }) => witness && grantors?.includes(clusterId))
+      : running;
+    const remainingMs = Math.max(counted[required - 1]?.remainingMs ?? 0, witness?.renewalMs() ?? 0);
+    const unsuspended = required === 0 ? 'unneeded' : remainingMs > 0 ? 'held' : 'lapsed';
+    const state = this.suspension()?.reason === 'operator' ? 'suspended' : unsuspended;
+    const terms = { secondaries, required, exclusive: required === promotable, ttlMs };
+    return { ...terms, stopsReads: this.guardsReads, state, grants: running, remainingMs };
   }
 
   /** Cluster IDs of the secondaries that have finished their first copy. */

@@ -7,14 +7,15 @@ import type { LeaseWitness } from '../safety/lease-witness.ts';
 import { TEXT } from '../texts.ts';
 import { WitnessClient } from './client.ts';
 import { configure, mustBeUnbound } from './configure.ts';
-import type { WitnessParts } from './parts.ts';
+import { mayBeArmed, type WitnessParts } from './parts.ts';
 import { PrimarySide } from './primary-side.ts';
 import { type PromotionRequest, WitnessedPromotion } from './promotion.ts';
+import type { WitnessRecord } from './record.ts';
 import type { RenewerDeps } from './renewer.ts';
 import { SecondarySide } from './secondary-side.ts';
 import type { SettingsChange } from './settings.ts';
 import { REASON, WITNESS_TEXT } from './texts.ts';
-import { leaseMsMax, SWAP_ATTEMPTS_MAX } from './timing.ts';
+import { leaseMsMax } from './timing.ts';
 import type { FailoverView, WitnessView } from './view.ts';
 
 const SEALING = 'an operator is sealing the primary';
@@ -137,14 +138,16 @@ export class AutoFailover {
 
   /** An emergency seal must not open the secondary. Every wait is bounded. */
   async sealing(seal: () => Promise<void>): Promise<void> {
-    if (!this.#mayBeArmed()) return seal();
+    const { settings, deps } = this.#parts;
+    if (!mayBeArmed(this.#parts)) return seal();
+    const announce = async () => settings().mode === 'on' && (await deps.leadership?.announceSeal()) === true;
     const sealAfter = (isDisarmed: boolean) => {
       if (!isDisarmed) this.#reportStillArmed(SEALING);
       return seal();
     };
     const side = this.#primary();
-    if (side === undefined || this.#parts.deps.leadership?.isCertain() === false)
-      return sealAfter((await this.#markSealing()) || (await this.#announceSeal()));
+    if (side === undefined || deps.leadership?.isCertain() === false)
+      return sealAfter((await this.#markSealing()) || (await announce()));
     return side.whileDisarmed(SEALING, async (isFree) =>
       sealAfter(isFree || (this.#client.view()?.state === 'ok' && (await this.#markSealing()))),
     );
@@ -152,25 +155,17 @@ export class AutoFailover {
 
   /** On the active node, while another one announces its seal. Returns whether a takeover is ruled out. */
   disarmForSeal(): boolean {
-    return !this.#mayBeArmed() || this.#primary()?.disarmForSeal() === true;
-  }
-
-  async #announceSeal(): Promise<boolean> {
-    const { settings, deps } = this.#parts;
-    return settings().mode === 'on' && (await deps.leadership?.announceSeal()) === true;
+    return !mayBeArmed(this.#parts) || this.#primary()?.disarmForSeal() === true;
   }
 
   /** For a node that cannot renew, whose seal may leave the cluster without an active node. False if the secondary may take over. */
   async #markSealing(): Promise<boolean> {
-    const { signal } = createScope();
-    for (let attempt = 0; attempt < SWAP_ATTEMPTS_MAX; attempt++) {
-      const from = await this.#client.read(signal);
-      if (from.kind !== 'ok') return from.kind !== 'unreachable';
-      if (from.record.holder !== this.#parts.deps.identity()?.clusterId) return true;
-      const { kind } = await this.#client.swap(from, { ...from.record, sealing: true }, signal);
-      if (kind !== 'conflict') return kind === 'ok' && from.record.claims.length === 0;
-    }
-    return false;
+    const isOwn = ({ holder }: WitnessRecord) => holder === this.#parts.deps.identity()?.clusterId;
+    const { from, result } = await this.#client.update(createScope().signal, (record) =>
+      isOwn(record) ? { ...record, sealing: true } : undefined,
+    );
+    if (result === from) return from.kind !== 'unreachable';
+    return result.kind === 'ok' && result.record.claims.length === 0;
   }
 
   /** Only the active node has a history. */
@@ -181,12 +176,8 @@ export class AutoFailover {
     else report('auto-failover-still-armed', 'error', WITNESS_TEXT.stillArmed(what));
   }
 
-  #mayBeArmed(): boolean {
-    return this.#parts.settings().mode !== 'off' && this.#parts.store.role() === 'primary';
-  }
-
   #armable(): PrimarySide | undefined {
-    return this.#mayBeArmed() ? this.#primary() : undefined;
+    return mayBeArmed(this.#parts) ? this.#primary() : undefined;
   }
 
   #primary(): PrimarySide | undefined {

@@ -1,29 +1,41 @@
-/** The writes that have come to the loss gate and that the designated secondary has not confirmed, and the age of the oldest (rule 3). */
-import type { Clock } from '../../../base/env.ts';
+/**
+ * The loss gate (rule 3): the writes that have come to it, and that the designated secondary has not confirmed. A write passes while
+ * the oldest is young enough. A renewal passes once the secondary has every renewal that its promotion would not assume (R58).
+ */
+import { utf8 } from '../../../base/bytes.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { ASSUMED_RENEWALS_FEATURE, UNASSUMABLE_KEY } from '../../../model/tokens/assumed-renewal.ts';
+import { featureKey } from '../../../storage/ledger/features.ts';
+import { writesKey } from '../../../storage/ledger/wal/record.ts';
+import { walBetween } from '../../sync/wal-range.ts';
 import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';
+import type { WitnessParts } from './parts.ts';
 
 /** Entries share the time of the first in their span, which only makes them look older. */
 const SPAN_MS = 50;
 const SPANS_MAX = 4096;
 /** Added to an inherited age: the former active node served on after it had stored that, and its clock may differ. */
 const MARGIN_MS = 5000;
+const MARKS: readonly string[] = [UNASSUMABLE_KEY, featureKey(ASSUMED_RENEWALS_FEATURE)];
 
-/** What the next active node inherits. `time` is Unix time in ms. */
-export type BacklogSummary = { readonly confirmed: number; readonly oldestMs: number; readonly time: number };
-
-/** `since` is unknown for what was written before this role started, unless it is inherited. */
-type Span = { lastIndex: number; since: Moment | undefined };
+/** What the next active node inherits. `time` is Unix time in ms, and `scope` names the epoch and the secondary. */
+export type BacklogSummary = Readonly<{ confirmed: number; oldestMs: number; time: number; scope: string }>;
 
 export class Backlog {
-  readonly #clock: Clock;
-  /** Oldest first. */
-  readonly #spans: Span[];
+  readonly clusterId: string;
+  readonly #deps: WitnessParts['deps'];
+  /** Oldest first. `since` is unknown for what was written before this role started, unless it is inherited. */
+  readonly #spans: { lastIndex: number; since: Moment | undefined }[];
   #confirmed = -1;
+  /** The last WAL entry with one of the `MARKS`. Any entry from before this role may have one, until `inherit` has read it. */
+  #marked: number;
 
-  constructor(clock: Clock, headIndex: number) {
-    this.#clock = clock;
-    this.#spans = [{ lastIndex: headIndex, since: undefined }];
+  constructor(deps: WitnessParts['deps'], clusterId: string) {
+    this.clusterId = clusterId;
+    this.#deps = deps;
+    this.#marked = deps.barrier.ledger.head().index;
+    this.#spans = [{ lastIndex: this.#marked, since: undefined }];
   }
 
   /** The highest index that the secondary has ever confirmed. */
@@ -32,11 +44,16 @@ export class Backlog {
   }
 
   add(index: number): void {
-    const last = this.#spans.at(-1);
+    const [last, { clock }] = [this.#spans.at(-1), this.#deps.env];
     if (index <= (last?.lastIndex ?? this.#confirmed)) return;
-    if (last?.since && (this.#spans.length >= SPANS_MAX || ageMs(this.#clock, last.since) < SPAN_MS))
+    if (last?.since && (this.#spans.length >= SPANS_MAX || ageMs(clock, last.since) < SPAN_MS))
       last.lastIndex = index;
-    else this.#spans.push({ lastIndex: index, since: momentOf(this.#clock) });
+    else this.#spans.push({ lastIndex: index, since: momentOf(clock) });
+  }
+
+  /** For every commit. */
+  written(keys: readonly string[], index: number): void {
+    if (MARKS.some((mark) => keys.includes(mark))) this.#marked = index;
   }
 
   confirm(index: number): void {
@@ -44,27 +61,42 @@ export class Backlog {
     while (this.#spans[0] !== undefined && this.#spans[0].lastIndex <= index) this.#spans.shift();
   }
 
-  /** Undefined while the age is unknown. */
-  summary(): BacklogSummary | undefined {
-    const oldestMs = Math.ceil(this.oldestMs());
-    return Number.isFinite(oldestMs)
-      ? { confirmed: this.#confirmed, oldestMs, time: this.#clock.now() }
-      : undefined;
-  }
-
-  /** A clock that is behind can hide only the time between two active nodes, in which no write was acknowledged. */
-  inherit({ confirmed, oldestMs, time }: BacklogSummary): void {
-    this.confirm(confirmed);
-    const now = momentOf(this.#clock);
-    if (now.time < time - MARGIN_MS) return;
-    const ms = oldestMs + Math.max(0, now.time - time) + MARGIN_MS;
-    const [oldest] = this.#spans;
-    if (oldest !== undefined) oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
-  }
-
   /** An unknown age is too old. */
   oldestMs(): number {
     const [oldest] = this.#spans;
-    return oldest === undefined ? 0 : ageMs(this.#clock, oldest.since);
+    return oldest === undefined ? 0 : ageMs(this.#deps.env.clock, oldest.since);
+  }
+
+  requiredForRenewal(index: number): number {
+    const isAssumed = this.#deps.barrier.ledger.features().includes(ASSUMED_RENEWALS_FEATURE);
+    return isAssumed ? Math.min(index, this.#marked) : index;
+  }
+
+  /** Undefined while the age is unknown. */
+  summary(): BacklogSummary | undefined {
+    const [oldestMs, time] = [Math.ceil(this.oldestMs()), this.#deps.env.clock.now()];
+    if (!Number.isFinite(oldestMs)) return undefined;
+    return { confirmed: this.#confirmed, oldestMs, time, scope: this.#scope() };
+  }
+
+  /** A clock that is behind can hide only the time between two active nodes, in which no write was acknowledged. */
+  async inherit({ confirmed, oldestMs, time, scope }: BacklogSummary): Promise<void> {
+    const { env, barrier } = this.#deps;
+    if (scope !== this.#scope()) return;
+    this.confirm(confirmed);
+    const [now, [oldest], last] = [momentOf(env.clock), this.#spans, this.#marked];
+    const ms = oldestMs + Math.max(0, now.time - time) + MARGIN_MS;
+    if (oldest !== undefined && now.time >= time - MARGIN_MS)
+      oldest.since ??= { time: now.time - ms, monotonic: now.monotonic - ms };
+    let [marked, unread] = [confirmed, last - confirmed];
+    for await (const { index, bytes } of walBetween(barrier.ledger, confirmed + 1, last, paceOf(env))) {
+      unread -= 1;
+      if (MARKS.some((mark) => writesKey(bytes, utf8(mark)))) marked = index;
+    }
+    if (unread === 0 && this.#marked === last) this.#marked = marked;
+  }
+
+  #scope(): string {
+    return `${this.#deps.barrier.ledger.epochs().at(-1)?.id} ${this.clusterId}`;
   }
 }

@@ -13,6 +13,7 @@ import { probeWitness } from './probe.ts';
 import { decodeRecord, encodeRecord, type WitnessRecord } from './record.ts';
 import { CALL_MS_MAX, type WitnessStore } from './store.ts';
 import { REASON } from './texts.ts';
+import { SWAP_ATTEMPTS_MAX } from './timing.ts';
 import type { WitnessView } from './view.ts';
 
 /** From a successful write to the next test write. */
@@ -36,6 +37,7 @@ type Failed = {
 };
 
 export type Reading = Found | Failed;
+type Written = Reading | { readonly kind: 'conflict'; readonly error: string };
 
 /** Its calls reject only when their signal is aborted. */
 export class WitnessClient {
@@ -73,20 +75,13 @@ export class WitnessClient {
   }
 
   /** Writes over the version of `from`. After `unreachable` the write may still land, but its late response is ignored (rule 3). */
-  async swap(
-    from: Reading,
-    next: Omit<WitnessRecord, 'setId' | 'nonce'>,
-    signal: Signal,
-  ): Promise<Reading | { readonly kind: 'conflict'; readonly error: string }> {
-    const keyProofs = this.#keyProofsFor(next);
+  async swap(from: Reading, next: Omit<WitnessRecord, 'setId' | 'nonce'>, signal: Signal): Promise<Written> {
+    const { barrier, env } = this.#parts.deps;
+    // A claim repeats the epoch of the record before it, for which this cluster vouches only if it has that epoch.
+    const hasEpoch = barrier.ledger.epochs().some(({ id }) => id === next.epoch.id);
+    const keyProofs = hasEpoch ? this.#proofsOf(statementOf(next.epoch)) : next.keyProofs;
     const claimProofs = this.#proofsOf(claimStatementOf(next));
-    const record = {
-      ...next,
-      keyProofs,
-      claimProofs,
-      setId: this.#setId(),
-      nonce: uuid(this.#parts.deps.env.entropy),
-    };
+    const record = { ...next, keyProofs, claimProofs, setId: this.#setId(), nonce: uuid(env.entropy) };
     const written = await this.#call(signal, CALL_MS_MAX, async (store, deadline) => {
       const version = await store.swap(record.setId, from.version, encodeRecord(record, this.#mac), deadline);
       return version === undefined ? undefined : found(record, version);
@@ -96,11 +91,18 @@ export class WitnessClient {
     return written ?? { kind: 'conflict', error: REASON.conflict };
   }
 
+  /** Reads and swaps, again after a conflict. `result` is `from` if there is no valid record, or `change` leaves it. */
+  async update(signal: Signal, change: (record: WitnessRecord) => WitnessRecord | undefined) {
+    for (let attempt = 1; ; attempt++) {
+      const from = await this.read(signal);
+      const next = from.kind === 'ok' ? change(from.record) : undefined;
+      const result = next === undefined ? from : await this.swap(from, next, signal);
+      if (result.kind !== 'conflict' || attempt === SWAP_ATTEMPTS_MAX) return { from, result };
+    }
+  }
+
   /** Tests compare-and-swap with the credentials of this node. Undefined if it works. */
-  async probe(
-    signal: Signal,
-    callMsMax = PROBE_MS_MAX,
-  ): Promise<Failed | { readonly kind: 'flawed'; readonly error: string } | undefined> {
+  async probe(signal: Signal, callMsMax = PROBE_MS_MAX) {
     const { entropy, timers } = this.#parts.deps.env;
     const failure = await this.#call(signal, PROBE_MS_MAX, async (store, deadline) => {
       const error = await probeWitness(store, entropy, deadline, (call) =>
@@ -146,16 +148,6 @@ export class WitnessClient {
 
   readonly #mac = (message: Bytes): Bytes => this.#parts.deps.barrier.lineageMac(message);
 
-  /** A claim repeats the epoch of the record before it, for which this cluster vouches only if it has that epoch. */
-  #keyProofsFor({
-    epoch,
-    keyProofs,
-  }: Pick<WitnessRecord, 'epoch' | 'keyProofs'>): WitnessRecord['keyProofs'] {
-    const { barrier } = this.#parts.deps;
-    if (!barrier.ledger.epochs().some(({ id }) => id === epoch.id)) return keyProofs;
-    return this.#proofsOf(statementOf(epoch));
-  }
-
   #proofsOf(statement: Bytes): readonly string[] | undefined {
     return keyProofsOf(this.#parts.deps.barrier, statement, KEY_PROOFS_MAX)?.map((proof) => toHex(proof));
   }
@@ -177,19 +169,11 @@ export class WitnessClient {
         settings.revision > (row.autoFailover ?? settings).revision);
     if (!fences && !steers) return true;
     const rotation = rotationOf(barrier);
-    const proves = (statement: Bytes, proofs: readonly string[] = []) =>
-      provesKey(
-        barrier,
-        rotation,
-        statement,
-        proofs.flatMap((proof) => fromHex(proof) ?? []),
-      );
-    if (
-      (!fences || proves(statementOf(epoch), record.keyProofs)) &&
-      (!steers || proves(claimStatementOf(record), record.claimProofs))
-    )
-      return true;
-    return unrenewed(await barrier.read(listSecondaries), rotation).length > 0;
+    const decoded = (proofs: readonly string[] = []) => proofs.flatMap((proof) => fromHex(proof) ?? []);
+    const isProven =
+      (!fences || provesKey(barrier, rotation, statementOf(epoch), decoded(record.keyProofs))) &&
+      (!steers || provesKey(barrier, rotation, claimStatementOf(record), decoded(record.claimProofs)));
+    return isProven || unrenewed(await barrier.read(listSecondaries), rotation).length > 0;
   }
 
   #setId(): string {
@@ -268,10 +252,6 @@ function statementOf({ counter, id }: WitnessRecord['epoch']): Bytes {
   return utf8(`witness epoch ${counter} ${id}`);
 }
 
-function claimStatementOf({
-  epoch,
-  claims,
-  settings,
-}: Pick<WitnessRecord, 'epoch' | 'claims' | 'settings'>): Bytes {
-  return utf8(`witness claims ${JSON.stringify([epoch.id, claims, settings])}`);
+function claimStatementOf(record: Pick<WitnessRecord, 'epoch' | 'claims' | 'settings'>): Bytes {
+  return utf8(`witness claims ${JSON.stringify([record.epoch.id, record.claims, record.settings])}`);
 }

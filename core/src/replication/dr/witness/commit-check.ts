@@ -13,11 +13,7 @@ const INTERVAL_MS = 2000;
 /** With the 3 s that `Fitness` waits, longer than a slow disk or an election of the storage holds up a commit. */
 const STALL_MS = 2000;
 
-type Row = {
-  readonly leaseEnd?: number;
-  /** `scope` names the epoch and the designated secondary. */
-  readonly backlog?: (BacklogSummary & { readonly scope: string }) | undefined;
-};
+type Row = { readonly leaseEnd?: number; readonly backlog?: BacklogSummary | undefined };
 
 /**
  * Rejects unless this is the active node of a cluster whose stored mode is `mode`. It stores when the write lease ends, for the next
@@ -62,28 +58,18 @@ export class CommitCheck {
 
   /** As an earlier active node has stored it. */
   async storedBacklog(): Promise<BacklogSummary | undefined> {
-    const row = await this.#parts.deps.barrier.read((tx) => getJson<Row>(tx, CHECK_KEY));
-    return row?.backlog?.scope === this.#backlogScope() ? row.backlog : undefined;
+    return (await this.#parts.deps.barrier.read((tx) => getJson<Row>(tx, CHECK_KEY)))?.backlog;
   }
 
   /** A failure shows in `isStalled`. */
-  async runIfDue(signal: Signal, summary: BacklogSummary | undefined): Promise<void> {
+  async runIfDue(signal: Signal, backlog: BacklogSummary | undefined): Promise<void> {
     if (this.#now() < this.#dueAt) return;
     this.#dueAt = this.#now() + INTERVAL_MS;
     this.#waitingSince ??= this.#now();
-    const backlog = summary && { ...summary, scope: this.#backlogScope() };
     this.#isChecking = true;
-    const hasPassed = await proveActive(this.#parts, 'primary', signal, { backlog }).then(
-      () => true,
-      () => false,
-    );
+    const leaseEnd = await proveActive(this.#parts, 'primary', signal, { backlog }).catch(() => undefined);
     this.#isChecking = false;
-    if (hasPassed) this.committed();
-  }
-
-  #backlogScope(): string {
-    const { deps, settings } = this.#parts;
-    return `${deps.barrier.ledger.epochs().at(-1)?.id} ${settings().secondaryClusterId}`;
+    if (leaseEnd !== undefined) this.committed();
   }
 
   #now(): number {

@@ -9,7 +9,6 @@
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
-import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Feature } from '../../../storage/ledger/features.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
@@ -45,7 +44,7 @@ export async function configure(
   const setsUp = next.mode !== 'off' && (repairs || needsSetup(before, next));
   // A pair that was set up under an earlier release starts the feature only on such a command, because it rules out a downgrade.
   if (!setsUp && isSame(before, next))
-    return deps.barrier.transact((tx) => useAssumedRenewals(parts, tx, next));
+    return before.mode === 'on' ? store(parts, parts.settings()) : undefined;
   if (setsUp) await checkWitness(parts, side);
   side.run();
   await side.whileDisarmed('its settings are being changed', async (isFree) => {
@@ -163,14 +162,10 @@ function store(parts: WitnessParts, autoFailover: FailoverSettings): Promise<voi
   const { barrier, versionGate } = parts.deps;
   return barrier.transact(async (tx) => {
     if (autoFailover.mode !== 'off') await versionGate?.().use(tx, FAILOVER_FEATURE);
-    await useAssumedRenewals(parts, tx, autoFailover);
+    if (promisesRenewals(autoFailover) && !autoFailover.paused)
+      await versionGate?.().useIfSupported(tx, ASSUMED_RENEWALS_FEATURE);
     await parts.store.amendIn(tx, 'primary', (row) => ({ ...row, autoFailover }));
   });
-}
-
-async function useAssumedRenewals({ deps }: WitnessParts, tx: Tx, settings: FailoverSettings): Promise<void> {
-  if (promisesRenewals(settings) && !settings.paused)
-    await deps.versionGate?.().useIfSupported(tx, ASSUMED_RENEWALS_FEATURE);
 }
 
 function describe({ mode, paused, delayMs, maxLossMs, losslessRenewals }: FailoverSettings): string {

@@ -2,25 +2,26 @@
  * Whether a renewal counts (rule 9). A witness that was restored from a backup may have lost the claim of a cluster that serves by
  * now. So a primary whose lease has lapsed first renews for one `ttl`, in which that cluster fences it or loses its own lease.
  */
-import type { Clock } from '../../../base/env.ts';
 import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';
+import type { WitnessParts } from './parts.ts';
 import { leaseMsMax, RESTORE_MS_MIN } from './timing.ts';
 
 export class Continuity {
-  readonly #clock: Clock;
+  readonly #parts: WitnessParts;
   #held: Moment | undefined;
   /** Unix time in ms. */
   #inheritedEnd = 0;
   /** This node's writes in a row: when the first one landed (monotonic), and the last one. */
   #run: { readonly since: number; readonly stamp: string; readonly requested: Moment } | undefined;
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(parts: WitnessParts) {
+    this.#parts = parts;
   }
 
-  noteHeld(): void {
-    this.#held = momentOf(this.#clock);
+  /** Call it often. */
+  watchLease(): void {
+    if (this.#parts.guard.lease()?.remainingMs) this.#held = momentOf(this.#parts.deps.env.clock);
   }
 
   /** The end of the lease that an earlier active node of this cluster has stored. */
@@ -30,7 +31,8 @@ export class Continuity {
 
   /** For a write over `stamp` that is requested now. */
   begin(stamp: string | undefined, ttlMs: number): { readonly counts: boolean; landed(stamp: string): void } {
-    const clock = this.#clock;
+    const { clock } = this.#parts.deps.env;
+    this.watchLease();
     const [run, requested] = [this.#run, momentOf(clock)];
     const since = run?.stamp === stamp && ageMs(clock, run?.requested) < ttlMs ? run?.since : undefined;
     const inheritedMs = this.#inheritedEnd - requested.time;

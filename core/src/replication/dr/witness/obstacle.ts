@@ -2,7 +2,7 @@
 import type { SessionView } from '../primary/session-view.ts';
 import { type FailoverSettings, whyUnsafe } from './settings.ts';
 import { REASON } from './texts.ts';
-import { LAG_MS_MIN, lagMsMax, silenceMsMax } from './timing.ts';
+import { LAG_MS_MIN, lagMsMax } from './timing.ts';
 
 export type ArmingFacts = {
   readonly settings: FailoverSettings;
@@ -15,8 +15,7 @@ export type ArmingFacts = {
   readonly isEnrolled: boolean;
   /** The designated secondary's latest. */
   readonly session: SessionView | undefined;
-  /** Since the last heartbeat that it answered. */
-  readonly silentMs: number;
+  readonly isSilent: boolean;
   readonly confirmed: number;
   readonly lagMs: number;
   /** A request waits at the loss gate. */
@@ -26,7 +25,7 @@ export type ArmingFacts = {
 /** None of these disarms: the secondary checks its own readiness before a takeover, and claims when the witness returns. */
 export function whyNotArm(facts: ArmingFacts): string | undefined {
   const { settings, session } = facts;
-  if (session === undefined || isSilent(facts)) return REASON.absent;
+  if (session === undefined || facts.isSilent) return REASON.absent;
   if (session.durable === undefined) return REASON.behind;
   if (facts.lagMs >= lagMsMax(settings)) return REASON.lagging;
   const report = session.failover;
@@ -55,9 +54,5 @@ export function whyLeftBehind(facts: ArmingFacts): string | undefined {
   // It has come back with an old disk.
   if ((session?.durable ?? confirmed) < confirmed) return REASON.behind;
   if (!isAwaited || lagMs < LAG_MS_MIN) return undefined;
-  return isSilent(facts) ? REASON.absent : REASON.lagging;
-}
-
-function isSilent({ silentMs, settings }: ArmingFacts): boolean {
-  return silentMs >= silenceMsMax(settings);
+  return facts.isSilent ? REASON.absent : REASON.lagging;
 }

@@ -16,3 +16,7 @@ export type WitnessParts = Pick<DrContext, 'deps' | 'log' | 'observer'> & {
   /** Runs `work` under the command lock. */
   readonly command: <T>(work: () => Promise<T>) => Promise<T>;
 };
+
+export function mayBeArmed({ settings, store }: WitnessParts): boolean {
+  return settings().mode !== 'off' && store.role() === 'primary';
+}

@@ -6,7 +6,6 @@
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
 import { Jobs } from '../../../base/jobs.ts';
-import { paceOf } from '../../../base/pace.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
 import { LOCAL_CAUSES } from '../../../model/ha/fitness.ts';
 import { versionOf } from '../../link/program.ts';
@@ -20,13 +19,12 @@ import type { WitnessClient } from './client.ts';
 import { CommitCheck } from './commit-check.ts';
 import { type FailoverTerms, PERMITS } from './messages.ts';
 import { type ArmingFacts, whyForbidden, whyLeftBehind, whyNotArm } from './obstacle.ts';
-import type { WitnessParts } from './parts.ts';
-import { RenewalGate } from './renewal-gate.ts';
+import { mayBeArmed, type WitnessParts } from './parts.ts';
 import { Renewer, type RenewerDeps } from './renewer.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 import { ANSWER_MS_MAX, BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
-import { dropRivals, noteRejoined, recoverSettings } from './upkeep.ts';
+import { recoverSettings, refreshSettings } from './upkeep.ts';
 
 /** What a pong requests. */
 export type Asked = {
@@ -41,6 +39,7 @@ const RENEWAL_FAILED = 'could not renew the lease at the witness; retrying';
 export class PrimarySide implements LeaseWitness {
   readonly renewer: Renewer;
   readonly client: WitnessClient;
+  readonly signal: Signal;
   readonly #parts: WitnessParts;
   readonly #scope: Scope;
   readonly #arming = new Arming();
@@ -49,8 +48,7 @@ export class PrimarySide implements LeaseWitness {
   readonly #answers = new Map<string, Moment>();
   /** The commands that keep the pair disarmed. */
   readonly #holds = new Set<{ readonly reason: string }>();
-  #backlog: { readonly of: string; readonly entries: Backlog } | undefined;
-  #renewals: RenewalGate | undefined;
+  #backlog: Backlog | undefined;
   #proposed: FailoverSettings | undefined;
   #isRunning = false;
   #isPolling = false;
@@ -72,6 +70,7 @@ export class PrimarySide implements LeaseWitness {
     this.#parts = parts;
     this.client = client;
     this.#scope = scope;
+    this.signal = scope.signal;
     this.#commits = new CommitCheck(parts);
     this.#startedAt = this.#now();
     this.renewer = new Renewer({
@@ -88,10 +87,11 @@ export class PrimarySide implements LeaseWitness {
       mayAdvance: () => !this.#usesPermit(),
       fence,
     });
-  }
-
-  get signal(): Signal {
-    return this.#scope.signal;
+    const unwatch = parts.deps.barrier.ledger.onChange((keys, { index }) => {
+      this.#backlog?.written(keys, index);
+      this.#commits.committed();
+    });
+    this.signal.addEventListener('abort', unwatch, { once: true });
   }
 
   start(): void {
@@ -106,30 +106,20 @@ export class PrimarySide implements LeaseWitness {
     if (this.#isRunning || this.signal.aborted) return;
     this.#isRunning = true;
     const { deps } = this.#parts;
-    const renewals = new RenewalGate(deps.barrier.ledger);
-    this.#renewals = renewals;
-    const unwatch = deps.barrier.ledger.onChange((keys, { index }) => {
-      renewals.written(keys, index);
-      this.#commits.committed();
-    });
-    this.signal.addEventListener('abort', unwatch, { once: true });
     this.signal.addEventListener('abort', () => deps.commitChecked?.(false), { once: true });
     this.#scope.run(async (signal) => {
       const stored = await orAborted(this.#commits.storedBacklog(), signal);
-      if (stored === undefined) return;
-      this.#currentBacklog().inherit(stored);
-      await orAborted(renewals.inherit(stored.confirmed, paceOf(deps.env)), signal);
+      if (stored !== undefined) await orAborted(this.#currentBacklog().inherit(stored), signal);
     }, this.#failed);
     const jobs = new Jobs(deps.env, 'replication', this.#scope);
     const everyTick = (name: string, run: (signal: Signal) => Promise<void>) =>
       jobs.every(TICK_MS, { name, run, failure: ['warn', RENEWAL_FAILED] });
     everyTick('review the witness lease', async () => this.#tick());
     everyTick('check that commits succeed', async (signal) => {
-      if (!this.#checksCommits()) return;
+      if (!mayBeArmed(this.#parts)) return;
       await this.#commits.runIfDue(signal, this.#currentBacklog().summary());
       if (this.#commits.isStalled()) return;
-      await orAborted(dropRivals(this.#parts, this.#mayDropRivals), signal);
-      await orAborted(noteRejoined(this.#parts, this.#designated()), signal);
+      await orAborted(refreshSettings(this.#parts, this.#designated(), this.#mayDropRivals), signal);
     });
     this.#tick();
   }
@@ -185,7 +175,7 @@ export class PrimarySide implements LeaseWitness {
   }
 
   requiredForRenewal(index: number): number {
-    return this.#renewals?.required(index) ?? index;
+    return this.#currentBacklog().requiredForRenewal(index);
   }
 
   isWorthWaiting(): boolean {
@@ -297,9 +287,9 @@ export class PrimarySide implements LeaseWitness {
 
   #tick(): void {
     const { deps, guard, report } = this.#parts;
-    if (!this.signal.aborted) deps.commitChecked?.(this.#checksCommits() && this.#commits.isStalled());
+    if (!this.signal.aborted) deps.commitChecked?.(mayBeArmed(this.#parts) && this.#commits.isStalled());
     this.#review();
-    this.renewer.watchLease();
+    this.renewer.continuity.watchLease();
     this.#lapsedSince = guard.mayWrite() ? undefined : (this.#lapsedSince ?? this.#now());
     this.#unfitSince = this.#whyUnfit() === undefined ? undefined : (this.#unfitSince ?? this.#now());
     guard.wake();
@@ -351,7 +341,7 @@ export class PrimarySide implements LeaseWitness {
       witnessError: this.renewer.error,
       isEnrolled: this.#isEnrolled(),
       session: this.#designated(),
-      silentMs: this.#silentMs(settings.secondaryClusterId),
+      isSilent: this.#isSilent(settings.secondaryClusterId),
       confirmed: backlog.confirmed,
       lagMs: backlog.oldestMs(),
       isAwaited:
@@ -363,21 +353,18 @@ export class PrimarySide implements LeaseWitness {
     };
   }
 
-  #silentMs(clusterId: string): number {
-    return ageMs(this.#parts.deps.env.clock, this.#answers.get(clusterId));
+  #isSilent(clusterId: string): boolean {
+    const { deps, settings } = this.#parts;
+    return ageMs(deps.env.clock, this.#answers.get(clusterId)) >= silenceMsMax(settings());
   }
 
   #silentGrantors(): readonly string[] {
-    return this.grantors().filter((id) => this.#silentMs(id) >= silenceMsMax(this.#parts.settings()));
+    return this.grantors().filter((id) => this.#isSilent(id));
   }
 
   #isActive(): boolean {
     const { deps, store } = this.#parts;
     return store.role() === 'primary' && deps.leadership?.isCertain() !== false;
-  }
-
-  #checksCommits(): boolean {
-    return this.#parts.settings().mode !== 'off' && this.#parts.store.role() === 'primary';
   }
 
   #lacksWitness(): boolean {
@@ -451,12 +438,10 @@ export class PrimarySide implements LeaseWitness {
 
   #currentBacklog(): Backlog {
     const { deps, settings } = this.#parts;
-    const of = settings().secondaryClusterId;
-    const { index } = deps.barrier.ledger.head();
-    if (this.#backlog?.of !== of) this.#backlog = { of, entries: new Backlog(deps.env.clock, index) };
-    const { entries } = this.#backlog;
-    entries.confirm(this.sessionOf(of)?.durable ?? -1);
-    return entries;
+    const clusterId = settings().secondaryClusterId;
+    if (this.#backlog?.clusterId !== clusterId) this.#backlog = new Backlog(deps, clusterId);
+    this.#backlog.confirm(this.#designated()?.durable ?? -1);
+    return this.#backlog;
   }
 
   /** Once it is off, the record only has to say so. */

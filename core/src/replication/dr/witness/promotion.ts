@@ -15,8 +15,8 @@ import type { WitnessParts } from './parts.ts';
 import { type WitnessRecord, withClaim } from './record.ts';
 import type { SecondarySide } from './secondary-side.ts';
 import { afterPromotion, type FailoverSettings, promisesRenewals, withRivals } from './settings.ts';
-import { REASON, WITNESS_TEXT } from './texts.ts';
-import { BRIEF_MS_MAX, leaseMsMax, SWAP_ATTEMPTS_MAX } from './timing.ts';
+import { WITNESS_TEXT } from './texts.ts';
+import { BRIEF_MS_MAX, leaseMsMax } from './timing.ts';
 import type { Claim } from './view.ts';
 
 export type PromotionRequest = {
@@ -82,8 +82,7 @@ export class WitnessedPromotion {
     if (found.kind === 'ok') this.#record = found.record;
     if (this.#latestSettings()?.mode !== 'on') return;
     if (found.kind !== 'ok') return this.#doWithout(found.error);
-    this.#mustKnowHolder(found.record);
-    this.#mustBeGrantor(found.record);
+    this.#mustBeEligible(found.record);
     this.#mustClaim = true;
   }
 
@@ -93,23 +92,13 @@ export class WitnessedPromotion {
     if (claim !== undefined) return this.#mustHold(claim);
     if (!this.#mustClaim) return;
     const { deps, clusterId } = this.#parts;
-    for (let attempt = 0; attempt < SWAP_ATTEMPTS_MAX; attempt++) {
-      const from = await this.#client.read(signal);
-      if (from.kind !== 'ok') return this.#doWithout(from.error);
-      this.#mustKnowHolder(from.record);
-      this.#mustBeGrantor(from.record);
-      const result = await this.#client.swap(
-        from,
-        withClaim(from.record, clusterId(), uuid(deps.env.entropy)),
-        signal,
-      );
-      if (result.kind === 'ok') {
-        this.#servedUntil = this.#side?.servedUntil(from.record.settings, from.stamp);
-        return this.#awaitRenewal(result.record);
-      }
-      if (result.kind !== 'conflict') return this.#doWithout(result.error);
-    }
-    this.#doWithout(REASON.conflict);
+    const { from, result } = await this.#client.update(signal, (record) => {
+      this.#mustBeEligible(record);
+      return withClaim(record, clusterId(), uuid(deps.env.entropy));
+    });
+    if (result.kind !== 'ok') return this.#doWithout(result.error);
+    if (from.kind === 'ok') this.#servedUntil = this.#side?.servedUntil(from.record.settings, from.stamp);
+    return this.#awaitRenewal(result.record);
   }
 
   /** Those of the new primary, which may have `enrolled` the former one. */
@@ -141,17 +130,14 @@ export class WitnessedPromotion {
     this.#servedUntil = this.#side?.servedUntil(this.#record.settings);
   }
 
-  /** A primary that this cluster never followed does not depend on its grants, and would lose all its writes. */
-  #mustKnowHolder(record: WitnessRecord): void {
-    const row = this.#parts.store.row();
+  #mustBeEligible(record: WitnessRecord): void {
+    const [row, { force, primary }] = [this.#parts.store.row(), this.#request];
+    if (force || (primary === 'demoted' && this.#isInHistory(record))) return;
+    // A primary that this cluster never followed does not depend on its grants, and would lose all its writes.
     const isOwnPrimary = row.mode === 'secondary' && row.link?.primaryClusterId === record.holder;
-    if (!isOwnPrimary && !this.#isInHistory(record) && !this.#request.force)
+    if (!isOwnPrimary && !this.#isInHistory(record))
       throw badRequest(WITNESS_TEXT.replaced(record.holder, record.epoch.counter));
-  }
-
-  /** A claim does not stop a primary that has lost the witness, and serves on the grants of other secondaries. */
-  #mustBeGrantor(record: WitnessRecord): void {
-    if (this.#request.force || (this.#request.primary === 'demoted' && this.#isInHistory(record))) return;
+    // A claim does not stop a primary that has lost the witness, and serves on the grants of other secondaries.
     if (![record.holder, ...record.secondaries].includes(this.#parts.clusterId()))
       throw badRequest(WITNESS_TEXT.notGrantor);
   }

@@ -45,9 +45,9 @@ export type RenewerDeps = WitnessParts & {
 };
 
 export class Renewer {
+  readonly continuity: Continuity;
   readonly #deps: RenewerDeps;
   readonly #mutex = new Mutex();
-  readonly #continuity: Continuity;
   /** Of the last writes, if all of them had a position. */
   #armedStamps: readonly string[] = [];
   #term: number | undefined;
@@ -61,7 +61,7 @@ export class Renewer {
 
   constructor(deps: RenewerDeps) {
     this.#deps = deps;
-    this.#continuity = new Continuity(deps.deps.env.clock);
+    this.continuity = new Continuity(deps);
   }
 
   /** Of this node's last write, until the record, the settings or the secondaries are known to have changed. */
@@ -84,11 +84,6 @@ export class Renewer {
     return mayAdvance() && confirmed() > required && deps.env.clock.monotonic() >= this.#advanceAt;
   }
 
-  /** Call it often. */
-  watchLease(): void {
-    if ((this.#deps.guard.lease()?.remainingMs ?? 0) > 0) this.#continuity.noteHeld();
-  }
-
   /** The last valid one that it saw. */
   get record(): WitnessRecord | undefined {
     return this.#record;
@@ -101,11 +96,8 @@ export class Renewer {
 
   /** The witness responds, but only `recreate` may write over what it has. */
   get needsOperator(): boolean {
-    return (
-      this.#error !== undefined &&
-      this.#written === undefined &&
-      this.#deps.client.view()?.state !== 'unreachable'
-    );
+    const responds = this.#deps.client.view()?.state !== 'unreachable';
+    return responds && this.#error !== undefined && this.#written === undefined;
   }
 
   /** Another node was just sealed. If that has cost the quorum, the leader lease of this one ends meanwhile. */
@@ -199,7 +191,7 @@ export class Renewer {
   async #nextTerm(from: Reading): Promise<number> {
     // An election may follow a promotion before the first lease is stored.
     const assuredMs = from.kind === 'ok' && (await this.#succeeds(from)) ? this.#deps.settings().ttlMs : 0;
-    this.#continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, { assuredMs }));
+    this.continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, { assuredMs }));
     this.#term = undefined;
     return (from.kind === 'ok' ? from.record.term : 0) + 1;
   }
@@ -237,8 +229,7 @@ export class Renewer {
     if (from.kind === 'ok' && from.record.sealing) this.noteSeal();
     const { position, landed } = arming.renewal(this.#positionIn(from, fields.settings), confirmed());
     if (position === 'open') this.#armedStamps = [];
-    this.watchLease();
-    const run = this.#continuity.begin(from.kind === 'ok' ? from.stamp : undefined, ttlMs);
+    const run = this.continuity.begin(from.kind === 'ok' ? from.stamp : undefined, ttlMs);
     const counts = isFirst || run.counts;
     const requested = momentOf(deps.env.clock);
     const record = { ...fields, epoch, holder: clusterId(), secondaries: guard.promotable(), claims: [] };

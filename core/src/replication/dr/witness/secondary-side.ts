@@ -43,6 +43,7 @@ type State =
   | { readonly kind: 'promoting'; readonly claim: Claim; readonly record: WitnessRecord };
 
 export class SecondarySide {
+  readonly signal: Signal;
   readonly #parts: WitnessParts;
   readonly #client: WitnessClient;
   readonly #scope: Scope;
@@ -74,12 +75,9 @@ export class SecondarySide {
     this.#parts = parts;
     this.#client = client;
     this.#scope = scope;
+    this.signal = scope.signal;
     this.#silence = new Silence(clock);
     if (this.isArmed()) this.#lastGrant = { time: lastContact ?? clock.now() };
-  }
-
-  get signal(): Signal {
-    return this.#scope.signal;
   }
 
   /** Idempotent. */
@@ -98,10 +96,9 @@ export class SecondarySide {
   async heard(terms: FailoverTerms | undefined): Promise<Granted> {
     const { deps } = this.#parts;
     if (terms === undefined && !this.#isRunning) return true;
-    this.#silence.heard(terms?.isAsking === false ? terms.unfitMs : 0);
+    this.#silence.heard(terms);
     const isStored = !this.#isClaiming() && (await this.#store(terms));
     if (this.#isClaiming() || deps.leadership?.isCertain() === false) return false;
-    this.#silence.noteFitness(terms);
     this.#logUnfit();
     if (!terms?.isAsking) return true;
     const { permit, reason, recordId } = terms;
@@ -257,7 +254,7 @@ export class SecondarySide {
 
   async #storeSettings(autoFailover: FailoverSettings | undefined): Promise<void> {
     const { store } = this.#parts;
-    if (JSON.stringify(autoFailover) !== JSON.stringify(failoverIn(store.row())))
+    if (!sameJson(autoFailover, failoverIn(store.row())))
       await store.amend('secondary', (row) => ({ ...row, autoFailover }));
     if (!this.#hasCommitted && autoFailover?.mode === 'on') {
       await proveActive(this.#parts, 'secondary', this.signal);
@@ -285,12 +282,8 @@ export class SecondarySide {
     if (this.#state === before && this.isDesignated()) await this.#onSilence(reading);
     if (reading.kind === 'ok') await this.#withdraw(reading);
     const stamp = reading.kind === 'ok' ? reading.stamp : this.#seen.stamp;
-    this.#seen = {
-      recordId,
-      stamp,
-      witnessError:
-        errorOf(reading, recordId) || (await this.#probe(recordId)) || (this.#client.writeError ?? ''),
-    };
+    const error = errorOf(reading, recordId) || (await this.#probe(recordId)) || this.#client.writeError;
+    this.#seen = { recordId, stamp, witnessError: error ?? '' };
     this.#client.checkWritesIfDue(this.#scope);
   }
 

@@ -12,7 +12,7 @@ export class Silence {
   #grantedAt: number;
   /** When a renewal was last seen, unless that asked for a takeover or gave no lease. */
   #renewedAt = Number.NEGATIVE_INFINITY;
-  #last: { readonly stamp: string; readonly isUnfit: boolean } | undefined;
+  #stamp: string | undefined;
   /** Since then the record has been read without a gap, and nobody else has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
@@ -20,7 +20,7 @@ export class Silence {
   #unfitUntil = 0;
   /** When the last renewal was seen, if it asked for a takeover. */
   #unfitAt = Number.NEGATIVE_INFINITY;
-  /** As of the heartbeat `at`. */
+  /** Since when the primary has been unfit, if it asks for no grant. As of the heartbeat `at`. */
   #yielding: { readonly since: number; readonly at: number } | undefined;
   #mayBeCopy = true;
   #claimedAt = Number.NEGATIVE_INFINITY;
@@ -32,7 +32,7 @@ export class Silence {
 
   /** Of the last write before this node's claim. */
   get stamp(): string | undefined {
-    return this.#last?.stamp;
+    return this.#stamp;
   }
 
   get grantedAt(): number {
@@ -52,19 +52,15 @@ export class Silence {
     return this.#clock.monotonic() < this.#unfitUntil;
   }
 
-  /** For each heartbeat that this node may answer. */
-  noteFitness(terms: FailoverTerms | undefined): void {
-    this.#unfitUntil = terms?.unfitMs ? this.#clock.monotonic() + terms.settings.delayMs : 0;
-  }
-
   restart(): void {
     this.#grantedAt = this.#clock.monotonic();
   }
 
-  /** `yieldingMs`: for how long the primary has been unfit, if it asks for no grant. */
-  heard(yieldingMs = 0): void {
+  /** For each heartbeat. */
+  heard(terms: FailoverTerms | undefined): void {
     const at = this.#clock.monotonic();
-    this.#yielding = yieldingMs > 0 ? { since: at - yieldingMs, at } : undefined;
+    this.#unfitUntil = terms?.unfitMs ? at + terms.settings.delayMs : 0;
+    this.#yielding = terms?.unfitMs && !terms.isAsking ? { since: at - terms.unfitMs, at } : undefined;
     this.#mayBeCopy = false;
   }
 
@@ -80,16 +76,16 @@ export class Silence {
     this.#readAt = reading.kind === 'ok' ? now : Number.NEGATIVE_INFINITY;
     if (reading.kind !== 'ok') return;
     const { stamp, record } = reading;
-    const isNew = stamp !== this.#last?.stamp;
+    const isNew = stamp !== this.#stamp;
     if (isNew || hasGap) this.#unchangedSince = now;
     if (isNew && !record.unfit && !record.probation) this.#renewedAt = now;
     if (isNew) this.#unfitAt = record.unfit ? now : Number.NEGATIVE_INFINITY;
-    this.#last = { stamp, isUnfit: record.unfit === true };
+    this.#stamp = stamp;
   }
 
   /** An unfit primary renews until the claim, which therefore comes early. */
   claimAt(settings: FailoverSettings): number {
-    const earlyMs = this.#last?.isUnfit ? Math.min(leaseMsMax(settings), settings.delayMs / 2) : 0;
+    const earlyMs = Number.isFinite(this.#unfitAt) ? Math.min(leaseMsMax(settings), settings.delayMs / 2) : 0;
     return this.outageAt(settings) - earlyMs;
   }
 

@@ -1,29 +1,27 @@
 /** The changes that a primary makes to its stored settings without an operator. */
 import type { Signal } from '../../../base/env.ts';
+import { sameJson } from '../../../base/json.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import type { WitnessClient } from './client.ts';
 import type { WitnessParts } from './parts.ts';
+import type { FailoverSettings } from './settings.ts';
 
-/** `isDue` is checked again in the transaction. */
-export async function dropRivals({ store, settings }: WitnessParts, isDue: () => boolean): Promise<void> {
-  if (settings().rivals.length === 0 || !isDue()) return;
-  await store.amend('primary', ({ autoFailover, ...row }) =>
-    autoFailover && isDue() ? { ...row, autoFailover: { ...autoFailover, rivals: [] } } : undefined,
-  );
-}
-
-/** After a promotion or a rejoin the designated secondary has a new ID. If it is the former primary, it knows this epoch by then. */
-export async function noteRejoined(
+/** Drops the rivals, and notes the new ID of a designated secondary that has rejoined. A former primary knows this epoch by then. */
+export async function refreshSettings(
   { store, settings }: WitnessParts,
   session: SessionView | undefined,
+  mayDropRivals: () => boolean,
 ): Promise<void> {
-  const { secondary, absentPrimary } = settings();
-  if (!session?.connected || (session.id === secondary && absentPrimary === undefined)) return;
-  await store.amend('primary', ({ autoFailover, ...row }) =>
-    autoFailover?.secondaryClusterId === session.clusterId
-      ? { ...row, autoFailover: { ...autoFailover, secondary: session.id, absentPrimary: undefined } }
-      : undefined,
-  );
+  const refreshed = (stored: FailoverSettings): FailoverSettings => {
+    const kept = mayDropRivals() ? { ...stored, rivals: [] } : stored;
+    const hasRejoined = session?.connected && session.clusterId === stored.secondaryClusterId;
+    return hasRejoined ? { ...kept, secondary: session.id, absentPrimary: undefined } : kept;
+  };
+  if (sameJson(refreshed(settings()), settings())) return;
+  await store.amend('primary', (row) => ({
+    ...row,
+    autoFailover: refreshed(row.autoFailover ?? settings()),
+  }));
 }
 
 /** An old disk, or a copy from a snapshot, may not know that automatic failover is on. Resolves with whether the witness says so. */
