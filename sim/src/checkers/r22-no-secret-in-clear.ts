@@ -20,7 +20,7 @@ export const R22: Invariant = {
       },
       performanceSent({ from, to, bytes, frame }) {
         // A forwarded request and its response are protected by TLS alone, like those of a client.
-        if (!['call', 'reply', 'part'].includes(frame.kind) && contains(bytes, canary))
+        if (!['call', 'reply', 'body-part'].includes(frame.kind) && contains(bytes, canary))
           world.violate('R22', `a ${frame.kind} from ${from} to ${to} shows a secret`);
       },
       logged(machine, _level, message, fields) {

@@ -3,7 +3,7 @@ import type { Json, Request } from '@holdfast/core/model/logical/request';
 import { PERFORMANCE_ALPN } from '@holdfast/core/replication/link/network';
 import type { Loan } from '../actors/borrower.ts';
 import type { Checker, Invariant } from '../checkers/checker.ts';
-import { transmissionOf } from '../checkers/frames.ts';
+import { transmissionReader } from '../checkers/frames.ts';
 import { type Reply, shown, succeeded } from './api.ts';
 import { SimDisk } from './disk.ts';
 import type { Environment, Violation } from './environment.ts';
@@ -401,16 +401,17 @@ export class World {
 
   /** The two protocols number their frames alike, so each has its own hooks. */
   #networkWatch(): NetworkWatch {
+    const [readSent, readDelivered] = [transmissionReader(), transmissionReader()];
     return {
       sent: (route, bytes) => {
         const { from, to, id, alpn } = route;
         if (alpn !== PERFORMANCE_ALPN) return this.#each((checker) => checker.sent?.(from, to, id, bytes));
-        const transmission = transmissionOf(route, bytes);
+        const transmission = readSent(route, bytes);
         if (transmission !== undefined) this.#each((checker) => checker.performanceSent?.(transmission));
       },
       delivered: (route, bytes) => {
         const { from, to, id, alpn } = route;
-        const transmission = alpn === PERFORMANCE_ALPN ? transmissionOf(route, bytes) : undefined;
+        const transmission = alpn === PERFORMANCE_ALPN ? readDelivered(route, bytes) : undefined;
         const kind = transmission?.frame.kind ?? bytes[0];
         this.note(to, `frame ${kind} of ${bytes.length} bytes from ${from} on #${id}`);
         if (alpn !== PERFORMANCE_ALPN) this.#each((checker) => checker.delivered?.(from, to, id, bytes));

@@ -215,6 +215,6 @@ export class Session<F extends AnyFrame> {
     if (frame === undefined) return undefined;
     this.#lastHeardMonotonic = clock.monotonic();
     // As in `interleave`.
-    return this.#bulk === undefined ? frame : (this.#bulk.lane.take(frame) as Promise<F>);
+    return this.#bulk === undefined ? frame : (this.#bulk.lane.take(frame) as F);
   }
 }

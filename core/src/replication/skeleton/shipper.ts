@@ -15,7 +15,9 @@ import { paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { EncodedRecord, Position, Reading } from '../../storage/ledger/ledger.ts';
+import { type LinkLoad, METER_MS, type Throughput } from '../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
+import { Meter } from '../link/meter.ts';
 import { hashAt } from '../sync/fork.ts';
 import { RisingIndex } from './rising-index.ts';
 import { isRotation } from './root-key/entries.ts';
@@ -33,6 +35,8 @@ export interface Feed<F> {
   /** Of the first of `entries`, and as many more as fit. The last of them is at `index`. If it `rotates`, it is the only one. */
   batchOf(entries: readonly EncodedRecord[], index: number, rotates: boolean): Batch<F> | Promise<Batch<F>>;
   send(frame: F): Promise<void>;
+  /** Whether the secondary gets a write of `key`. Without this it gets all. */
+  includes?(key: string): boolean;
 }
 
 /** Whether the WAL continues a secondary's position, no longer reaches back to it, or has another history. */
@@ -55,6 +59,7 @@ export class Shipper<F> {
   readonly #acknowledged = new RisingIndex(NONE);
   /** Counts the rotations that the secondary has taken. */
   readonly #taken = new RisingIndex(0);
+  readonly #written: Meter;
   #rotations = 0;
   #sent = NONE;
 
@@ -63,6 +68,20 @@ export class Shipper<F> {
     this.#ledger = ledger;
     this.#feed = feed;
     this.#signal = signal;
+    this.#written = new Meter(env.clock, METER_MS);
+  }
+
+  /** Measures the write rate for `load` during `work`. */
+  metering(work: () => Promise<void>): Promise<void> {
+    const unwatch = this.#ledger.onChange((keys, _head, records) => {
+      if (!keys.some((key) => this.#feed.includes?.(key) ?? true)) return;
+      for (const { bytes } of records) this.#written.add(bytes.length);
+    });
+    return work().finally(unwatch);
+  }
+
+  load(throughput: Throughput | undefined): LinkLoad | undefined {
+    return throughput && { ...throughput, writeRate: this.#written.perSecond() };
   }
 
   get hasStarted(): boolean {

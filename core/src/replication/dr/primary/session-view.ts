@@ -1,7 +1,8 @@
 /** A snapshot of one secondary's session, for status and for the primary's quorums. */
 import type { Head } from '../../../storage/ledger/ledger.ts';
+import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import type { Abilities } from '../../link/program.ts';
-import type { LinkLoad, SiteBinaries } from '../protocol/heartbeat.ts';
+import type { SiteBinaries } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { FailoverReport } from '../witness/messages.ts';
 

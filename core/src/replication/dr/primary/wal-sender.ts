@@ -15,9 +15,8 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import { unsupported } from '../../../storage/ledger/features.ts';
 import { DamagedEntry, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
 import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
-import { METER_MS } from '../../link/frames/bulk-lane.ts';
+import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { Meter } from '../../link/meter.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import type { RootKeyAnswer, RootKeyRequest } from '../../skeleton/root-key/frames.ts';
@@ -40,7 +39,7 @@ import {
   STRANDED_VERSION,
 } from '../protocol/frames.ts';
 import type { Hello, SaidSuccessor } from '../protocol/handshake.ts';
-import type { LinkLoad, Ping } from '../protocol/heartbeat.ts';
+import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records, Rotation } from '../protocol/stream.ts';
 import { TEXT } from '../texts.ts';
@@ -105,8 +104,6 @@ export class WalSender implements Sender<SessionView> {
   >;
   readonly #lease: LeaseRequests;
   readonly #files: FileConnection;
-  /** Of the WAL. */
-  readonly #written: Meter;
   #load: LinkLoad | undefined;
   readonly #entries = new SyncRequests((request) => this.#send(request));
   readonly #verification: VerificationRequests;
@@ -129,7 +126,6 @@ export class WalSender implements Sender<SessionView> {
     session.own(this.#entries);
     if (hello.interleaves) session.interleave(BULK_KINDS);
     this.#files = deps.files;
-    this.#written = new Meter(env.clock, METER_MS);
     this.#verification = new VerificationRequests(ledger.integrity);
     const unmeasured = { clockSkewMs: 0, roundTripMs: 0, canaryAgeMs: 0, strandedRecords: 0 };
     this.#heartbeat = {
@@ -160,16 +156,12 @@ export class WalSender implements Sender<SessionView> {
   }
 
   run(): Promise<void> {
-    const unwatch = this.#deps.ledger.onChange((_keys, _head, records) => {
-      for (const { bytes } of records) this.#written.add(bytes.length);
-    });
-    return this.session
-      .run((frame) => this.#take(frame), this.#deps.connected)
-      .finally(() => {
-        unwatch();
-        // A release up to 0.4.0 does not resume its copy.
-        return this.#files.hasAsked() && !this.hello.interleaves ? this.#files.release() : undefined;
-      });
+    // A release up to 0.4.0 does not resume its copy.
+    const release = () =>
+      this.#files.hasAsked() && !this.hello.interleaves ? this.#files.release() : undefined;
+    return this.#shipper
+      .metering(() => this.session.run((frame) => this.#take(frame), this.#deps.connected))
+      .finally(release);
   }
 
   readonly strandedRows: StrandedRows = async (prefix, after) => {
@@ -322,8 +314,7 @@ export class WalSender implements Sender<SessionView> {
       provedEqual,
     };
     env.metrics.gauge('vault.replication.rpc.server.last_heartbeat', Math.floor(now / 1000));
-    const throughput = this.session.throughput();
-    this.#load = throughput && { ...throughput, writeRate: this.#written.perSecond() };
+    this.#load = this.#shipper.load(this.session.throughput());
     const asked = ask(this.view());
     this.#lease.requested(sequence, asked);
     const successor = this.#deps.successor();

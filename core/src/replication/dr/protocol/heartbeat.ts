@@ -3,6 +3,7 @@
  * Merkle root and time arrive at least every second (R5, R29), and both sides know the round trip and the clock skew.
  */
 
+import { LINK_LOAD } from '../../link/frames/bulk-lane.ts';
 import {
   appended,
   checked,
@@ -39,10 +40,6 @@ const SITE_BINARIES = struct({
   findings: list(PLUGIN_NODES_MAX, struct({ node: shown(256), problems: shown(1000) })),
 });
 export type SiteBinaries = Of<typeof SITE_BINARIES>;
-
-/** Towards the secondary, in bytes per second. `capacity` and `isSaturated` are those of `Throughput`. */
-const LINK_LOAD = struct({ writeRate: number, capacity: optional(number), isSaturated: flag });
-export type LinkLoad = Of<typeof LINK_LOAD>;
 
 const PING = frame(11, 'ping', {
   sequence: number,

@@ -3,9 +3,9 @@
 import type { Clock } from '../../../base/env.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
+import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import type { Abilities } from '../../link/program.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
-import type { LinkLoad } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, isOtherPrimary, type RoleRow } from '../rows.ts';
 import type { SourceView } from '../source/follower.ts';

@@ -13,7 +13,7 @@ import { FOREVER, Wakeup } from '../../../base/wakeup.ts';
 import { Meter } from '../meter.ts';
 import type { FrameChannel } from './channel.ts';
 import type { AnyFrame } from './codec.ts';
-import { bytes, flag, frame, number, type Of } from './fields.ts';
+import { bytes, flag, frame, number, type Of, optional, struct } from './fields.ts';
 import { MalformedFrame } from './wire.ts';
 
 const PART = frame(33, 'part', { bytes, isLast: flag });
@@ -29,6 +29,10 @@ export type Throughput = {
   /** Data has been waiting for it for `METER_MS`. */
   readonly isSaturated: boolean;
 };
+
+/** In a pong: the `Throughput` towards the secondary, and the bytes per second that the primary writes for it. */
+export const LINK_LOAD = struct({ writeRate: number, capacity: optional(number), isSaturated: flag });
+export type LinkLoad = Of<typeof LINK_LOAD>;
 
 /** The receiver sends a credit after so much, and no part but the last is smaller. */
 const CREDIT_BYTES = 16 * 1024;
@@ -95,12 +99,15 @@ export class BulkLane<F extends AnyFrame> {
     });
   }
 
-  /** For every frame that is read. Resolves with the frame that it completes, or else with itself. */
-  async take(read: F | LaneFrame): Promise<F | LaneFrame> {
+  /** For every frame that is read. Returns the frame that it completes, or else itself. */
+  take(read: F | LaneFrame): F | LaneFrame {
     const total = this.#channel.totals.read;
     if (total - this.#reported >= CREDIT_BYTES) {
       this.#reported = total;
-      await this.#channel.sendWithin({ kind: 'credit', total }, LINK_SILENCE_MS_MAX, 'silence');
+      // Two readers that waited for a link which is full both ways would deadlock.
+      this.#channel
+        .sendWithin({ kind: 'credit', total }, LINK_SILENCE_MS_MAX, 'silence')
+        .catch(() => this.#channel.close());
     }
     if (!isOfLane(read)) return read;
     if (read.kind === 'part') return this.#join(read) ?? read;

@@ -35,7 +35,7 @@ import {
   warn,
   wrongAddress,
 } from './hops.ts';
-import { type LinkRow, linkRows } from './links.ts';
+import { drLinks, type LinkRow, performanceLinks } from './links.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
 import { visitSource } from './source.ts';
@@ -83,7 +83,7 @@ export async function doctor(
     options.primaryApiAddr.trim() || (token ? addressOfJwt(token) : (known?.link.primaryApiAddress ?? ''));
   const given = options.primaryClusterAddr.trim() || known?.link.primaryAddress;
   const witness = mode === 'dr' ? await witnessRows(dr, dr.state.signal()) : [];
-  const links = mode === 'dr' ? linkRows(dr) : [];
+  const links = mode === 'dr' ? drLinks(dr) : performanceLinks(parts.performance);
   if (apiAddress === '' && given === undefined && token === undefined) {
     if (witness.length === 0) throw new Refusal(400, NO_TARGET, { code: 'no-target' });
     return { data: reportOf(witness, await sealChecks(parts, mode), links) };

@@ -1,6 +1,7 @@
-/** What the heartbeats say of each DR link that is up: its round trip, and its throughput beside the write rate. */
+/** What the heartbeats say of each replication link that is up: its round trip, and its throughput beside the write rate. */
 import type { Dr } from '../../dr/dr.ts';
-import type { LinkLoad } from '../../dr/protocol/heartbeat.ts';
+import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
+import type { Performance } from '../../performance/performance.ts';
 import { SILENT_MS } from '../../skeleton/session.ts';
 import { type Finding, go, warn } from './hops.ts';
 
@@ -15,7 +16,7 @@ export type LinkRow = Finding & {
 const REMEDY =
   'Reduce the packet loss or raise the bandwidth between the sites, check the disks of the secondary, or write less.';
 
-export function linkRows({ state, deps }: Dr): readonly LinkRow[] {
+export function drLinks({ state, deps }: Dr): readonly LinkRow[] {
   const now = deps.env.clock.monotonic();
   const { connection, heardMonotonic, primaryClusterName, roundTripMs, load } = state.view();
   const secondaries = state.sessions().filter(({ connected, lastHeartbeat }) => connected && lastHeartbeat);
@@ -27,6 +28,16 @@ export function linkRows({ state, deps }: Dr): readonly LinkRow[] {
       rowOf(session.id, now - session.lastHeardMonotonic, session.roundTripMs, session.load),
     ),
   ];
+}
+
+/** That of a secondary. The doctor has nothing to check on a primary. */
+export function performanceLinks({ roles }: Performance): readonly LinkRow[] {
+  const role = roles.running();
+  const receiver = role?.kind === 'primary' ? undefined : role?.follower?.session;
+  if (receiver?.heartbeat === undefined) return [];
+  const { time, roundTripMs, load } = receiver.heartbeat;
+  const peer = receiver.connected.welcome.clusterName || 'primary';
+  return [rowOf(peer, roles.deps.env.clock.now() - time, roundTripMs, load)];
 }
 
 function rowOf(peer: string, silentMs: number, roundTripMs: number, load: LinkLoad | undefined): LinkRow {

@@ -24,7 +24,15 @@ import { mountsFor } from '../filters/filters.ts';
 import { isPaused, openLink } from '../filters/paused-links.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
 import { CallBodies } from '../protocol/call-bodies.ts';
-import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../protocol/frames.ts';
+import {
+  BULK_KINDS,
+  type Call,
+  type EpochReport,
+  type Follow,
+  type Frame,
+  type Hello,
+  type Ping,
+} from '../protocol/frames.ts';
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { FilteredFeed } from './filtered-feed.ts';
@@ -77,6 +85,7 @@ export class ChangeSender implements Sender<SessionView> {
     this.session = session;
     this.#parts = parts;
     this.#follow = follow;
+    if (hello.interleaves) session.interleave(BULK_KINDS);
     this.#feed = new FilteredFeed(parts.deps, parts.source, session, hello);
     this.#bodies = new CallBodies(parts.deps.env, (frame) => session.send(frame));
     this.#verification = new VerificationRequests(parts.deps.barrier.ledger.integrity);
@@ -87,7 +96,7 @@ export class ChangeSender implements Sender<SessionView> {
       await this.#parts.connected();
       this.#queue(() => this.#open());
     };
-    return this.session.run((frame) => this.#take(frame), begin);
+    return this.#feed.shipper.metering(() => this.session.run((frame) => this.#take(frame), begin));
   }
 
   readonly strandedRows: StrandedRows = async (prefix, after) =>
@@ -126,6 +135,7 @@ export class ChangeSender implements Sender<SessionView> {
         if (frame.stagedIndex > 0) deps.dr.wake();
         const facts = {
           time,
+          load: this.#feed.shipper.load(this.session.throughput()),
           lastShared: source.lastShared.value,
           addresses: addresses(),
           successors: successors(),
@@ -150,6 +160,9 @@ export class ChangeSender implements Sender<SessionView> {
       case 'rotation-taken':
         return this.#feed.shipper.rotationTaken();
       case 'part':
+      case 'credit':
+        return;
+      case 'body-part':
         return this.#bodies.takePart(frame);
       case 'call':
         // The call waits at the node's gate during a role change, which waits for this session. So it is none of its tasks.

@@ -94,6 +94,10 @@ export class FilteredFeed implements Feed<Frame> {
     return this.#source.lastShared.value;
   }
 
+  includes(key: string): boolean {
+    return this.#offer?.selection.includes(key) === true;
+  }
+
   advanced(index: number, signal: Signal): Promise<void> {
     return this.#source.lastShared.reached(index + 1, signal);
   }

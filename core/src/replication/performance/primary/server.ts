@@ -152,7 +152,7 @@ export class PerformanceServer {
     await this.#parts.disconnected();
   }
 
-  async #welcome({ wantsRootKey, packageKey }: Hello): Promise<Welcome> {
+  async #welcome({ wantsRootKey, packageKey, interleaves }: Hello): Promise<Welcome> {
     const { barrier, env } = this.#deps;
     const greeting = greetingOf(this.#deps, this.#row, await barrier.read(currentEpoch));
     const strict = (await readSealConfig(barrier.ledger))?.strict === true;
@@ -164,6 +164,7 @@ export class PerformanceServer {
         kind: 'welcome',
         scans: true,
         measures: true,
+        interleaves,
         ...greeting,
         head,
         addresses: this.#parts.addresses(),

@@ -1,5 +1,5 @@
 /**
- * The JSON bodies of calls and replies. A body may be larger than a frame, so all of it but its end goes ahead in `part` frames.
+ * The JSON bodies of calls and replies. A body may be larger than a frame, so all of it but its end goes ahead in `body-part` frames.
  * Numbers stay as they were written, as in a client's request.
  */
 import { isObject } from '@holdfast/api/values';
@@ -14,9 +14,9 @@ import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
-import type { Call, Frame, Part, Reply } from './frames.ts';
+import type { BodyPart, Call, Frame, Reply } from './frames.ts';
 
-/** Small enough that heartbeats and changes pass between two parts. */
+/** Small enough that changes and other calls pass between two parts. */
 const PART_BYTES: number = 512 * 1024;
 
 /** One for each side of a connection. */
@@ -45,12 +45,12 @@ export class CallBodies {
     return this.#sending.run(async () => {
       let at = 0;
       for (; body.length - at > PART_BYTES; at += PART_BYTES)
-        await this.#send({ kind: 'part', id, bytes: body.subarray(at, at + PART_BYTES) });
+        await this.#send({ kind: 'body-part', id, bytes: body.subarray(at, at + PART_BYTES) });
       await this.#send({ ...frame, body: body.subarray(at) });
     });
   }
 
-  takePart({ id, bytes }: Part): void {
+  takePart({ id, bytes }: BodyPart): void {
     this.#received ??= { id, parts: [], bytes: 0 };
     const received = this.#received;
     received.parts.push(bytes);

@@ -7,6 +7,7 @@ import { RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { type MountSet, mountSet } from '../../../model/mounts/mount-set.ts';
 import { FILTERS_MAX, type PathsFilter } from '../../../model/mounts/paths-filter.ts';
 import type { StoredWrite } from '../../../storage/barrier/barrier.ts';
+import { LANE_FRAMES, LINK_LOAD } from '../../link/frames/bulk-lane.ts';
 import type { FrameChannel } from '../../link/frames/channel.ts';
 import { FrameCodec } from '../../link/frames/codec.ts';
 import {
@@ -125,6 +126,8 @@ const HELLO = frame(1, 'hello', {
   proof: bytes,
   /** As in its link. */
   isRevoked: defaulted(flag, false),
+  /** It offers the bulk lane. */
+  interleaves: appended(flag, false),
 });
 export type Hello = Of<typeof HELLO>;
 
@@ -141,6 +144,8 @@ const WELCOME = frame(2, 'welcome', {
   rootKeyIds: ROOT_KEY_IDS,
   /** It serves a size-request. */
   measures: appended(flag, false),
+  /** It accepts the bulk lane. */
+  interleaves: appended(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;
 
@@ -245,6 +250,7 @@ const PONG = frame(11, 'pong', {
   verified: appended(VERIFIED, undefined),
   /** It sends no data until an operator has decided on the paths filter. */
   isPaused: defaulted(flag, false),
+  load: appended(optional(LINK_LOAD), undefined),
 });
 export type Pong = Of<typeof PONG>;
 
@@ -259,14 +265,15 @@ const REPLY = frame(14, 'reply', { id: number, status: number, index: number, bo
 export type Reply = Of<typeof REPLY>;
 
 /** The next bytes of the body of a call or reply, which follows with the rest (call-bodies.ts). */
-const PART = frame(30, 'part', { id: number, bytes });
-export type Part = Of<typeof PART>;
+const BODY_PART = frame(30, 'body-part', { id: number, bytes });
+export type BodyPart = Of<typeof BODY_PART>;
 
 const FRAMES = [
   ...[HELLO, WELCOME, REFUSE, ANNOUNCE, EPOCH_REPORT, RENEWAL],
   ...[FOLLOW, RESTART, MOUNTS, CHANGES, CHECK, CHECK_REQUEST, ACK],
   ...[PING, PONG, MEMBERS],
-  ...[CALL, REPLY, PART],
+  ...[CALL, REPLY, BODY_PART],
+  ...LANE_FRAMES,
   ...[ROTATION, ...ROOT_KEY_FRAMES],
   ...ENTRY_FRAMES,
   ...strandedFrames(67, 68),
@@ -274,5 +281,12 @@ const FRAMES = [
 
 export type Frame = Of<(typeof FRAMES)[number]>;
 export type Channel = FrameChannel<Frame>;
+
+/** Those that can be large, and those whose place among them matters. */
+export const BULK_KINDS: ReadonlySet<Frame['kind']> = new Set<Frame['kind']>([
+  ...(['restart', 'mounts', 'changes', 'rotation', 'check', 'epoch-report', 'refuse'] as const),
+  ...(['fetch-request', 'size-request', 'nodes-answer', 'entries-answer', 'stranded-answer'] as const),
+  ...(['call', 'reply', 'body-part'] as const),
+]);
 
 export const CODEC = new FrameCodec<Frame>(FRAMES);

@@ -6,7 +6,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import { Requests } from '../../link/requests.ts';
 import type { Session } from '../../skeleton/session.ts';
 import { CallBodies } from '../protocol/call-bodies.ts';
-import type { Frame, Part, Reply } from '../protocol/frames.ts';
+import type { BodyPart, Frame, Reply } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
 /** There is no connection, so the primary has not seen the call. */
@@ -50,8 +50,8 @@ export class Calls {
     return this.#replies.ask({ kind: 'reply', id }, send).catch(() => Promise.reject(new OutcomeUnknown()));
   }
 
-  async take(frame: Reply | Part): Promise<void> {
-    if (frame.kind === 'part') return this.#bodies.takePart(frame);
+  async take(frame: Reply | BodyPart): Promise<void> {
+    if (frame.kind === 'body-part') return this.#bodies.takePart(frame);
     return this.#replies.deliver({ ...frame, body: await this.#bodies.decode(frame) });
   }
 }

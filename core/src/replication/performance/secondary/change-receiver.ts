@@ -298,10 +298,12 @@ export class ChangeReceiver extends PerformanceReceiver {
         return super.take(frame);
       }
       case 'stranded-request':
-        return this.#session.send({
-          kind: 'stranded-answer',
-          rows: await strandedRowsToSend(barrier, 'performance')(frame.prefix, frame.after),
-        });
+        return this.#session.respond(async () =>
+          this.#session.send({
+            kind: 'stranded-answer',
+            rows: await strandedRowsToSend(barrier, 'performance')(frame.prefix, frame.after),
+          }),
+        );
       case 'mounts':
         await filterStrandedSets(barrier, frame.filter, paceOf(this.#parts.deps.env));
         return this.#takeMounts(frame);
@@ -310,7 +312,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       case 'pong':
         this.#takePong(frame);
         return super.take(frame);
-      case 'part':
+      case 'body-part':
       case 'reply':
         return this.#calls.take(frame);
       default:

@@ -93,6 +93,7 @@ export function connect(
     instanceId: deps.identity(member.setId).instanceId,
     proof: proofOf(deps.barrier, member.setId, followed.epoch),
     isRevoked: link.isRevoked === true,
+    interleaves: true,
   });
   const welcomeIn = async (answer: Frame | undefined): Promise<Welcome> => {
     if (answer?.kind === 'refuse' && isRevocation(answer, followed)) options.revoked?.();

@@ -4,6 +4,7 @@ import type { Signal } from '../../../base/env.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import type { StoredKeyPair } from '../../link/enroll/credentials.ts';
+import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import type { Receiver } from '../../skeleton/follower.ts';
 import type { Session } from '../../skeleton/session.ts';
@@ -14,7 +15,7 @@ import type { CopySource } from '../../sync/source.ts';
 import { releasedMounts } from '../departures/released.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { MemberExchange, ownMember } from '../members.ts';
-import type { Frame, Ping, Pong } from '../protocol/frames.ts';
+import { BULK_KINDS, type Frame, type Ping, type Pong } from '../protocol/frames.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
 
 export type Contact = {
@@ -28,7 +29,12 @@ export type Contact = {
 };
 
 /** Measured with the last pong. `time` is Unix time in ms. */
-type Heartbeat = { readonly time: number; readonly roundTripMs: number; readonly clockSkewMs: number };
+type Heartbeat = {
+  readonly time: number;
+  readonly roundTripMs: number;
+  readonly clockSkewMs: number;
+  readonly load: LinkLoad | undefined;
+};
 
 type Request = TrieRequest | ScanRequest;
 
@@ -56,6 +62,7 @@ export abstract class PerformanceReceiver implements Receiver {
     this.signal = session.signal;
     this.entries = session.own(new SyncRequests<Request>((request) => session.send(request)));
     this.#contact = contact;
+    if (connected.welcome.interleaves) session.interleave(BULK_KINDS);
   }
 
   abstract run(): Promise<void>;
@@ -86,6 +93,9 @@ export abstract class PerformanceReceiver implements Receiver {
         return this.members.take(frame);
       case 'pong':
         return this.#takePong(frame);
+      case 'part':
+      case 'credit':
+        return;
       case 'epoch-report':
         throw new PrimaryStopped(frame, this.connected.welcome.epoch);
       case 'refuse':
@@ -115,10 +125,10 @@ export abstract class PerformanceReceiver implements Receiver {
     });
   }
 
-  #takePong({ sent, time, addresses, successors }: Pong): Promise<void> {
+  #takePong({ sent, time, addresses, successors, load }: Pong): Promise<void> {
     const { clock } = this.#contact.deps.env;
     const [now, roundTripMs] = [clock.now(), Math.max(0, Math.round(clock.monotonic() - sent))];
-    this.#heartbeat = { time: now, roundTripMs, clockSkewMs: Math.round(time + roundTripMs / 2 - now) };
+    this.#heartbeat = { time: now, roundTripMs, clockSkewMs: Math.round(time + roundTripMs / 2 - now), load };
     this.#successors = successors.flatMap((address) => dialAddress(address) ?? []);
     return this.#contact.advertised(addresses);
   }

@@ -105,8 +105,10 @@ export class RowReceiver extends PerformanceReceiver {
         return this.#done();
       case 'check':
         return this.#advance(frame);
-      case 'stranded-request':
-        return this.#contact.session.send({ kind: 'stranded-answer', rows: [] });
+      case 'stranded-request': {
+        const { session } = this.#contact;
+        return session.respond(() => session.send({ kind: 'stranded-answer', rows: [] }));
+      }
       case 'entries-answer':
         mustBeOfSet(frame.entries);
         copied.note(frame.entries);
