@@ -8,6 +8,7 @@ import { settled } from '../../tools/cluster/settled.ts';
 import { World } from '../chaos/world.ts';
 import { operationToken, put } from './site.ts';
 
+const PERFORMANCE = 'sys/replication/performance';
 const BYTES_PER_SECOND = 100_000;
 
 test('the doctor says that replication cannot keep up, and the connection stays', async (t) => {
@@ -38,4 +39,47 @@ test('the doctor says that replication cannot keep up, and the connection stays'
   assert.doesNotMatch(readFileSync(b.site.node.logFile, 'utf8'), /sent nothing|read nothing/);
   a.links.heal();
   await settled(a.site, b.site);
+});
+
+test('on a performance link too, heartbeats pass a large secret, and the doctor reports the throughput', async (t) => {
+  const world = new World(1);
+  t.after(() => world.end());
+  const [a, b] = await Promise.all([world.place('a'), world.place('b')]);
+  const login = { password: 'correct horse' };
+  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.site.must('POST', 'sys/auth/userpass', { type: 'userpass' });
+  await a.site.must('PUT', 'sys/policies/acl/admin', {
+    policy: 'path "*" { capabilities = ["create", "read", "update", "sudo"] }',
+  });
+  await a.site.must('POST', 'auth/userpass/users/admin', { ...login, policies: 'admin' });
+  await a.site.must('POST', `${PERFORMANCE}/primary/enable`, {});
+  const { wrap_info } = await a.site.must('POST', `${PERFORMANCE}/primary/secondary-token`, { id: 'b' });
+  const activation = { token: wrap_info.token, ca_file: a.site.node.tls.caFile };
+  await b.site.must('POST', `${PERFORMANCE}/secondary/enable`, activation);
+  const { json } = await eventually(
+    () => b.site.call('POST', 'auth/userpass/login/admin', login, { token: '' }),
+    ({ status }) => status === 200,
+  );
+  const admin = { token: json.auth.client_token };
+
+  a.links.both({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 });
+  const stop = world.beside(async () => {
+    await put(a.site, 'large', 'x'.repeat(9 * BYTES_PER_SECOND));
+    await sleep(2000);
+  });
+  const doctor = async () => (await b.site.must('POST', `${PERFORMANCE}/doctor`, {}, admin)).data;
+  await eventually(doctor, ({ links }) => /It cannot keep up/.test(links?.[0].reason));
+  const { stdout } = await b.site.cli(['operator', 'performance', 'doctor'], admin);
+  assert.match(
+    stdout,
+    /Links\nPeer +State +Finding\n.*\n\S+ +warn +The round trip takes .* It cannot keep up/,
+  );
+  await stop();
+  a.links.heal();
+  await put(a.site, 'last', 'one');
+  await eventually(
+    () => b.site.call('GET', 'secret/data/last', undefined, admin),
+    ({ status }) => status === 200,
+  );
+  assert.doesNotMatch(readFileSync(b.site.node.logFile, 'utf8'), /sent nothing|read nothing/);
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fault } from '../../../base/refusal.ts';
 import { STAGED_WRITES_PREFIX } from '../../../storage/barrier/set-keys.ts';
+import { FILTER, isOnDisk, mounted, withFilter } from '../../../testing/performance/filters.ts';
 import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 
@@ -153,4 +154,19 @@ test('a sync resumes beside a busy primary, however long the staged writes take 
   await regions.inStep(a, b);
   // Two to compare, one for the key entries, and one to apply. A lost connection would add more.
   assert.deepEqual([await valuesOn(b), passes], [['new'], 4]);
+});
+
+test('a wider filter is measured too, and its mount stays absent while it does not fit the disk', async () => {
+  const { regions, a, b } = await withFilter({ mode: 'deny', paths: 'eu' });
+  for (const name of NAMES) await a.write(`eu/${name}`, { pad: ''.padEnd(VALUE_BYTES) });
+  const { ledger } = b.vault.core.barrier;
+  const { hasRoom } = ledger;
+  ledger.hasRoom = async (bytes = 0) => bytes < NAMES.length * VALUE_BYTES;
+  await regions.settle(a.send('delete', `${FILTER}/b`));
+  await regions.until('it says why', async () =>
+    /the sync needs at least/.test(String((await performanceStatus(b))('problem'))),
+  );
+  assert.deepEqual([await mounted(b), isOnDisk(b, 'secret-0')], [['kv/'], false]);
+  ledger.hasRoom = hasRoom;
+  await regions.until('the mount appears', async () => (await mounted(b)).includes('eu/'));
 });
