@@ -166,7 +166,11 @@ export const REPLICATION_CONDITIONS = {
       summary: 'Synchronous mode and the write lease of {node} are still suspended',
     }),
   },
-  'drill-due': { ...OF_CHECK, checks: [{ name: 'drill' }] },
+  'drill-due': {
+    ...OF_CHECK,
+    next: { text: REMEDY, page: ['Open drills', 'dr/drills'] },
+    checks: [{ name: 'drill' }],
+  },
   'recovery-keys-untested': OF_CHECK,
   /** The doctor finds that nodes differ from each other, or from their files. */
   drift: { ...OF_CHECK, checks: [{ name: 'settings' }, { name: 'configuration' }, { name: 'files' }] },
@@ -216,7 +220,7 @@ export const REPLICATION_CONDITIONS = {
     next: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
     section: 'backups-are-failing',
     variants: {
-      check: { next: REMEDY },
+      check: { next: { text: REMEDY, page: ['Open backups', 'backups'] } },
       fault: {
         text: 'A backup or its restore test is failing {where}.',
         next: ask('Read the error in the status of that cluster.'),

@@ -6,6 +6,7 @@
  *        shown, without a token, that it belongs to a known cluster. `Visitor.health` verifies the connection.
  *   -    A token that only one cluster accepts never leaves that cluster.
  */
+import type { NodeHealth } from '../node-health.ts';
 import {
   authorityOf,
   type NodeAddresses,
@@ -15,7 +16,6 @@ import {
   unknownCheck,
 } from './report.ts';
 
-export type Health = { readonly sealed?: unknown; readonly cluster_id?: unknown };
 export type Problem = { readonly problem: NodeCheck };
 
 /** `aheadMs` bounds how far the node's clock is ahead of the visitor's. */
@@ -23,7 +23,7 @@ export type Visit = { readonly report: NodeReport; readonly aheadMs: readonly [m
 
 export interface Visitor {
   /** Reads sys/health without a token. A connection that could not carry a token safely is a problem. */
-  health(address: string): Promise<Health | Problem>;
+  health(address: string): Promise<NodeHealth | Problem>;
   report(address: string, token: string): Promise<Visit | Problem>;
 }
 
@@ -40,7 +40,7 @@ export type Survey = {
   readonly visits: readonly (Visit & { readonly node: string })[];
   readonly missing: readonly MissingNode[];
   /** What the visitor finds at `public_addr`. */
-  readonly publicHealth: Health | Problem | undefined;
+  readonly publicHealth: NodeHealth | Problem | undefined;
 };
 
 type Target = { readonly address: string; readonly cluster_name: string; readonly authenticated: boolean };
@@ -90,7 +90,7 @@ export async function surveyDeployment(
   const visit = async (address: string): Promise<NodeCheck | undefined> => {
     const health = await visitor.health(address);
     if ('problem' in health) return health.problem;
-    if (health.sealed === true) return SEALED;
+    if (health.state !== 'down' && health.cluster_id === undefined) return SEALED;
     const clusters = reports().flatMap((report) => [report, ...report.peers]);
     if (!clusters.some((cluster) => cluster.cluster_id === health.cluster_id)) return STRANGER;
     const token = token_is_portable || health.cluster_id === cluster_id ? options.token : options.onCallToken;

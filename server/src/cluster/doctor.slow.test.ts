@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
 import { unknownCheck } from '@holdfast/api/doctor/report';
 import { surveyDeployment, type Visitor } from '@holdfast/api/doctor/survey';
+import { nodeHealthOf } from '@holdfast/api/node-health';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
 import type { Destination } from '@holdfast/core/backup/deps';
 import { scheduleCheck } from '@holdfast/core/backup/doctor-checks';
@@ -185,7 +186,7 @@ test('the doctor checks every node of both sites', async (t) => {
       health: async (address) =>
         faults[nodeAt(address).name]?.isDown
           ? { problem: unknownCheck('nodes', 'down', 'Start it.') }
-          : (await health(address)).json,
+          : health(address).then(({ status, json }) => nodeHealthOf(address, status, JSON.stringify(json))),
       async report(address, sent) {
         const node = nodeAt(address);
         if (sent === token) gotToken.add(node.name);
@@ -220,12 +221,10 @@ test('the doctor checks every node of both sites', async (t) => {
   const finds = async (expected: RegExp, ...run: Parameters<typeof doctor>) =>
     assert.match((await doctor(...run)).text, expected);
 
-  await t.test('a lack of backups or drills only warns', async () => {
+  await t.test('a lack of backups only warns, and a new deployment needs no drill yet', async () => {
     const { text, state, findings } = await doctor();
     assert.match(text, /^warn backups\(\) a1 a2 a3 b1 b2 b3: No backup is configured.*$/);
-    assert.deepEqual(findings.find(({ subject }) => subject === 'drill')?.nodes, [
-      `${b.active()?.name}.test:8200`,
-    ]);
+    assert.ok(!findings.some(({ subject }) => subject === 'drill'));
     assert.equal(state, 'warn');
   });
 

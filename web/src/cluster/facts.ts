@@ -113,7 +113,6 @@ type DrFacts = {
   readonly merkleRoot: string;
   /** On a secondary: the root that the primary announced last. */
   readonly primaryMerkleRoot: string;
-  readonly corrupted: boolean;
   readonly lagRecords: number | undefined;
   /** RFC 3339, while the primary is silent. */
   readonly lagUnknownSince: string | undefined;
@@ -264,7 +263,6 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     announcedIndex: number(json.primary_announced_index),
     merkleRoot: text(json.merkle_root),
     primaryMerkleRoot: text(json.primary_merkle_root),
-    corrupted: json.corrupted_merkle_tree === true,
     lagRecords: number(json.lag_records),
     lagUnknownSince: text(json.lag_unknown_since) || undefined,
     lagSeconds: number(json.lag_seconds),

@@ -36,7 +36,7 @@ test('the status says who serves, and what a command needs', () => {
     commands: [{ command: 'disable-primary', allowed: false, forcible: true, reason: 'dublin serves' }],
   });
   assert.equal(servingLabel(dr.serving, 'the new primary'), 'dublin');
-  assert.equal(dr.protection?.unconfirmedRecords, undefined);
+  assert.equal(dr.protection?.protected, false);
   assert.equal(dr.commands[0]?.forcible, true);
   assert.deepEqual(otherClusters(dr), [{ label: 'dublin', apiAddress: 'https://b:8200' }]);
   assert.equal(parseDr({ mode: 'secondary', role: 'idle', serving: null }).serving, undefined);

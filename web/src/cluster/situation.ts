@@ -5,6 +5,7 @@ import type {
   ServingStatus,
   StatusFields,
 } from '@holdfast/api/dr-status';
+import type { Check } from '@holdfast/api/failover';
 import { list, number, object, text, type Unchecked } from './members.ts';
 
 export type Serving = {
@@ -23,15 +24,6 @@ export type Serving = {
   readonly isSilent: boolean;
 };
 
-/** Whether another cluster could take over from this primary. */
-export type Protection = {
-  readonly isProtected: boolean;
-  readonly known: number;
-  readonly connected: number;
-  /** Undefined: no secondary is connected, so nobody knows. */
-  readonly unconfirmedRecords: number | undefined;
-};
-
 /** What promoting this secondary now would do. */
 export type IfPromoted = {
   readonly possible: 'yes' | 'force' | 'no';
@@ -41,20 +33,11 @@ export type IfPromoted = {
   readonly losesNothing: boolean;
 };
 
-/** Something that this secondary needs once it is promoted, tried in advance. */
-export type Check = {
-  readonly name: string;
-  readonly subject: string;
-  readonly state: 'go' | 'warn' | 'stop';
-  readonly reason: string;
-  readonly remedy: string;
-};
-
 export type Situation = {
   /** Undefined: no cluster serves, or nobody here knows of it. */
   readonly serving: Serving | undefined;
   /** Of a primary. */
-  readonly protection: Protection | undefined;
+  readonly protection: ProtectionStatus | undefined;
   /** Of a secondary. */
   readonly ifPromoted: IfPromoted | undefined;
   readonly checks: readonly Check[];
@@ -62,13 +45,13 @@ export type Situation = {
 
 export function situationOf(json: Unchecked<StatusFields>): Situation {
   const serving = object(json.serving);
-  const protection = object(json.protection);
   const promoted = object(json.if_promoted);
   return {
     serving: serving && parseServing(serving),
-    protection: protection && parseProtection(protection),
     ifPromoted: promoted && parseIfPromoted(promoted),
-    checks: list(json.checks).map((row) => parseCheck(object(row) ?? {})),
+    // Every release that has these fields gives all of them.
+    protection: object(json.protection) as ProtectionStatus | undefined,
+    checks: list(json.checks) as readonly Check[],
   };
 }
 
@@ -86,15 +69,6 @@ function parseServing(json: Unchecked<ServingStatus>): Serving {
   };
 }
 
-function parseProtection(json: Unchecked<ProtectionStatus>): Protection {
-  return {
-    isProtected: json.protected === true,
-    known: number(json.known) ?? 0,
-    connected: number(json.connected) ?? 0,
-    unconfirmedRecords: number(json.unconfirmed_records),
-  };
-}
-
 function parseIfPromoted(json: Unchecked<PromotionOutlook>): IfPromoted {
   const possible = text(json.possible);
   return {
@@ -103,16 +77,5 @@ function parseIfPromoted(json: Unchecked<PromotionOutlook>): IfPromoted {
     missingRecords: number(json.missing_records_at_least ?? json.missing_records),
     missingSeconds: number(json.missing_seconds),
     losesNothing: json.loses_nothing === true,
-  };
-}
-
-function parseCheck(json: Unchecked<Check>): Check {
-  const state = text(json.state);
-  return {
-    name: text(json.name),
-    subject: text(json.subject),
-    state: state === 'stop' || state === 'warn' ? state : 'go',
-    reason: text(json.reason),
-    remedy: text(json.remedy),
   };
 }

@@ -1,11 +1,15 @@
 /** Checks, hops and steps: each with its state in a word, its reason and its remedy. */
 import './dr.css';
+import { stepOf } from '@holdfast/api/conditions/condition';
+import { CONDITIONS, type Code } from '@holdfast/api/conditions/table';
 import type { Check, CheckName, CheckState, Step } from '@holdfast/api/failover';
 import type { PerformanceCheckName } from '@holdfast/api/performance-readiness';
+import { useLocation } from 'wouter';
 import type { Words } from '../../cluster/words.ts';
+import { ManualLink } from '../../components/manual-link.tsx';
 import { Tag } from '../../components/page.tsx';
 import { msText } from '../../components/time.ts';
-import { StepLink, type StepPage } from '../../components/ui-link.tsx';
+import { StepLink } from '../../components/ui-link.tsx';
 
 export type Finding = {
   readonly state: Words;
@@ -13,7 +17,7 @@ export type Finding = {
   readonly subject?: string;
   readonly reason: string;
   readonly remedy?: string;
-  readonly page?: StepPage | undefined;
+  readonly code?: Code | undefined;
 };
 
 export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', Words>> = {
@@ -31,7 +35,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
   if (findings.length === 0) return null;
   return (
     <ul className="findings">
-      {findings.map(({ state, title, subject, reason, remedy, page }, at) => (
+      {findings.map(({ state, title, subject, reason, remedy, code }, at) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: rows hold no state, and two may read alike
         <li key={at}>
           <Tag tone={state.tone}>{state.text}</Tag>
@@ -42,12 +46,22 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
           <p>
             {reason}
             {remedy && <span className="help block">{remedy}</span>}
-            {remedy && page && <StepLink page={page} />}
+            {code && Object.hasOwn(CONDITIONS, code) && <Links code={code} />}
           </p>
         </li>
       ))}
     </ul>
   );
+}
+
+/** To the page on which the next step of a condition is taken, or else to its section of the runbook. */
+function Links({ code }: { readonly code: Code }) {
+  const condition = CONDITIONS[code];
+  const [label, path] =
+    stepOf({ ...condition, ...condition.variants?.['check'] }).page ?? stepOf(condition).page ?? [];
+  const isHere = useLocation()[0] === `/${path}`;
+  if (label && path && !isHere) return <StepLink page={{ label, path, address: '' }} />;
+  return condition.section && <ManualLink runbook={condition.section} />;
 }
 
 const CHECKS: Readonly<Record<CheckName | PerformanceCheckName, string>> = {
@@ -75,13 +89,7 @@ const CHECKS: Readonly<Record<CheckName | PerformanceCheckName, string>> = {
 };
 
 /** The worst come first. */
-export function CheckList({
-  checks,
-  pages,
-}: {
-  readonly checks: readonly Check<keyof typeof CHECKS>[];
-  readonly pages?: Readonly<Partial<Record<keyof typeof CHECKS, StepPage>>>;
-}) {
+export function CheckList({ checks }: { readonly checks: readonly Check<keyof typeof CHECKS>[] }) {
   const sorted = ['stop', 'warn', 'go'].flatMap((state) => checks.filter((check) => check.state === state));
   return (
     <Findings
@@ -89,7 +97,6 @@ export function CheckList({
         ...check,
         state: CHECK_STATE[check.state],
         title: CHECKS[check.name],
-        page: pages?.[check.name],
       }))}
     />
   );

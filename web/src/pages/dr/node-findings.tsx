@@ -1,4 +1,5 @@
 /** The doctor's checks of the node that serves this page. A browser cannot call the other nodes. */
+import { withCode } from '@holdfast/api/conditions/table';
 import { DOCTOR_CHECKS, type NodeReport, WORST_FIRST } from '@holdfast/api/doctor/report';
 import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replication-safety';
 import { useState } from 'react';
@@ -41,7 +42,7 @@ export function NodeFindings({ options }: { readonly options: CallOptions }) {
             findings={WORST_FIRST.flatMap((state) =>
               report.checks.filter((check) => check.state === state),
             ).map((check) => ({
-              ...check,
+              ...withCode(check),
               state: STATES[check.state],
               title: DOCTOR_CHECKS[check.name],
             }))}

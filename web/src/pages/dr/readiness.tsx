@@ -8,15 +8,6 @@ import { SafetyCard } from './safety.tsx';
 import { TopologyCard } from './topology.tsx';
 import { useReadiness } from './use-readiness.ts';
 
-/** Where the Web UI does what the remedy of a check says. */
-const PAGES = {
-  link: { label: 'Diagnose', address: '', path: 'dr/doctor' },
-  drill: { label: 'Open drills', address: '', path: 'dr/drills' },
-  backup: { label: 'Open backups', address: '', path: 'backups' },
-  witness: { label: 'Diagnose', address: '', path: 'dr/doctor' },
-  'auto-failover': { label: 'Open automatic failover', address: '', path: 'dr/auto-failover' },
-};
-
 export default function Readiness() {
   const { data: verdict, error } = useReadiness();
   const isKnown = useUnknownSince() === undefined;
@@ -46,7 +37,7 @@ export default function Readiness() {
             )
           }
         >
-          <CheckList checks={verdict.checks} pages={PAGES} />
+          <CheckList checks={verdict.checks} />
         </Card>
       )}
     </ReplicationFrame>

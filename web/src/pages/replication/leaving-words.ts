@@ -41,7 +41,7 @@ export function demotionWords(
 
 function demotionWarning(dr: DrStatus, here: string): string | undefined {
   const { protection } = dr;
-  if (protection === undefined || protection.isProtected) return undefined;
+  if (protection === undefined || protection.protected) return undefined;
   return protection.connected === 0
     ? 'No secondary is connected, and no other cluster is known to serve. Unless one was promoted, clients then get no secrets.'
     : `No secondary has caught up with ${here} yet. Wait until one has.`;

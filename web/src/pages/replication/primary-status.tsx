@@ -16,7 +16,7 @@ import { Deployment } from '../overview/deployment.tsx';
 import { Figures } from './figures.tsx';
 import { LagCharts } from './lag-chart.tsx';
 import { secondaryRows } from './secondary-rows.ts';
-import { Damaged, Running, StatusRows } from './status-rows.tsx';
+import { Running, StatusRows } from './status-rows.tsx';
 
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
@@ -25,7 +25,6 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   return (
     <>
       <Deployment />
-      {dr.corrupted && <Damaged />}
       <SafetyCard />
       <Card title="State">
         <Running dr={dr} />

@@ -14,10 +14,10 @@ import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
 import { member, useTyped } from '../../leaving/use-typed.ts';
 import { agreementTo, doubtsAbout } from '../dr/doubts.ts';
+import { CheckList } from '../dr/findings.tsx';
 import { Doubts } from '../dr/sightings.tsx';
 import { WithoutWitness, WitnessWarning } from '../dr/without-witness.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
-import { Checks } from './checks.tsx';
 import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
 import { type PromotionWords, promotionWords } from './promotion-words.ts';
 
@@ -64,7 +64,7 @@ export function Promote() {
           )}
         </Situation>
         <Doubts doubts={doubts} />
-        <Checks checks={dr.checks} />
+        <CheckList checks={dr.checks.filter(({ state }) => state !== 'go')} />
         <OperationTokenField value={token} onChange={setToken} />
         <TextField
           label="Primary cluster address"

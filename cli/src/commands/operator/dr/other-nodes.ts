@@ -1,7 +1,9 @@
 /** Requests to an address that a server or the cache has named, and not the operator. */
+import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
 import { isLoopback } from '@holdfast/server/config/address';
 import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
+import { ApiError } from '../../../client/errors.ts';
 import { tlsFiles } from '../../../client/tls-files.ts';
 
 /** Sends no secret, and does not verify TLS, because another site may have another CA. */
@@ -27,4 +29,15 @@ export function mayCarryToken(client: Client, address: string, given: readonly s
   return url.protocol === 'https:'
     ? !transport.tls.names.skipVerify
     : own.url.protocol === 'http:' && isLocal(own.url) && isLocal(url);
+}
+
+/** Throws RequestError without a response. */
+export async function healthOf(client: Client, address: string): Promise<NodeHealth> {
+  const { status, body } = await client
+    .request('GET', 'sys/health', { query: { faults: 'true' } })
+    .catch((error: unknown) => {
+      if (error instanceof ApiError) return error;
+      throw error;
+    });
+  return nodeHealthOf(address, status, body);
 }

@@ -52,7 +52,7 @@ test('a dead primary is unreachable at once, and its secondary can take over', a
     verdict: { can_take_over: true },
   });
   await world.env.clock.advance(70_000);
-  assert.deepEqual(await troubles(b), ['link warn', 'lag warn', 'drill warn']);
+  assert.deepEqual(await troubles(b), ['link warn', 'lag warn']);
   await promote(b);
   await a.boot();
   assert.equal((await a.replication.readiness()).summary, 'a can take over: no. This node is sealed.');

@@ -164,7 +164,7 @@ function takeOverChecks(facts: ReadinessFacts): readonly Check[] {
   return [
     stored?.seal &&
       keysCheck({ seal: stored.seal, hasToken: stored.hasToken, quorumTime, hasAutoSeal, setUp }, now),
-    stored && drillCheck(stored.drill, now),
+    stored && drillCheck(stored.drill, setUp ?? 0, now),
     probe?.audit.length === 0 ? go('audit', '', 'No audit device is enabled.') : undefined,
   ].filter((check) => check !== undefined);
 }
@@ -206,9 +206,14 @@ function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
   return go('storage', '', `The storage is healthy.${checked ? ` All data was intact at ${checked}.` : ''}`);
 }
 
-function drillCheck(drill: LastDrill | undefined, now: number): Check {
+function drillCheck(drill: LastDrill | undefined, setUp: number, now: number): Check {
   const remedy = `Run "holdfast operator dr drill -dr-token=-" on this cluster. ${OR_BATCH_TOKEN}`;
-  if (drill === undefined) return warn('drill', '', 'No drill has run on this cluster.', remedy);
+  if (drill === undefined) {
+    const reason = 'No drill has run on this cluster.';
+    return daysSince(setUp, now) <= DRILL_DAYS_MAX
+      ? go('drill', '', `${reason} The deployment is new.`)
+      : warn('drill', '', reason, remedy);
+  }
   const days = daysSince(drill.time, now);
   const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${daysAgo(days)}.`;
   return drill.passed && days <= DRILL_DAYS_MAX ? go('drill', '', reason) : warn('drill', '', reason, remedy);

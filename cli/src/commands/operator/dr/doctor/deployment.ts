@@ -23,7 +23,7 @@ import type { BaseCall } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
 import { plain } from '../answers.ts';
 import { findWhoServes } from '../known-clusters.ts';
-import { mayCarryToken } from '../other-nodes.ts';
+import { healthOf, mayCarryToken } from '../other-nodes.ts';
 
 type Options = Omit<SurveyOptions, 'token'> & { readonly generated: Generated | undefined };
 
@@ -78,23 +78,12 @@ function visitorOf(client: Client, options: Options): Visitor {
   return {
     async health(address) {
       if (!mayCarryToken(client, address, options.addresses)) return { problem: UNVERIFIED };
-      try {
-        return fieldsOf((await at(address, '', HEALTH_MS_MAX).request('GET', 'sys/health')).body);
-      } catch (error) {
-        return error instanceof ApiError ? fieldsOf(error.body) : { problem: problemOf(error) };
-      }
+      return healthOf(at(address, '', HEALTH_MS_MAX), address).catch((error: unknown) => ({
+        problem: problemOf(error),
+      }));
     },
     report: (address, token) => visit(at(address, token, REPORT_MS_MAX), options),
   };
-}
-
-function fieldsOf(health: string) {
-  try {
-    const { sealed, cluster_id } = JSON.parse(health);
-    return { sealed, cluster_id };
-  } catch {
-    return {};
-  }
 }
 
 async function visit(client: Client, { onCallToken }: Options): Promise<Visit | Problem> {

@@ -12,7 +12,7 @@ import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
 import { plain } from '../answers.ts';
 import { recall, rememberSites } from '../known-clusters.ts';
-import { anonymousAt, mayCarryToken } from '../other-nodes.ts';
+import { anonymousAt, healthOf, mayCarryToken } from '../other-nodes.ts';
 
 const HEALTH_MS_MAX = 2500;
 /** For its topology, a server waits 2 s for the other clusters, and 2 s for their nodes. */
@@ -40,7 +40,7 @@ export async function readDeployment(
   const isWeb = (address: string) => /^https?:$/.test(URL.parse(address)?.protocol ?? '');
   const health = async (address: string) =>
     isWeb(address)
-      ? healthOf(anonymousAt(client, address, timeoutOr(call, given, HEALTH_MS_MAX)), address)
+      ? healthOrDown(anonymousAt(client, address, timeoutOr(call, given, HEALTH_MS_MAX)), address)
       : nodeHealthOf(address);
   const status = outcome instanceof RequestError ? undefined : outcome;
   const hasResponded = status !== undefined || outcome instanceof ApiError;
@@ -49,7 +49,7 @@ export async function readDeployment(
     status,
     isDenied: isStatusClosed(outcome),
     // A node that hangs on the status, for want of a quorum, still reports its health.
-    asked: hasResponded ? healthOf(client, client.addressText) : health(client.addressText),
+    asked: hasResponded ? healthOrDown(client, client.addressText) : health(client.addressText),
     read: status !== undefined || isSealedError(outcome) ? readerOf(client) : readNothing,
     known: recall(call, client),
     network: {
@@ -86,13 +86,9 @@ function readerOf(client: Client): Read {
   };
 }
 
-async function healthOf(client: Client, address: string): Promise<NodeHealth> {
-  try {
-    const { status, body } = await client.request('GET', 'sys/health', { query: { faults: 'true' } });
-    return nodeHealthOf(address, status, body);
-  } catch (error) {
-    if (error instanceof ApiError) return nodeHealthOf(address, error.status, error.body);
+function healthOrDown(client: Client, address: string): Promise<NodeHealth> {
+  return healthOf(client, address).catch((error: unknown) => {
     if (error instanceof RequestError) return nodeHealthOf(address);
     throw error;
-  }
+  });
 }
