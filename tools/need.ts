@@ -105,6 +105,11 @@ export function needEtcdctl(): string {
   return join(needUnpacked('etcd-client').root, 'usr', 'bin', 'etcdctl');
 }
 
+/** Path of Debian's nginx. */
+export function needNginx(): string {
+  return join(needUnpacked('nginx').root, 'usr', 'sbin', 'nginx');
+}
+
 /** Path of Debian's Prometheus. */
 export function needPrometheus(): string {
   return join(needUnpacked('prometheus').root, 'usr', 'bin', 'prometheus');
@@ -265,6 +270,11 @@ export function needKerberos(): string {
 /** Path of HashiCorp's Consul. */
 export function needConsul(): string {
   return condaProgram('consul', 'consul', '1.7');
+}
+
+/** Path of the reverse proxy Traefik. */
+export function needTraefik(): string {
+  return condaProgram('traefik', 'traefik', '3.7.1');
 }
 
 /** Path of actionlint, the checker of GitHub Actions workflows. */

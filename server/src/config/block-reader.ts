@@ -233,6 +233,12 @@ export class BlockReader {
     }
   }
 
+  /** The same for every setting whose name begins with `prefix`. */
+  ignoredGroup(prefix: string, why: string): void {
+    const names = this.#object.items.map(({ keys }) => keys[0]?.text ?? '');
+    for (const name of new Set(names)) if (folded(name).startsWith(folded(prefix))) this.ignored(name, why);
+  }
+
   /** A setting of Vault Enterprise that nothing here needs. */
   needless(name: string): void {
     this.#known.set(folded(name), name);

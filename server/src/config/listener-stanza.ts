@@ -29,6 +29,10 @@ export type ForwardedForConfig = {
   readonly rejectNotAuthorized: boolean;
   /** Where these proxies write the certificate of their client; in lower case. */
   readonly certificateHeader: string | undefined;
+  /** That header is read only as Envoy's list. Otherwise its format is detected. */
+  readonly isEnvoy: boolean;
+  /** It also counts when one of these proxies sends no X-Forwarded-For, as a sidecar does. */
+  readonly keepsNotForwarded: boolean;
 };
 
 export type Endpoint =
@@ -310,18 +314,22 @@ function readSwitches(reader: BlockReader, findings: Findings) {
 
 function readForwardedFor(reader: BlockReader, findings: Findings): ForwardedForConfig | undefined {
   const addresses = reader.list('x_forwarded_for_authorized_addrs');
-  const hopSkips = reader.int('x_forwarded_for_hop_skips', 0, 64)?.value ?? 0;
-  // Vault's defaults: once proxies are named, everything else is turned away.
-  const rejectNotPresent = reader.bool('x_forwarded_for_reject_not_present')?.value ?? true;
-  const rejectNotAuthorized = reader.bool('x_forwarded_for_reject_not_authorized')?.value ?? true;
-  const header = reader.string('x_forwarded_for_client_cert_header');
+  const header = reader.given('x_forwarded_for_client_cert_header');
+  const decoding = findings.leniently(() => readDecoding(reader, header !== undefined), 'warning');
+  const hopSkips = reader.int('x_forwarded_for_hop_skips', 0, 64);
+  const notPresent = reader.bool('x_forwarded_for_reject_not_present');
+  const notAuthorized = reader.bool('x_forwarded_for_reject_not_authorized');
   if (addresses === undefined || addresses.value.length === 0) {
-    if (header !== undefined && header.value !== '') {
+    if (header !== undefined) {
       findings.problem(
         header.place,
         '"x_forwarded_for_client_cert_header" needs "x_forwarded_for_authorized_addrs", the proxies that may write it',
       );
     }
+    const why = 'it needs "x_forwarded_for_authorized_addrs"';
+    if (hopSkips?.value) reader.ignored('x_forwarded_for_hop_skips', why);
+    if (notPresent?.value) reader.ignored('x_forwarded_for_reject_not_present', why);
+    if (notAuthorized?.value) reader.ignored('x_forwarded_for_reject_not_authorized', why);
     return undefined;
   }
   const authorized = parseAddressSet(addresses.value);
@@ -332,8 +340,49 @@ function readForwardedFor(reader: BlockReader, findings: Findings): ForwardedFor
     );
     return undefined;
   }
-  const certificateHeader = header?.value.toLowerCase() || undefined;
-  return { authorized, hopSkips, rejectNotPresent, rejectNotAuthorized, certificateHeader };
+  return {
+    authorized,
+    hopSkips: hopSkips?.value ?? 0,
+    // Vault's defaults: once proxies are named, everything else is turned away.
+    rejectNotPresent: notPresent?.value ?? true,
+    rejectNotAuthorized: notAuthorized?.value ?? true,
+    certificateHeader: header?.value.toLowerCase(),
+    ...decoding,
+  };
+}
+
+/** Vault's name, OpenBao's, and an alias of that. */
+const DECODER_SETTINGS = [
+  'x_forwarded_for_client_cert_header_decoders',
+  'x_forwarded_for_client_cert_decoders',
+  'x_forwarded_for_client_certificate_processing',
+];
+/** The encodings that the others name are recognized in any order, also when they are not named. */
+const DECODERS = ['BASE64', 'DER', 'ENVOY', 'PEM', 'RFC9440', 'URL'];
+
+function readDecoding(
+  reader: BlockReader,
+  hasHeader: boolean,
+): Pick<ForwardedForConfig, 'isEnvoy' | 'keepsNotForwarded'> {
+  const noHeader = 'it needs "x_forwarded_for_client_cert_header"';
+  const decoders = DECODER_SETTINGS.flatMap((name) => {
+    const given = reader.list(name)?.value ?? [];
+    const unknown = given.find((decoder) => !DECODERS.includes(decoder.toUpperCase()));
+    if (given.length > 0 && !hasHeader) reader.ignored(name, noHeader);
+    else if (unknown !== undefined) reader.ignored(name, `the decoder "${unknown}" is unknown`);
+    return unknown === undefined ? given.map((decoder) => decoder.toUpperCase()) : [];
+  });
+  const notForwarded = 'x_forwarded_for_client_cert_keep_not_forwarded';
+  const keepsNotForwarded = reader.bool(notForwarded)?.value ?? false;
+  if (keepsNotForwarded && !hasHeader) reader.ignored(notForwarded, noHeader);
+  const unauthorized = 'x_forwarded_for_client_cert_keep_unauthorized';
+  if (reader.bool(unauthorized)?.value) {
+    reader.ignored(
+      unauthorized,
+      'anybody could log in with a copied certificate; add the proxy to "x_forwarded_for_authorized_addrs"',
+    );
+  }
+  return { isEnvoy: decoders.includes('ENVOY'), keepsNotForwarded };
 }
 
 function ignoreProxyProtocol(reader: BlockReader): undefined {
@@ -369,19 +418,6 @@ function rejectOthers(reader: BlockReader): void {
     isLower,
     '"max_request_size" limits the memory of a body',
   );
-  for (const name of [
-    'x_forwarded_for_client_cert_header_decoders',
-    'x_forwarded_for_client_cert_decoders',
-    'x_forwarded_for_client_certificate_processing',
-  ]) {
-    reader.ignored(name, 'the server accepts every common format of a certificate in a header');
-  }
-  for (const name of [
-    'x_forwarded_for_client_cert_keep_not_forwarded',
-    'x_forwarded_for_client_cert_keep_unauthorized',
-  ]) {
-    reader.ignored(name, 'only the proxies in "x_forwarded_for_authorized_addrs" pass certificates on');
-  }
   for (const name of [
     'cors_enabled',
     'cors_allowed_origins',

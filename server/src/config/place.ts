@@ -61,11 +61,14 @@ export class Findings {
     this.#unobeyed.push(text);
   }
 
-  /** For settings that earlier versions ignored: the problems that `read` finds become restrictions. */
-  leniently<T>(read: () => T): T {
+  /** For settings that earlier versions ignored: the problems that `read` finds become restrictions, or mere warnings. */
+  leniently<T>(read: () => T, as: 'restriction' | 'warning' = 'restriction'): T {
     const before = this.#problems.length;
     const result = read();
-    for (const { text } of this.#problems.splice(before)) this.restriction(undefined, text);
+    for (const { text } of this.#problems.splice(before)) {
+      if (as === 'warning') this.#warnings.push(text);
+      else this.restriction(undefined, text);
+    }
     return result;
   }
 

@@ -4,14 +4,15 @@ import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, joined } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
-import { badRequest, Refusal } from '@holdfast/core/base/refusal';
+import { Refusal } from '@holdfast/core/base/refusal';
 import type { HandedOver, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { archiveFile } from '../snapshot/open.ts';
 import { SNAPSHOT_PATHS, Upload } from '../snapshot/upload.ts';
 import { readBody, release } from './body.ts';
 import type { Budget } from './budget.ts';
-import { certificatesInHeader, type Shown } from './client-certificates.ts';
+import { proxiedCertificates } from './certificate-header.ts';
+import type { Shown } from './client-certificates.ts';
 import { COHORT_WORKER_WRITES_MAX, createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
 import { MISDIRECTED, ORIGIN_HEADER, type Rules, type Way, writeOrigin } from './forward-protocol.ts';
@@ -197,11 +198,8 @@ function without(headers: Incoming['headers'], name: string): Incoming['headers'
 
 /** Behind a proxy that passes certificates on, its own says nothing of the client. Refusal 400 for what is none. */
 function certificatesOf({ request, way, client, rules }: ApiCall): Shown | undefined {
-  const name = rules.forwardedFor?.certificateHeader;
-  if (name === undefined || !client.forwarded) return way.certificates;
-  const found = certificatesInHeader(request.headersDistinct[name]?.join() ?? '');
-  if (found === undefined) throw badRequest(`the header ${name} contains no certificate`);
-  return found;
+  const from = { sender: way.client.address, isForwarded: client.forwarded };
+  return proxiedCertificates(rules.forwardedFor, from, request.headersDistinct) ?? way.certificates;
 }
 
 /** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */

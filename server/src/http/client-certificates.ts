@@ -1,5 +1,5 @@
 /**
- * The certificates that a client showed: in the handshake of its connection, or to a proxy that passes them on.
+ * The certificates that a client showed in the handshake of its connection.
  *
  * The handshake proves that the client has the key of the first one, and nothing else. Who is trusted say the auth methods.
  */
@@ -109,28 +109,4 @@ function chainOf(own: DetailedPeerCertificate): Shown {
     chain.push(new Uint8Array(one.raw));
   }
   return chain;
-}
-
-/**
- * What a proxy wrote into a header: PEM or base64, also percent-encoded, between colons (RFC 9440), or without the lines
- * that begin and end PEM. Several certificates are PEM blocks or parted by commas. Undefined when it is none of this.
- */
-export function certificatesInHeader(value: string): Shown | undefined {
-  const plain = value.includes('%') ? percentDecoded(value) : value;
-  if (plain === undefined) return undefined;
-  const parts = plain
-    .split(/-----(?:BEGIN|END) [A-Z ]+-----|,/)
-    .map((part) => part.replaceAll(/[\s:"]|\\n/g, ''))
-    .filter((part) => part !== '');
-  if (!parts.every((part) => /^[A-Za-z0-9+/_-]+={0,2}$/.test(part))) return undefined;
-  return parts.map((part) => new Uint8Array(Buffer.from(part, 'base64')));
-}
-
-function percentDecoded(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // decodeURIComponent says only by throwing that something is not encoded so.
-    return undefined;
-  }
 }

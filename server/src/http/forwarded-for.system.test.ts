@@ -107,3 +107,18 @@ test('a trusted proxy passes the certificate of its client on, in every usual fo
   assert.match(String(await passed('<none>')), /the header client-cert contains no certificate/);
   assert.equal(await passed(base64, 'X-Other: 1'), undefined);
 });
+
+test("the handler gets the client's port if the proxy has written it", async () => {
+  await using edge = await openEdge({ settings: { x_forwarded_for_authorized_addrs: '127.0.0.1' } });
+  await exchange(edge.port, 'GET', '/v1/a', { headers: ['X-Forwarded-For: [2001:db8::1]:7'] });
+  assert.deepEqual([edge.requests[0]?.remoteAddress, edge.requests[0]?.remotePort], ['2001:db8::1', 7]);
+});
+
+test('a certificate that nginx has folded over several lines is refused with the remedy', async () => {
+  await using edge = await openEdge();
+  const folded = (await certify('CN=leaf')).pem.trim().replaceAll('\n', '\n\t');
+  const answer = await exchange(edge.port, 'GET', '/v1/a', { headers: [`X-Cert: ${folded}`] });
+  assert.equal(answer?.status, 400);
+  assert.match(answer.body, /in nginx, use \$ssl_client_escaped_cert/);
+  assert.deepEqual(edge.requests, []);
+});

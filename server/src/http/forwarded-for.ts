@@ -1,13 +1,19 @@
 /** Who the client is behind trusted proxies (X-Forwarded-For), with Vault's rules and texts. */
+import { isIP } from 'node:net';
 import { badRequest } from '@holdfast/core/base/refusal';
-import { addressIn } from '../config/address.ts';
+import { addressIn, parseHostPort } from '../config/address.ts';
 import type { ForwardedForConfig } from '../config/listener-stanza.ts';
 
 export type ClientAddress = {
   readonly address: string;
+  /** Present when the proxy has written the client's port too. */
+  readonly port?: number;
   /** Whether X-Forwarded-For was believed; if not, nobody after us may believe it. */
   readonly forwarded: boolean;
 };
+
+/** A client whose proxy could not name its address. It is in no CIDR range, whereas the proxy or an earlier entry may be. */
+const UNKNOWN = 'unknown';
 
 /** Throws Refusal 400 where the listener is configured to turn such requests away. */
 export function clientAddress(
@@ -32,5 +38,13 @@ export function clientAddress(
       `malformed x-forwarded-for configuration or request, hops to skip (${config.hopSkips}) would skip before earliest chain link (chain length ${chain.length})`,
     );
   }
-  return { address, forwarded: true };
+  return { ...peerIn(address), forwarded: true };
+}
+
+/** AWS and Azure may add the port, and then put IPv6 in brackets. A dual-stack proxy writes IPv4 as `::ffff:192.0.2.1`. */
+function peerIn(entry: string): Omit<ClientAddress, 'forwarded'> {
+  const { host = '', port = 0 } =
+    entry.startsWith(':') && isIP(entry) === 0 ? {} : (parseHostPort(entry, 0) ?? {});
+  if (isIP(host) === 0) return { address: UNKNOWN };
+  return { address: host.replace(/^::ffff:(?=\d+\.)/i, ''), ...(port !== 0 && { port }) };
 }

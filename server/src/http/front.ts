@@ -274,8 +274,7 @@ async function* whileAwaited(state: Archive['state'], response: HttpResponse): A
 function clientOf({ request, way, rules }: Exchange): Client {
   if (way.believed !== undefined) return { ...way.client, forwarded: way.believed };
   const chain = request.headersDistinct['x-forwarded-for'];
-  const { address, forwarded } = clientAddress(rules.forwardedFor, way.client.address, chain);
-  return { address, port: way.client.port, forwarded };
+  return { port: way.client.port, ...clientAddress(rules.forwardedFor, way.client.address, chain) };
 }
 
 function forOtherNode(answer: HttpAnswer): HttpAnswer {

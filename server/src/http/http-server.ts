@@ -237,7 +237,7 @@ function answerClientError(error: ClientError, socket: Answering): void {
         ? new Refusal(408, 'request came too slowly')
         : error.code === 'HPE_CHUNK_EXTENSIONS_OVERFLOW'
           ? bodyTooLarge()
-          : new Refusal(400, 'malformed HTTP request');
+          : new Refusal(400, malformation(error));
   const { body } = refusalAnswer(refusal);
   const head = [
     `HTTP/1.1 ${refusal.status} ${REASON[refusal.status] ?? 'Bad Request'}`,
@@ -256,6 +256,13 @@ function answerClientError(error: ClientError, socket: Answering): void {
   // This parser has not failed. It would take the rest of the request, and the server would carry out what it has refused.
   socket.write(answer);
   socket.destroy();
+}
+
+/** A lenient parser would let requests be smuggled, so a folded header is refused (RFC 9112, 5.2), with its usual cause. */
+function malformation({ rawPacket }: ClientError): string {
+  return rawPacket?.includes('-----BEGIN CERTIFICATE-----\n\t')
+    ? 'malformed HTTP request: a certificate is folded over several header lines; in nginx, use $ssl_client_escaped_cert'
+    : 'malformed HTTP request';
 }
 
 /** A well-formed request line with a method that no parser knows, such as `get` or `BREW`. */

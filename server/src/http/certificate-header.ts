@@ -1,0 +1,118 @@
+/**
+ * The certificate that a trusted proxy has received from its client, and passes on in a header.
+ *
+ * A certificate is public, so the header is all the proof that the client has its key. A client may send that header too. A
+ * proxy then replaces it or adds its own value behind it, so nothing that stands before the proxy's value becomes the identity.
+ */
+import { sameValue } from '@holdfast/core/base/bytes';
+import { elementsIn, SEQUENCE } from '@holdfast/core/base/der';
+import { badRequest } from '@holdfast/core/base/refusal';
+import { readCertificate } from '@holdfast/core/base/x509/certificate';
+import { addressIn } from '../config/address.ts';
+import type { ForwardedForConfig } from '../config/listener-stanza.ts';
+import type { Shown } from './client-certificates.ts';
+
+type Headers = Readonly<Record<string, readonly string[] | undefined>>;
+
+/** RFC 9440 has the issuers in a header of their own. */
+const STANDARD_HEADER = 'client-cert';
+const STANDARD_CHAIN_HEADER = 'client-cert-chain';
+
+/** Each one of a list is parsed for every request. OpenSSL's clients send far fewer. */
+const CERTIFICATES_MAX = 32;
+
+/** In base64, `=` is only padding at the end. */
+const BEGINS_WITH_PAIR = /^\s*(?:By|Hash|Cert|Chain|Subject|Issuer|URI|DNS)=/i;
+/** A key, its quoted or bare value, and the separator behind it. */
+const PAIR = /[ \t]*([A-Za-z]+)=(?:"((?:[^"\\]|\\.)*)"|([^",;]*))([,;]|$)/gy;
+
+/**
+ * Undefined when no trusted proxy speaks for the client, so that the handshake counts. `isForwarded` says whether the
+ * X-Forwarded-For of `sender` was believed. Refusal 400 for a header that cannot be attributed to the proxy.
+ */
+export function proxiedCertificates(
+  config: ForwardedForConfig | undefined,
+  { sender, isForwarded }: { readonly sender: string; readonly isForwarded: boolean },
+  headers: Headers,
+): Shown | undefined {
+  const name = config?.certificateHeader;
+  if (config === undefined || name === undefined) return undefined;
+  const lines = headers[name] ?? [];
+  const isKept = config.keepsNotForwarded && lines.length > 0 && addressIn(config.authorized, sender);
+  if (!isForwarded && !isKept) return undefined;
+  const value = lines.join();
+  const isEnvoys = value !== '' && (config.isEnvoy || BEGINS_WITH_PAIR.test(value));
+  if (!isEnvoys && lines.length > 1) throw addedTo(name);
+  const text = isEnvoys ? lastOfEnvoy(value) : value;
+  const found = text === undefined ? undefined : certificatesIn(text);
+  if (found === undefined) throw badRequest(`the header ${name} contains no certificate`);
+  if (!isOfOneClient(found)) throw addedTo(name);
+  if (name !== STANDARD_HEADER || found.length === 0) return found;
+  // Issuers prove nothing by themselves, so it does not matter who wrote them.
+  return [...found, ...(certificatesIn(headers[STANDARD_CHAIN_HEADER]?.join() ?? '') ?? [])];
+}
+
+function addedTo(name: string): Error {
+  return badRequest(
+    `the header ${name} has more than one client certificate: the proxy must replace this header, not add to it`,
+  );
+}
+
+/**
+ * The certificate and the chain in the last element of an X-Forwarded-Client-Cert, which is that of the nearest Envoy.
+ * Undefined unless all of `value` is well-formed, because a quote that a client left open would swallow that element.
+ */
+function lastOfEnvoy(value: string): string | undefined {
+  let element = new Map<string, string>();
+  for (const [, written = '', quoted, bare, separator] of value.matchAll(PAIR)) {
+    const key = written.toLowerCase();
+    if ((key === 'cert' || key === 'chain') && element.has(key)) return undefined;
+    element.set(key, quoted ?? bare ?? '');
+    if (separator === '') return [element.get('cert'), element.get('chain')].join();
+    if (separator === ',') element = new Map();
+  }
+  return undefined;
+}
+
+/**
+ * PEM or base64, also percent-encoded, in quotes, between colons (RFC 9440), or without the lines that begin and end PEM.
+ * Several certificates are PEM blocks, separated by commas, or concatenated DER. Undefined when it is none of this.
+ */
+function certificatesIn(value: string): Shown | undefined {
+  const plain = value.includes('%') ? percentDecoded(value) : value;
+  if (plain === undefined) return undefined;
+  const parts = plain
+    .split(/-----(?:BEGIN|END)[ +][A-Z +]+-----|,/)
+    .map((part) => part.replaceAll(/[\s:"]|\\n/g, ''))
+    .filter((part) => part !== '');
+  if (!parts.every((part) => /^[A-Za-z0-9+/_-]+={0,2}$/.test(part))) return undefined;
+  const found = parts.flatMap((part) => concatenatedIn(new Uint8Array(Buffer.from(part, 'base64'))));
+  return found.length <= CERTIFICATES_MAX ? found : undefined;
+}
+
+function concatenatedIn(der: Uint8Array): Shown {
+  const elements = elementsIn(der);
+  return elements?.every(({ tag }) => tag === SEQUENCE) ? elements.map(({ whole }) => whole.slice()) : [der];
+}
+
+/** Only CAs follow a client's certificate, or that certificate again: Envoy's chain begins with it. */
+function isOfOneClient([own, ...others]: Shown): boolean {
+  return others.every((der) => sameValue(der, own) || isAuthority(der));
+}
+
+function isAuthority(der: Uint8Array): boolean {
+  const certificate = readCertificate(der);
+  if (certificate === undefined) return false;
+  // The oldest roots have no extensions that could say so.
+  const { extensions, issuer, subject } = certificate;
+  return certificate.isAuthority || (extensions.size === 0 && sameValue(issuer, subject));
+}
+
+function percentDecoded(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    // decodeURIComponent says only by throwing that something is not encoded so.
+    return undefined;
+  }
+}
