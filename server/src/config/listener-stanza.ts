@@ -3,7 +3,13 @@ import { BlockList } from 'node:net';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
 import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
-import { REQUEST_BODY_BYTES_MAX } from '@holdfast/core/base/limits';
+import {
+  JSON_DEPTH_MAX,
+  JSON_FREE_FORM_MEMBERS_MAX,
+  JSON_FREE_FORM_STRING_MAX,
+  REQUEST_BODY_BYTES_MAX,
+  TOKEN_TEXT_BYTES_MAX,
+} from '@holdfast/core/base/limits';
 import { isNamespaceName } from '@holdfast/core/model/namespaces/names';
 import { accountId } from './accounts.ts';
 import {
@@ -59,6 +65,15 @@ const REQUEST_LIMITS = [
 /** By the names of their settings. */
 export type RequestLimits = { readonly [name in (typeof REQUEST_LIMITS)[number]]?: number };
 
+/** No request gets beyond these, whatever its listener allows. */
+const BUILT_IN_LIMITS: RequestLimits = {
+  max_json_depth: JSON_DEPTH_MAX,
+  max_json_string_value_length: JSON_FREE_FORM_STRING_MAX,
+  max_json_object_entry_count: JSON_FREE_FORM_MEMBERS_MAX,
+  max_json_array_element_count: JSON_FREE_FORM_MEMBERS_MAX,
+  max_token_header_size: TOKEN_TEXT_BYTES_MAX,
+};
+
 export type ListenerConfig = {
   readonly place: Place;
   readonly endpoint: Endpoint;
@@ -88,6 +103,8 @@ export type ListenerConfig = {
   readonly redacted: readonly string[];
   /** Whether `sys/metrics` is served here: beside the rest of the API, alone, or not at all. */
   readonly metrics: 'served' | 'alone' | 'hidden';
+  /** Where a listener with only metrics serves them too. */
+  readonly metricsPath?: string;
   readonly statusEndpointsDisabled: boolean;
   /** The namespace that stands for the root here, with a trailing slash. */
   readonly chroot?: string;
@@ -250,9 +267,12 @@ function readLimits(reader: BlockReader, findings: Findings) {
     HEADER_TIMEOUT_MS_MAX,
   );
   const given = bytes?.value ?? 0;
-  const limits = REQUEST_LIMITS.map((name) => [name, reader.size(name, true)?.value ?? 0] as const).filter(
-    ([, max]) => max > 0,
-  );
+  const limits = REQUEST_LIMITS.map((name) => {
+    const max = reader.size(name, true)?.value ?? 0;
+    if (max < 0 || max > (BUILT_IN_LIMITS[name] ?? max))
+      reader.ignored(name, 'it can only lower the built-in limit');
+    return [name, max] as const;
+  }).filter(([, max]) => max > 0);
   return {
     ...(limits.length > 0 && { requestLimits: Object.fromEntries(limits) }),
     requestBytesMax: given < 0 ? 0 : given === 0 ? REQUEST_BODY_BYTES_MAX : given,
@@ -281,6 +301,8 @@ function readSwitches(reader: BlockReader, findings: Findings) {
   const hidden = telemetry?.bool('disallow_metrics')?.value ?? false;
   const role = reader.choice('role', ['default', 'metrics_only', ''])?.value;
   const alone = (telemetry?.bool('metrics_only')?.value ?? false) || role === 'metrics_only';
+  if (hidden && alone) telemetry?.ignored('disallow_metrics', 'this listener serves only metrics');
+  const metricsPath = telemetry && findings.leniently(() => readMetricsPath(telemetry, alone), 'warning');
   telemetry?.finish();
   const profiling = reader.block('profiling');
   profiling?.ignored('unauthenticated_pprof_access', 'there are no Go profiles in this server');
@@ -308,8 +330,16 @@ function readSwitches(reader: BlockReader, findings: Findings) {
     ...readChroot(reader, findings),
     unauthenticatedMetrics,
     redacted,
+    ...(metricsPath !== undefined && { metricsPath }),
     metrics: alone ? 'alone' : hidden ? 'hidden' : 'served',
   } as const;
+}
+
+function readMetricsPath(telemetry: BlockReader, isAlone: boolean): string | undefined {
+  const path = telemetry.given('metrics_path')?.value;
+  if (path === undefined || (isAlone && path.startsWith('/'))) return path;
+  telemetry.ignored('metrics_path', isAlone ? 'it must begin with a slash' : 'it needs "metrics_only"');
+  return undefined;
 }
 
 function readForwardedFor(reader: BlockReader, findings: Findings): ForwardedForConfig | undefined {

@@ -31,7 +31,14 @@ export function readProxyProtocol(reader: BlockReader, findings: Findings): Prox
     }
     return undefined;
   }
-  if (behavior.value === 'use_always') return { authorized: undefined, proxies: [], others: 'direct' };
+  if (behavior.value === 'use_always') {
+    if (addresses?.value.length)
+      reader.ignored(
+        'proxy_protocol_authorized_addrs',
+        '"use_always" trusts every peer; use "allow_authorized"',
+      );
+    return { authorized: undefined, proxies: [], others: 'direct' };
+  }
   if (addresses === undefined || addresses.value.length === 0) {
     findings.problem(
       behavior.place,

@@ -13,6 +13,10 @@ export type TlsConfig = {
   readonly maxVersion: TlsVersion;
   /** OpenSSL's names for TLS 1.2 suites; undefined is the built-in list. */
   readonly ciphers: string | undefined;
+  /** OpenSSL's names of the key exchanges that are offered; absent is its default. */
+  readonly keyExchanges?: string;
+  /** How often the files are checked for changes; absent when only SIGHUP loads them again. */
+  readonly reloadMs?: number;
   /** Whether clients are asked for a certificate, which they may leave out. */
   readonly asksClients: boolean;
   /** A client must show a certificate of this authority. */
@@ -42,6 +46,22 @@ const SUITES_13: ReadonlySet<string> = new Set([
   'TLS_CHACHA20_POLY1305_SHA256',
 ]);
 
+/** Go's name, OpenSSL's name. */
+const KEY_EXCHANGES: ReadonlyMap<string, string> = new Map([
+  ['CurveP256', 'P-256'],
+  ['CurveP384', 'P-384'],
+  ['CurveP521', 'P-521'],
+  ...['X25519', 'X25519MLKEM768', 'SecP256r1MLKEM768', 'SecP384r1MLKEM1024', 'MLKEM1024'].map(
+    (name) => [name, name] as const,
+  ),
+]);
+
+/** OpenBao's default and minimum. */
+const RELOAD_MS = 30_000;
+const RELOAD_MS_MIN = 5_000;
+/** A longer timer of Node.js fires at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
 /**
  * The TLS settings; undefined with `tls_disable` or after a mistake (which is in the findings). Without `byDefault`, as for
  * a unix socket, only a certificate or a key switches TLS on.
@@ -62,22 +82,23 @@ export function readTls(
   const verifyClient = reader.bool('tls_require_and_verify_client_cert');
   const noClientCerts = reader.bool('tls_disable_client_certs')?.value ?? false;
   reader.ignored('tls_prefer_server_cipher_suites', 'the server always prefers its own order');
-  const exchanges = 'tls_key_exchange_preferences';
-  reader.unobeyed(
-    exchanges,
-    reader.list(exchanges),
-    (names) => names.length > 0,
-    'the key exchanges are fixed',
-  );
+  const keyExchanges = readKeyExchanges(reader);
   // No setting of Vault, but frequent in its configurations, and no slip of `tls_cert_file`.
   reader.ignored(
     'tls_ca_file',
     'put the chain into "tls_cert_file", and client CAs into "tls_client_ca_file"',
   );
-  reader.ignored('tls_auto_reload', 'SIGHUP loads new certificates');
-  reader.ignored('tls_auto_reload_interval', 'SIGHUP loads new certificates');
+  reader.ignoredGroup('tls_acme_', 'the server requests no certificate; it serves "tls_cert_file"');
+  const reloadMs = findings.leniently(() => readReload(reader), 'warning');
   const asked = certFile !== undefined || keyFile !== undefined || verifyClient?.value === true;
-  if (disabled ?? !(byDefault || asked)) return undefined;
+  if (disabled ?? !(byDefault || asked)) {
+    const why = 'this listener has no TLS';
+    if (verifyClient?.value) reader.ignored('tls_require_and_verify_client_cert', why);
+    if (reloadMs !== undefined) reader.ignored('tls_auto_reload', why);
+    return undefined;
+  }
+  if (clientCaFile?.value && !verifyClient?.value)
+    reader.ignored('tls_client_ca_file', 'it needs "tls_require_and_verify_client_cert"');
 
   if (certFile === undefined)
     findings.problem(place, '"tls_cert_file" is required unless "tls_disable" is true');
@@ -105,6 +126,8 @@ export function readTls(
     minVersion: minVersion?.value ?? 'TLSv1.2',
     maxVersion: maxVersion?.value ?? 'TLSv1.3',
     ciphers,
+    ...(keyExchanges !== undefined && { keyExchanges }),
+    ...(reloadMs !== undefined && { reloadMs }),
     asksClients: !noClientCerts,
     clientCaFile: verifyClient?.value === true ? clientCaFile?.value : undefined,
     places: {
@@ -113,6 +136,32 @@ export function readTls(
       ...(clientCaFile !== undefined && { tls_client_ca_file: clientCaFile.place }),
     },
   };
+}
+
+function readKeyExchanges(reader: BlockReader): string | undefined {
+  const name = 'tls_key_exchange_preferences';
+  const given = reader.list(name);
+  if (given === undefined) return undefined;
+  const unknown = given.value.find((exchange) => !KEY_EXCHANGES.has(exchange));
+  if (unknown === undefined)
+    return [...new Set(given.value)].map((exchange) => KEY_EXCHANGES.get(exchange)).join(':') || undefined;
+  const hint = didYouMean(unknown, KEY_EXCHANGES.keys());
+  reader.unobeyed(name, given, () => true, `the key exchange "${unknown}" is unknown${hint}`);
+  return undefined;
+}
+
+function readReload(reader: BlockReader): number | undefined {
+  const name = 'tls_auto_reload_interval';
+  const isOn = reader.bool('tls_auto_reload')?.value ?? false;
+  const interval = reader.duration(name);
+  if (!isOn) {
+    reader.ignored(name, 'it needs "tls_auto_reload"');
+    return undefined;
+  }
+  if (!interval?.value) return RELOAD_MS;
+  if (interval.value < RELOAD_MS_MIN)
+    reader.findings.warning(interval.place, `"${name}" is read as "${RELOAD_MS_MIN / 1000}s", the minimum`);
+  return Math.min(Math.max(interval.value, RELOAD_MS_MIN), TIMER_MS_MAX);
 }
 
 /** Suites that Go knows and nobody should offer; the others of a list still count. */
@@ -165,5 +214,12 @@ function readSuites(list: Placed<readonly string[]> | undefined, findings: Findi
       findings.problem(list.place, `cipher suite "${suite}" is unknown${hint}`);
     }
   }
-  return names.length === 0 ? undefined : names.join(':');
+  if (names.length > 0) return names.join(':');
+  if (list.value.length > 0 && list.value.every((suite) => SUITES_13.has(suite))) {
+    findings.warning(
+      list.place,
+      '"tls_cipher_suites" has no effect: it selects only among the suites of TLS 1.2, which "tls_min_version" turns off',
+    );
+  }
+  return undefined;
 }

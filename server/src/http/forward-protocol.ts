@@ -39,6 +39,7 @@ export type Rules = Pick<
   | 'requireRequestHeader'
   | 'forwardedFor'
   | 'metrics'
+  | 'metricsPath'
   | 'responseHeaders'
 >;
 

@@ -78,6 +78,8 @@ export type Front = {
   inFlight(): number;
 };
 
+const METRICS = `${API_PREFIX}sys/metrics`;
+
 export function createFront(deps: FrontDeps): Front {
   const { requestsInFlight } = deps;
   const api = createApiCalls({
@@ -227,6 +229,9 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   if (request.method === 'OPTIONS' && request.url === '*') {
     return { status: 200, headers: {}, body: new Uint8Array(0) };
   }
+  // In the request itself, because another thread or node may come to serve it.
+  if (rules.metricsPath !== undefined && request.url?.split('?', 1)[0] === rules.metricsPath)
+    request.url = METRICS + request.url.slice(rules.metricsPath.length);
   const target = readTarget(request.url ?? '/');
   // 307 keeps method and body, so that a write arrives as one.
   if (target.moved !== undefined) return movedTo(target.moved);
@@ -257,7 +262,7 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   if (rules.requireRequestHeader && headers['x-vault-request']?.[0] !== 'true') {
     throw new Refusal(412, "missing 'X-Vault-Request' header");
   }
-  const ofMetrics = target.path === `${API_PREFIX}sys/metrics`;
+  const ofMetrics = target.path === METRICS;
   if (rules.metrics === (ofMetrics ? 'hidden' : 'alone')) throw notFound();
   if (target.path === API_PREFIX) throw notFound();
   return await api({ request, response, way, rules, target, handler, client });

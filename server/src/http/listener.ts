@@ -6,6 +6,7 @@ import type { ListenerConfig } from '../config/listener-stanza.ts';
 import { portOwner } from '../process/port-owner.ts';
 import { createHttpServer, type HttpServerDeps, type HttpSettings, socketOptions } from './http-server.ts';
 import { loadTls } from './tls.ts';
+import { watchTlsFiles } from './tls-watch.ts';
 
 export type Listener = {
   /** The bound address, with the real port where the configuration says 0. */
@@ -24,6 +25,8 @@ export async function openListener(
   deps: HttpServerDeps & {
     /** True when another thread has taken the connection. */
     readonly dispatch?: (socket: Socket) => boolean;
+    /** Called when the listener has loaded changed certificate files by itself. */
+    readonly renewed?: () => void;
   },
 ): Promise<Listener> {
   let settings = loadSettings(config, deps);
@@ -32,16 +35,26 @@ export async function openListener(
     if (!deps.dispatch?.(socket)) http.accept(socket);
   });
   await bind(server, config);
+  const watch = () =>
+    watchTlsFiles(settings, deps, () => {
+      reload(settings.config);
+      deps.renewed?.();
+    });
+  let stopWatching = watch();
+  const reload = (next: ListenerConfig): void => {
+    const loaded = loadSettings(next, deps);
+    http.reload(loaded);
+    settings = loaded;
+    stopWatching();
+    stopWatching = watch();
+  };
   return {
     address: boundAddress(server, config),
     config,
     settings: () => settings,
-    reload(next) {
-      const loaded = loadSettings(next, deps);
-      http.reload(loaded);
-      settings = loaded;
-    },
+    reload,
     close(graceMs) {
+      stopWatching();
       server.close();
       return http.close(graceMs);
     },

@@ -6,9 +6,10 @@ export type HttpRequest = Readable &
   Readonly<
     Pick<
       IncomingMessage,
-      'method' | 'url' | 'httpVersion' | 'headers' | 'headersDistinct' | 'rawHeaders' | 'complete'
+      'method' | 'httpVersion' | 'headers' | 'headersDistinct' | 'rawHeaders' | 'complete'
     >
-  > & { readonly socket: { destroy(): unknown } };
+  > &
+  Pick<IncomingMessage, 'url'> & { readonly socket: { destroy(): unknown } };
 
 export type HttpResponse = Writable & {
   readonly req: Pick<HttpRequest, 'method'>;

@@ -76,6 +76,7 @@ export function loadTls(config: TlsConfig, now: number): LoadedTls {
       maxVersion: config.maxVersion,
       ciphers: config.ciphers === undefined ? CIPHERS : `${tls13}:${config.ciphers}`,
       honorCipherOrder: true,
+      ...(config.keyExchanges !== undefined && { ecdhCurve: config.keyExchanges }),
       // Node's defaults differ between threads, and a session must resume on any of them.
       ticketKeys: randomBytes(TICKET_KEYS_BYTES),
       sessionIdContext: 'holdfast',

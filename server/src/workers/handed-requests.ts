@@ -44,7 +44,7 @@ export class HandedRequests {
 
 class HandedRequest extends Readable implements HttpRequest {
   readonly method: string;
-  readonly url: string;
+  url: string;
   readonly httpVersion: string;
   readonly headers: HttpRequest['headers'];
   readonly headersDistinct: Record<string, string[]> = Object.create(null);

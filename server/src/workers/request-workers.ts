@@ -88,10 +88,14 @@ export class RequestWorkers {
   }
 
   /** What the listener at this index of the configuration needs. */
-  forListener(index: number): { readonly chains: SharedChains; dispatch(socket: Socket): boolean } {
+  forListener(index: number): {
+    readonly chains: SharedChains;
+    dispatch(socket: Socket): boolean;
+    renewed(): void;
+  } {
     const chains = new SharedChains(index);
     this.#chains[index] = chains;
-    return { chains, dispatch: (socket) => this.#dispatch(index, socket) };
+    return { chains, dispatch: (socket) => this.#dispatch(index, socket), renewed: () => this.reload() };
   }
 
   /** Resolves when the workers that a setting asks for are running, or have failed. On a slow host the main thread serves until then. */
