@@ -450,7 +450,7 @@ export function unsupportedAt({ backend, path, fields }: Place): ReadonlyMap<str
 const ZERO_TEXT = /^(?:|0s?|0\.0+|f|false|\[\]|\{\})$/i;
 
 /** Whether a request asks for something with this value of a field of `row`. */
-export function isSetIn({ defaults = [] }: UnsupportedFields, value: unknown): boolean {
+export function isSetIn({ defaults = [] }: Pick<UnsupportedFields, 'defaults'>, value: unknown): boolean {
   if (value === undefined || value === null) return false;
   if (Array.isArray(value)) return value.some((item) => item !== '' && item !== null);
   if (typeof value === 'object') return Object.keys(value).length > 0;

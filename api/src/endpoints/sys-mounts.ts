@@ -18,9 +18,13 @@ export const MOUNT_FIELDS = {
   seal_wrap: {
     type: 'bool',
     default: false,
-    description: 'Accepted for compatibility; every entry is encrypted anyway.',
+    description: 'Has no effect, and gives a warning: every entry is encrypted anyway.',
   },
-  external_entropy_access: { type: 'bool', default: false, description: 'Accepted for compatibility.' },
+  external_entropy_access: {
+    type: 'bool',
+    default: false,
+    description: 'Has no effect, and gives a warning.',
+  },
   plugin_name: {
     type: 'string',
     description: 'Name of the backend when type is "plugin".',

@@ -120,8 +120,8 @@ function* headMembers(record: AuditRecord, style: LineStyle, now: number): Steps
   // As in Vault, `auth` has a long token as it was sent, and `request` the token inside.
   const sent = caller && request.token ? innerToken(request.token) : request.token;
   const isCallers = known !== undefined && caller?.tokenText === sent;
-  const clear =
-    request.path === 'sys/recovery/recover' ? OF_RECOVERY : (mount?.config.auditNonHmacRequestKeys ?? []);
+  const tuned = mount?.config.auditNonHmacRequestKeys ?? [];
+  const clear = request.path === 'sys/recovery/recover' ? [...OF_RECOVERY, ...tuned] : tuned;
   const { hmac, longHmac } = style;
   const data = yield* hashed(requestData(request), style, {
     hmac,

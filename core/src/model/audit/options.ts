@@ -1,6 +1,7 @@
-/** Options of a device that shape its lines, whatever its type. */
+/** The options that a device has, and those among them that shape its lines, whatever its type. */
 
 import { parseBool } from '@holdfast/api/values';
+import { noEffect } from '../../base/no-effect.ts';
 import { badRequest } from '../../base/refusal.ts';
 
 export type LineOptions = {
@@ -10,6 +11,48 @@ export type LineOptions = {
   /** LIST answers show how many names there were, not which. */
   readonly elideListResponses: boolean;
 };
+
+const OF_EVERY_TYPE: readonly string[] = [
+  'elide_list_responses',
+  'exclude',
+  'fallback',
+  'filter',
+  'format',
+  'hmac_accessor',
+  'log_raw',
+  'skip_test',
+];
+
+const OF_TYPE: ReadonlyMap<string, readonly string[]> = new Map([
+  ['file', ['file_path', 'mode', 'path']],
+  ['socket', ['address', 'socket_type', 'write_timeout']],
+  ['syslog', ['address', 'facility', 'tag', 'write_timeout']],
+]);
+
+/** Warnings about the options that a device of `type` does not read. Releases have accepted them, so they are not refused. */
+export function ignoredOptions(type: string, options: Readonly<Record<string, string>>): readonly string[] {
+  const given = Object.keys(options).filter((name) => options[name] !== '');
+  const known = [...OF_EVERY_TYPE, ...(OF_TYPE.get(type) ?? [])];
+  const target = type === 'file' ? (options['file_path'] ?? options['path'] ?? '') : undefined;
+  const among = (name: string, isIgnored: boolean) => (isIgnored && given.includes(name) ? [name] : []);
+  return [
+    ...noEffect(
+      'options',
+      given.filter((name) => !known.includes(name)),
+      `a ${type} device has no such option`,
+    ),
+    ...noEffect(
+      'options',
+      among('path', target !== undefined && target !== options['path']),
+      'file_path overrides it',
+    ),
+    ...noEffect(
+      'options',
+      among('mode', /^(?:stdout|stderr|discard)$/i.test(target ?? '')),
+      'the device has no file',
+    ),
+  ];
+}
 
 /** Refusal 400 for values that cannot be, and for a prefix, which could make a log file into a program. */
 export function lineOptions(options: Readonly<Record<string, string>>): LineOptions {

@@ -2,7 +2,7 @@
 
 import { sysAudit, sysAuditPath } from '@holdfast/api/endpoints/sys-audit';
 import { badRequest } from '../../base/refusal.ts';
-import { lineOptions } from '../../model/audit/options.ts';
+import { ignoredOptions, lineOptions } from '../../model/audit/options.ts';
 import {
   type AuditEntry,
   addAuditEntry,
@@ -12,7 +12,7 @@ import {
   removeAuditEntry,
 } from '../../model/audit/table.ts';
 import { withSubject } from '../../model/logical/context.ts';
-import { NO_CONTENT } from '../../model/logical/request.ts';
+import { NO_CONTENT, warned } from '../../model/logical/request.ts';
 import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../model/logical/subject.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 
@@ -33,7 +33,7 @@ export const auditPathRoute = withSubject(
       await addAuditEntry(tx, entry);
       // The test line is an effect that a run after a conflict repeats; a second test line does no harm.
       await core.audit.prepare(entry);
-      return NO_CONTENT;
+      return warned(ignoredOptions(type, entry.options));
     },
     delete: async ({ tx, fields }) => {
       if (fields.path === '') throw badRequest('audit device path must be specified');

@@ -4,6 +4,7 @@ import { sysAuth, sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { badRequest } from '../../base/refusal.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
+import { ignoredInConfig } from '../../model/mounts/ineffective.ts';
 import { planMount, removeMount } from '../../model/mounts/lifecycle.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
@@ -30,6 +31,7 @@ async function read({ tx, fields }: Call): Promise<Response> {
 
 const update = changingMount(async (call: Call) => ({
   mount: await planMount(call.tx, mountDeps(call.core), await mountInput(call, 'auth')),
+  notices: ignoredInConfig(call.fields.config ?? {}, 'auth'),
 }));
 
 async function remove({ tx, fields, core }: Call): Promise<Response> {

@@ -5,6 +5,7 @@ import { badRequest, Refusal } from '../../base/refusal.ts';
 import { admitPlugins } from '../../model/logical/plugin-admission.ts';
 import { type Response, warned } from '../../model/logical/request.ts';
 import { pluginOfMount } from '../../model/mounts/external-plugins.ts';
+import { ineffectiveSettings } from '../../model/mounts/ineffective.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
 import { writingOf } from '../../model/mounts/stored-table.ts';
@@ -32,7 +33,8 @@ export function changingMount<Call extends Place>(
     const planned = await plan(call);
     const { before, mount, notices = [] } = planned;
     const entering = sameJson(mount.plugin, before?.plugin) ? [] : [pluginOfMount(mount)];
-    return { ...planned, notices: [...notices, ...(await admitPlugins({ ...call, mount }, entering))] };
+    const ofAdmission = await admitPlugins({ ...call, mount }, entering);
+    return { ...planned, notices: [...notices, ...ofAdmission, ...ineffectiveSettings(mount, before)] };
   };
   /** Undefined when it needs another trial than the one that has `passed`. */
   const change = async (call: Call, passed?: Trial): Promise<Response | undefined> => {

@@ -11,7 +11,7 @@ import type { Caller, Context, Route } from '../../../model/logical/context.ts';
 import type { Delegate, Probe } from '../../../model/logical/delegate.ts';
 import type { AuthBlock, Json, Request, Response } from '../../../model/logical/request.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
-import type { MountEntry } from '../../../model/mounts/mount.ts';
+import type { MountConfig, MountEntry } from '../../../model/mounts/mount.ts';
 import type { AccessQuestion, Acl } from '../../../model/policy/acl.ts';
 import { clientId } from '../../../model/tokens/client-id.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
@@ -137,6 +137,8 @@ export type Pass = Site & {
   envelope: Json | undefined;
   /** Warnings that steps add to the handler's. */
   warnings: string[];
+  /** The stored settings of `sys/`, if the request is for that mount and they matter to its audit lines. */
+  systemConfig: MountConfig | undefined;
   auditedRequest: boolean;
   /** The request line of a read, on its way to the devices. Every effect and every answer waits for it. */
   requestLine: Promise<void> | undefined;
@@ -193,6 +195,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     attempt: undefined,
     envelope: undefined,
     warnings: [...(request.warnings ?? [])],
+    systemConfig: undefined,
     auditedRequest: request.handedOver?.isAudited === true,
     requestLine: undefined,
     lineHeads: [],
@@ -244,9 +247,12 @@ export function delegated(
 export function auditedMount({
   request: { namespace },
   target: { mount, unmounted },
+  systemConfig,
 }: Pass): MountEntry | undefined {
   if (unmounted) return undefined;
-  return namespace !== undefined && mount === SYSTEM_MOUNT ? builtinMount(namespace, 'system') : mount;
+  if (mount !== SYSTEM_MOUNT) return mount;
+  const system = namespace === undefined ? mount : builtinMount(namespace, 'system');
+  return systemConfig === undefined ? system : { ...system, config: systemConfig };
 }
 
 /** What audit lines tell of a pass, and of its `answer` when it has one. */

@@ -25,7 +25,7 @@ import { changeIdentity, forward } from '../forwarding/to-primary.ts';
 import { releaseLeases } from '../quotas/lease-steps.ts';
 import { readmit } from '../routing/admission.ts';
 import type { StepAside } from '../routing/gate.ts';
-import { confirmMount } from '../routing/locate-target.ts';
+import { confirmMount, loadSystemConfig } from '../routing/locate-target.ts';
 import { reroute } from '../routing/reroute.ts';
 import { FAILURE_STEPS } from './failure-steps.ts';
 import { locksOut } from './lockout.ts';
@@ -39,6 +39,8 @@ export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void>
   // The token may have been revoked since.
   if (isAboutStandby && kindOf(pass, accessOf(pass)) !== 'bare' && pass.core.barrier.ledger.member?.isStale())
     throw new Refusal(503, STALE_STORE);
+  const loading = loadSystemConfig(pass);
+  if (loading !== undefined) await loading;
   const { delegate, route } = pass.target;
   if (route === delegate?.unresolved) await resolveRoute(pass, delegate, stepAside);
   try {

@@ -152,6 +152,27 @@ export async function confirmMount({ target, request, standby }: Pass, tx: ReadT
     throw standby ? new NotActive() : new Refusal(404, noHandler(request.path));
 }
 
+/**
+ * Routing to `sys/` reads no storage, so the audit keys of that mount are looked up here. Undefined when there is nothing to wait
+ * for. If the mount table is unreadable, every value is hashed: the requests that repair a cluster must still run.
+ */
+export function loadSystemConfig(pass: Pass): Promise<void> | undefined {
+  const { core, request, state, standby, store, target } = pass;
+  const { access, outsideTransaction, unaudited } = target.declaration;
+  if (target.mount !== SYSTEM_MOUNT || target.unmounted || unaudited) return undefined;
+  // Probes and unseal keys never wait for the storage.
+  if (access === 'unauthenticated' && outsideTransaction) return undefined;
+  if ((state !== 'active' && standby === undefined) || core.audit.devices().length === 0) return undefined;
+  return store
+    .read((tx) => findMount(inNamespace(tx, request.namespace), SYSTEM_MOUNT.path))
+    .catch(() => undefined)
+    .then((found) => {
+      const { auditNonHmacRequestKeys = [], auditNonHmacResponseKeys = [] } = found?.mount.config ?? {};
+      if (auditNonHmacRequestKeys.length + auditNonHmacResponseKeys.length > 0)
+        pass.systemConfig = found?.mount.config;
+    });
+}
+
 /** The step `writeIdentity` does the work of this call. */
 function identityCall(mount: MountEntry): Target {
   return { ...undeclared('update', mount, async () => NO_CONTENT), kind: 'open' };

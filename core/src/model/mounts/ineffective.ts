@@ -1,0 +1,80 @@
+/** The settings of a mount that have no effect on it. Releases have accepted them, so they get a warning and no refusal. */
+
+import { isSetIn } from '@holdfast/api/unsupported-fields';
+import { noEffect } from '../../base/no-effect.ts';
+import type { MountEntry } from './mount.ts';
+import type { MountTable } from './table.ts';
+
+const READ_FROM_CONFIG: readonly string[] = [
+  'allowed_response_headers',
+  'audit_non_hmac_request_keys',
+  'audit_non_hmac_response_keys',
+  'default_lease_ttl',
+  'durability',
+  'force_no_cache',
+  'listing_visibility',
+  'max_lease_ttl',
+  'passthrough_request_headers',
+  'plugin_name',
+  'plugin_version',
+  'user_lockout_config',
+];
+
+/** What clients send for `token_type` and `identity_token_key` when nobody has set them. */
+const UNSET = { defaults: ['default-service', 'default'] };
+
+/** Vault's guides list these for a PKI mount, which reads the first and always sends the others. */
+const PKI_REQUEST_HEADERS = ['if-modified-since'];
+const PKI_RESPONSE_HEADERS = ['last-modified', 'link', 'location', 'replay-nonce'];
+
+/** Warnings about the fields of a new mount's `config` that nothing reads. */
+export function ignoredInConfig(
+  config: Readonly<Record<string, unknown>>,
+  table: MountTable,
+): readonly string[] {
+  const isRead = (name: string) =>
+    READ_FROM_CONFIG.includes(name) || (name === 'token_type' && table === 'auth');
+  const ignored = Object.keys(config).filter((name) => !isRead(name) && isSetIn(UNSET, config[name]));
+  const kind = table === 'auth' ? 'an auth method' : 'a secrets engine';
+  return noEffect('config', ignored, `${kind} has no such setting`);
+}
+
+/** Warnings about what `mount` stores without effect, unless it did so `before`. */
+export function ineffectiveSettings(mount: MountEntry, before: MountEntry | undefined): readonly string[] {
+  const known = before === undefined ? [] : warningsOf(before);
+  return warningsOf(mount).filter((warning) => !known.includes(warning));
+}
+
+function warningsOf(mount: MountEntry): readonly string[] {
+  const flags = [
+    mount.sealWrap &&
+      'seal_wrap has no effect: the barrier encrypts every entry, and the seal only the root key',
+    mount.externalEntropyAccess &&
+      'external_entropy_access has no effect: random bytes always come from the operating system',
+    mount.config.forceNoCache &&
+      'force_no_cache has no effect: the cache cannot be turned off, and is never stale',
+  ].filter((warning) => warning !== false);
+  return mount.plugin === undefined ? [...flags, ...ofBuiltin(mount)] : flags;
+}
+
+function ofBuiltin({ type, config, options }: MountEntry): readonly string[] {
+  const beside = (names: readonly string[], ofPki: readonly string[]) =>
+    names.filter((name) => name !== '' && !(type === 'pki' && ofPki.includes(name.toLowerCase())));
+  return [
+    ...noEffect(
+      'passthrough_request_headers',
+      beside(config.passthroughRequestHeaders, PKI_REQUEST_HEADERS),
+      'only an external plugin reads such a header',
+    ),
+    ...noEffect(
+      'allowed_response_headers',
+      beside(config.allowedResponseHeaders, PKI_RESPONSE_HEADERS),
+      'a built-in backend always sends its own headers, and no others',
+    ),
+    ...noEffect(
+      'options',
+      Object.keys(options ?? {}).filter((name) => name !== 'version' && isSetIn({}, options?.[name])),
+      'a built-in backend has no option but the version of kv',
+    ),
+  ];
+}
