@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { BACKENDS } from '@holdfast/core/backends/backends';
+import { namesIn, TCP_LISTENER, UNIX_LISTENER } from '../../../tools/coverage/peer-settings.ts';
 import { fieldLinesIn, OPENBAO_FIELDS, VAULT_FIELDS } from '../../../tools/coverage/vault-fields.ts';
-import { needOpenBao } from '../../../tools/need.ts';
+import { needOpenBao, needVault, must as run } from '../../../tools/need.ts';
 import { vaultServer } from './vault-server.ts';
 
 const HEAD = `# From the server of Vault 2.0.1, GET sys/internal/specs/openapi, with a mount of each type that Holdfast has.
@@ -40,6 +41,25 @@ test("the list of OpenBao's fields is that of its server", async (t) => {
   document.paths['/auth/jwt/role/{name}'] = openapi.paths['/role/{name}'];
   delete document.paths['/auth/jwt/cel/role/{name}'];
   compare(OPENBAO_FIELDS, OPENBAO_HEAD, fieldLinesIn(document));
+});
+
+/** A Go program contains the HCL name of each setting, but not its stanza. Those of a listener begin like this. */
+const OF_LISTENER =
+  /^(?:tls|x_forwarded|max_(?:json|request|token)|http|proxy_protocol|socket|redact|cors|unauthenticated|disable_unauthed)_/;
+/** Of the agent's `vault` stanza. */
+const OF_OTHERS = ['tls_server_name', 'tls_skip_verify'];
+
+test('each listener setting in the programs of Vault and OpenBao has a decision', () => {
+  const decided = new Set([...namesIn(TCP_LISTENER), ...namesIn(UNIX_LISTENER), ...OF_OTHERS]);
+  for (const program of [needVault(), needOpenBao()]) {
+    const tags = run('grep', ['--text', '--only-matching', '--extended-regexp', 'hcl:"[a-z0-9_]+', program]);
+    const names = new Set(tags.split(/\n?hcl:"|\n/).filter((name) => OF_LISTENER.test(name)));
+    assert.ok(names.has('x_forwarded_for_hop_skips'));
+    assert.deepEqual(
+      [...names].filter((name) => !decided.has(name)),
+      [],
+    );
+  }
 });
 
 async function mountEach(
