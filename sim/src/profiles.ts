@@ -44,6 +44,7 @@ import {
   spreadDamage,
   troubleLedgers,
 } from './actors/raft/stories.ts';
+import { stopAsPlanned } from './actors/rotator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { troubleSeals } from './actors/seals.ts';
 import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
@@ -76,6 +77,16 @@ const NODES: Partial<Scenario> = {
   commitMs: 1,
   latencyMs: 1,
   readDelayChance: 0,
+};
+/** Long enough for the periodic work of plugins, which is due after a minute. */
+const ROTATING: Partial<Scenario> = {
+  ...QUIET,
+  clusters: 2,
+  clients: 1,
+  tenants: 0,
+  thinkMs: 4000,
+  operatorMs: 50_000,
+  safetyMs: 200_000,
 };
 const SYNCHRONOUS: Partial<Scenario> = {
   ...QUIET,
@@ -1030,6 +1041,61 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       clients: 1,
       borrows: true,
     },
+  },
+  rotating: {
+    about:
+      'a plugin rotates passwords outside, on requests and periodically, through crashes, full disks and failovers',
+    scenario: {
+      ...ROTATING,
+      faults: { crash: 200_000, partition: 60_000, 'disk-full': 150_000 },
+      commands: { failover: 1, switchover: 1, rejoin: 6 },
+      rotates: 'named',
+    },
+  },
+  'rotating-planned': {
+    about: 'the same through step-downs, shutdowns, seals and switchovers, which must lose no password',
+    scenario: { ...ROTATING, rotates: 'known' },
+    story: stopAsPlanned,
+  },
+  'rotating-nodes': {
+    about: 'the same while three nodes step down in turn',
+    scenario: { ...NODES, ...ROTATING, clusters: 1, safetyMs: 70_000, rotates: 'known' },
+    story: stopAsPlanned,
+    worlds: 4,
+  },
+  'rotating-slowly': {
+    about: 'the external system answers later than a planned stop waits',
+    scenario: { ...ROTATING, rotates: 'named' },
+    story(world, random) {
+      world.passwords.answerMsMax = 60_000;
+      return stopAsPlanned(world, random);
+    },
+    worlds: 4,
+  },
+  'rotating-synchronous': {
+    about: 'partitions stop synchronous writes and end the write lease in the middle of rotations',
+    scenario: {
+      ...ROTATING,
+      faults: { partition: 20_000 },
+      safety: { durability: 1, durabilityTimeoutMs: 1000, writeLease: { secondaries: 1, ttlMs: 4000 } },
+      rotates: 'known',
+    },
+  },
+  'rotating-unprotected': {
+    about: 'periodic work is due while the synchronous secondary is away, and then the primary is lost',
+    scenario: { ...ROTATING, safety: { durability: 1, durabilityTimeoutMs: 1000 }, rotates: 'known' },
+    async story(world, random) {
+      const [a, b] = two(world);
+      // No rotation is in progress when the secondary stops.
+      world.passwords.answerMsMax = 1;
+      await world.scheduler.sleep(random.between(10_000, 50_000));
+      b.crash(false);
+      await world.scheduler.sleep(80_000);
+      a.crash(false);
+      await b.boot();
+      await promote(world, b);
+    },
+    worlds: 4,
   },
   'failing-revocations': {
     about: 'many leases end while the server outside refuses some of the revocations',

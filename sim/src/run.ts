@@ -8,6 +8,7 @@ import { settleSet } from './actors/performance/settle.ts';
 import { playSet } from './actors/performance/story.ts';
 import { loseAll } from './actors/raft/stories.ts';
 import { runRootKeyOperator } from './actors/root-keys.ts';
+import { runRotator } from './actors/rotator.ts';
 import { settle } from './actors/settle.ts';
 import { runTenant } from './actors/tenant/tenant.ts';
 import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
@@ -122,6 +123,7 @@ async function drPlot(environment: Environment): Promise<Plot> {
     for (let i = 0; i < scenario.clients; i++) void runClient(world, i);
     for (let i = 0; i < (scenario.tenants ?? 0); i++) void runTenant(world, i);
     if (scenario.borrows) void runBorrower(world);
+    if (scenario.rotates) void runRotator(world);
     if (scenario.keys === 'uses') void runKeyUser(world);
     if (scenario.rootKeys) void runRootKeyOperator(world);
   };

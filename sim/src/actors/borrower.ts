@@ -16,7 +16,7 @@ export async function runBorrower(world: World): Promise<void> {
   await mount(world);
   while (world.busy) {
     await world.scheduler.sleep(random.exponential(world.scenario.thinkMs));
-    const machine = serving(world);
+    const machine = world.serving;
     if (machine === undefined || !world.busy) continue;
     const loan = random.chance(0.4) ? random.pick([...world.loans, undefined]) : undefined;
     if (loan === undefined || loan.returned) await borrow(world, machine);
@@ -25,13 +25,9 @@ export async function runBorrower(world: World): Promise<void> {
   }
 }
 
-function serving(world: World): Machine | undefined {
-  return world.machines.find((machine) => machine.vault?.core.nodeState() === 'active');
-}
-
 async function mount(world: World): Promise<void> {
   while (world.busy) {
-    const machine = serving(world);
+    const machine = world.serving;
     const body = { type: 'accounts' };
     const token = machine?.rootTokens[0];
     const reply = await machine?.call('update', 'sys/mounts/accounts', { token, body });

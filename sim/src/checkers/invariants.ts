@@ -59,6 +59,7 @@ import { R55 } from './r55-old-keys-open-nothing-later.ts';
 import { R56 } from './r56-whoever-may-serve-does.ts';
 import { R57 } from './r57-the-last-whole-copy-stays.ts';
 import { R58 } from './r58-no-renewal-is-lost.ts';
+import { R59 } from './r59-a-rotated-password-is-known.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -101,6 +102,7 @@ export const INVARIANTS: readonly Invariant[] = [
   R38,
   R55,
   R57,
+  R59,
 ];
 
 export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43, R44, R45];

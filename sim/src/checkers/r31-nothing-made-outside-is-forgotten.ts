@@ -37,7 +37,7 @@ export const R31: Invariant = {
       },
       phaseEnded(phase) {
         if (phase !== 'cold-restart') return;
-        const primary = world.machines.find((machine) => machine.vault?.core.nodeState() === 'active');
+        const primary = world.serving;
         const head = primary && world.history.standing(primary.name)?.head;
         if (head === undefined) return;
         for (const user of world.accounts.accounts) {

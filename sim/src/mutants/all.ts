@@ -10,6 +10,7 @@ import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
 import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
 import { PERFORMANCE_MUTANTS } from '../../mutants/performance.ts';
+import { PLUGIN_MUTANTS } from '../../mutants/plugins.ts';
 import { PROVENANCE_MUTANTS } from '../../mutants/provenance.ts';
 import { RAFT_MUTANTS } from '../../mutants/raft.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CACHE_MUTANTS,
   ...WORKER_MUTANTS,
   ...MOUNT_MUTANTS,
+  ...PLUGIN_MUTANTS,
   ...NODE_MUTANTS,
   ...RAFT_MUTANTS,
   ...SAFETY_MUTANTS,

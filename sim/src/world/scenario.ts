@@ -92,6 +92,8 @@ export type Scenario = {
   readonly raftLogBytesMax?: number;
   /** Whether somebody borrows accounts that an engine makes outside. */
   readonly borrows?: true;
+  /** A plugin rotates passwords outside. Whether the cluster must know them in the end, or may name their mounts. */
+  readonly rotates?: 'known' | 'named';
   /** Whether keys are watched: those that a client `uses` and rotates, or those that the story `rekeys`. */
   readonly keys?: 'uses' | 'rekeys';
   /** Whether an operator rotates the root key beside the story. */

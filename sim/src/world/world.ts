@@ -16,6 +16,7 @@ import { Machine, type MachineOptions } from './machine.ts';
 import { certificateName, type NetworkWatch, type SimNetwork } from './network.ts';
 import { Operations } from './operations.ts';
 import { AccountServer } from './outside.ts';
+import { PasswordService } from './password-service.ts';
 import { LogDisk } from './raft/log-disk.ts';
 import type { Random } from './random.ts';
 import type { Scenario } from './scenario.ts';
@@ -80,6 +81,7 @@ export class World {
   /** The server on which engines make accounts, and the accounts that a client has borrowed. */
   readonly accounts: AccountServer;
   readonly loans: Loan[] = [];
+  readonly passwords: PasswordService;
   /** Machines whose data was exchanged as a whole. */
   readonly switches: Set<string> = new Set();
   /** Machines whose cluster has an audit device. */
@@ -121,6 +123,7 @@ export class World {
       this.note('accounts', `${order.verb} ${order.user} for ${order.from}`);
       this.#each((checker) => checker.ordered?.(order));
     });
+    this.passwords = new PasswordService(this.random('passwords'), (what) => this.note('passwords', what));
     this.history = new History(
       {
         committed: (commit) => this.#committed(commit),
@@ -159,6 +162,11 @@ export class World {
   /** The clusters of several nodes. */
   get several(): readonly SeveralNodes[] {
     return this.machines.filter((machine): machine is SeveralNodes => 'database' in machine);
+  }
+
+  /** The first cluster that has an active node. */
+  get serving(): Machine | undefined {
+    return this.machines.find((machine) => machine.vault?.core.nodeState() === 'active');
   }
 
   machine(name: string): Machine {
@@ -232,7 +240,10 @@ export class World {
         witness: scenario.witness && this.witness,
         receiver: scenario.witness && this.receiver,
         peer: (other) => this.environment.machines.find((each) => each.name === other),
-        outside: (process) => this.accounts.seenFrom(process),
+        outside: (process) => ({
+          ...this.accounts.seenFrom(process),
+          ...(scenario.rotates && { plugins: this.passwords.pluginsOf(process) }),
+        }),
         watch: {
           log: (at, level, subsystem, message, fields) => this.#log(at, level, subsystem, message, fields),
           sealed: (at, key, nonce, aad, plaintext) => {
