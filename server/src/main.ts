@@ -1,7 +1,7 @@
 /** `holdfast server`: from arguments and files to a running server, and to its end by a signal. */
 
 import { messageOf } from '@holdfast/api/values';
-import { SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
+import { CALLS_DRAIN_MS_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import {
   ArgumentError,
@@ -123,7 +123,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   });
   let removePidFile: (() => void) | undefined;
   let code = 1;
-  let stopMsMax = SHUTDOWN_MS_MAX + CLOSE_MS_MAX * multiplierOf(config.storage);
+  let stopMsMax = CALLS_DRAIN_MS_MAX + SHUTDOWN_MS_MAX + CLOSE_MS_MAX * multiplierOf(config.storage);
   try {
     if (config.pidFile !== undefined) removePidFile = writePidFile(config.pidFile, process.pid);
     out.write(`${configurationBanner(bannerFacts(server, facts))}\n`);

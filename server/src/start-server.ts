@@ -189,15 +189,18 @@ export async function startServer(options: {
   const closeAll = async (): Promise<void> => {
     start.resolve();
     await founding.end();
-    const deregistered = registration?.stop();
-    front.closeConnections();
-    const drained = Promise.all([
-      ...listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)),
-      workers?.drain(SHUTDOWN_MS_MAX),
-    ]);
-    // Without a quorum the requests in flight can only time out. Closing the vault answers them at once.
-    await Promise.race([drained, open?.vault.quorumLost?.() ?? drained]);
-    await open?.close();
+    let [deregistered, drained]: (Promise<unknown> | undefined)[] = [];
+    const announce = async () => {
+      deregistered = registration?.stop();
+      front.closeConnections();
+      drained = Promise.all([
+        ...listeners.map((listener) => listener.close(SHUTDOWN_MS_MAX)),
+        workers?.drain(SHUTDOWN_MS_MAX),
+      ]);
+      // Without a quorum the requests in flight can only time out. Closing the vault answers them at once.
+      await Promise.race([drained, open?.vault.quorumLost?.() ?? drained]);
+    };
+    await (open?.vault.core.drain(async () => open?.close(), { announce }) ?? announce());
     await drained;
     await versions.close();
     await workers?.close();

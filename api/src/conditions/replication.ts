@@ -157,6 +157,7 @@ export const REPLICATION_CONDITIONS = {
         "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
     }),
   },
+  'calls-interrupted': { ...OF_CHECK, checks: [{ name: 'plugins', subject: 'calls' }] },
   'safety-suspended': {
     ...OF_CHECK,
     causes: UNPROTECTED,

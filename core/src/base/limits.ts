@@ -136,8 +136,10 @@ export const CONNECT_MS_MAX = 5000;
 export const STRANDED_EXPORT_BYTES_MAX: number = 4 * 1024 * 1024;
 /** Longest wait of a demotion for secondaries to take the last records, ms. */
 export const DEMOTE_DRAIN_MS_MAX = 5000;
-/** Longest wait of a switchover for requests that are waiting for a server outside, or for long work, ms. */
+/** Longest wait of a switchover for long requests, and the least that a planned stop leaves to calls that began during it, ms. */
 export const REQUESTS_DRAIN_MS_MAX = 5000;
+/** Longest wait of a planned stop for calls that may have changed an external system, ms. */
+export const CALLS_DRAIN_MS_MAX = 30_000;
 /** Links that one primary serves at the same time. */
 export const LINKS_MAX = 256;
 /** The same with one certificate: a link, the one it replaces, and those of an attempt to activate. */

@@ -39,6 +39,8 @@ export const WRONG_PROTOCOL = {
 export interface Plugins {
   /** Why the binary cannot run on this node. It runs nothing, and hashes a file again only after a change. */
   check(binary: PluginBinary): Promise<BinaryProblem | undefined>;
+  /** Names of the proxy variables that the server has, and the plugin would not get. */
+  withheldProxies(launch: PluginLaunch): readonly string[];
   /** The process is killed when `until` is aborted. The start has its own deadline, and fails for a database plugin. */
   startBackend(launch: PluginLaunch, until: Signal): Promise<BackendProcess>;
   /** The same for a database plugin. */

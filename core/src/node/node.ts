@@ -9,10 +9,9 @@ import type { NodeState } from '@holdfast/api';
 import { assert } from '../base/assert.ts';
 import { type Bytes, wipe } from '../base/bytes.ts';
 import type { Log } from '../base/env.ts';
-import { REQUESTS_DRAIN_MS_MAX } from '../base/limits.ts';
 import { Refusal } from '../base/refusal.ts';
-import { createScope } from '../base/scope.ts';
 import { stopwatch } from '../base/stopwatch.ts';
+import type { Drain } from '../model/ha/drain.ts';
 import type { ReplicationLifecycle } from '../replication/control.ts';
 import { servesForMs } from '../replication/dr/safety/stop-reads.ts';
 import { isOutdated } from '../replication/link/enroll/node-material.ts';
@@ -27,6 +26,7 @@ import type { WriteAccess } from '../storage/seal/control.ts';
 import { mustBeFinishedOrOwn } from '../storage/seal/self-init-marker.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
 import type { Conversions } from './conversions.ts';
+import { drain } from './drain.ts';
 import type { HaMode } from './ha-mode.ts';
 import { handedKey } from './handed-key.ts';
 import { type ActiveRole, type RoleDeps, startRole, stopRole } from './role.ts';
@@ -85,6 +85,10 @@ export class Node {
    * the role that the cluster has then is started.
    */
   changeRole<T>(reason: string, commit: () => Promise<T>): Promise<T> {
+    return this.drain(() => this.#changeRole(reason, commit), { holdsAtOnce: true });
+  }
+
+  #changeRole<T>(reason: string, commit: () => Promise<T>): Promise<T> {
     return this.#deps.gate.exclusively(async () => {
       this.#log.write('info', 'this node is changing its role', { reason });
       const state = this.#state;
@@ -109,15 +113,15 @@ export class Node {
     return this.#deps.gate.enter().then((leave) => leave());
   }
 
-  /** A role change aborts requests that call external systems. A switchover lets them finish first. */
-  drainRequests<T>(work: () => Promise<T>): Promise<T> {
-    const wait = createScope();
-    const timeout = this.#core.env.timers.sleep(REQUESTS_DRAIN_MS_MAX, wait.signal).catch(() => undefined);
-    return this.#deps.gate.drained(timeout, work).finally(() => wait.end());
+  /** The end of a role aborts calls to external systems, so every planned stop runs through here. A fenced cluster stores nothing more. */
+  drain<T>(stop: () => Promise<T>, options: Drain = {}): Promise<T> {
+    const { env, barrier } = this.#core;
+    const role = barrier.ledger.frozen() ? undefined : this.activeRole();
+    return drain({ env, gate: this.#deps.gate, role }, stop, options);
   }
 
   stepDown(): Promise<void> {
-    return this.#ha.stepDown(() => this.changeRole('step-down', async () => undefined));
+    return this.drain(() => this.#ha.stepDown(() => this.changeRole('step-down', async () => undefined)));
   }
 
   async #commit<T>(commit: () => Promise<T>): Promise<T> {

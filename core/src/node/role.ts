@@ -5,6 +5,8 @@ import { paceOf } from '../base/pace.ts';
 import { listTablesThatFit } from '../model/mounts/stored-table.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
 import { type ActiveScope, enterActive } from '../requests/kernel/active-scope.ts';
+import { recordUncleanStop } from '../requests/kernel/bulkheads/interruption-records.ts';
+import { OutsideCalls } from '../requests/kernel/bulkheads/outside-calls.ts';
 import { type Core, roleState } from '../requests/kernel/core.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { mountDeps } from '../requests/kernel/mounts/deps.ts';
@@ -22,6 +24,7 @@ export type ActiveRole = {
   readonly serving: ServingScope;
   /** The background jobs. */
   readonly scope: ActiveScope;
+  readonly calls: OutsideCalls;
 };
 
 export type Role =
@@ -47,17 +50,18 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     await roles.load();
     return { kind: 'passive' };
   }
-  const started: { serving?: ServingScope; scope?: ActiveScope } = {};
+  const calls = new OutsideCalls(core.env, core.store);
+  const started: { serving?: ServingScope; scope?: ActiveScope; calls: OutsideCalls } = { calls };
   try {
     await detachCopy(roles.deps);
     await roles.load();
-    started.serving = await startServing(deps);
+    started.serving = await startServing(deps, calls);
     core.leaseQuotas.start();
     await upgradeStoredData(core);
-    started.scope = startJobs(deps, started.serving);
+    started.scope = startJobs(deps, started.serving, calls);
     if (deps.runsBackups) await core.backups.start();
     await roles.start();
-    return { kind: 'active', serving: started.serving, scope: started.scope };
+    return { kind: 'active', serving: started.serving, scope: started.scope, calls };
   } catch (failure) {
     await stop(core, started);
     throw failure;
@@ -69,18 +73,25 @@ export function stopRole(core: Core, role: Role | undefined): Promise<void> {
   return stop(core, role?.kind === 'active' ? role : {});
 }
 
-async function stop(core: Core, { serving, scope }: Partial<ActiveRole>): Promise<void> {
+async function stop(core: Core, { serving, scope, calls }: Partial<ActiveRole>): Promise<void> {
   await core.replication.performance.roles.stop();
   core.memory.clear();
   core.backups.stop();
   core.drills.stop();
-  await Promise.all([scope?.end(), serving?.end(), core.leaseQuotas.stop(), core.autopilot?.stop()]);
+  await Promise.all([
+    calls?.end(),
+    scope?.end(),
+    serving?.end(),
+    core.leaseQuotas.stop(),
+    core.autopilot?.stop(),
+  ]);
 }
 
 async function upgradeStoredData(core: Core): Promise<void> {
   const { env, store } = core;
   try {
     await store.transact((tx) => recordVersion(tx, core));
+    if (core.barrier.ledger.features().includes('plugins')) await recordUncleanStop(env, store);
     if (core.replication.drMode() === 'primary' && core.replication.performance.mode() === 'disabled')
       await listTablesThatFit(store, paceOf(env));
   } catch (error) {
@@ -94,7 +105,10 @@ async function upgradeStoredData(core: Core): Promise<void> {
   }
 }
 
-async function startServing({ core, rateLimits, outside }: RoleDeps): Promise<ServingScope> {
+async function startServing(
+  { core, rateLimits, outside }: RoleDeps,
+  calls: OutsideCalls,
+): Promise<ServingScope> {
   const { guard, keys } = core.replication;
   const mayWrite = () => guard.mayWrite();
   return ServingScope.start({
@@ -104,16 +118,23 @@ async function startServing({ core, rateLimits, outside }: RoleDeps): Promise<Se
     sharesCredentials: core.config.sharesCredentials,
     caching: true,
     events: core.events,
-    hosting: hostingOf(core),
+    hosting: hostingOf(core, calls),
+    calls,
     epochs: await loadEpochs(core, 'active'),
     mayWrite,
-    supervisor: new Supervisor({ env: core.env, store: core.store, plugins: outside.plugins, mayWrite }),
-    reachStore: (own, isCovered) => keys.awaiting(own, isCovered),
+    supervisor: new Supervisor({
+      env: core.env,
+      store: core.store,
+      plugins: outside.plugins,
+      mayWrite,
+      calls,
+    }),
+    reachStore: (own, coverage) => keys.awaiting(own, coverage),
     areKeysReplicated: () => keys.areReplicated(),
   });
 }
 
-function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope): ActiveScope {
+function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope, calls: OutsideCalls): ActiveScope {
   const { env, store, barrier, backends, replication } = core;
   return enterActive({
     env,
@@ -125,7 +146,7 @@ function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope): Activ
     tokens: tokenDeps(core),
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
     backends,
-    mayWrite: () => replication.guard.mayWrite(),
+    mayWrite: () => replication.guard.mayWrite() && !calls.isStopping,
     cluster: jobCluster(core),
     awaitsRelease: (tx, uuid) => core.replication.performance.awaitsRelease(tx, uuid),
     mountDeps: () => mountDeps(core),

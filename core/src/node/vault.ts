@@ -14,6 +14,7 @@ import { createAuditBroker } from '../model/audit/devices.ts';
 import { CAUSES, Fitness } from '../model/ha/fitness.ts';
 import type { Route } from '../model/logical/context.ts';
 import { pathHelp } from '../model/logical/path-help.ts';
+import { StartChecks } from '../model/mounts/start-checks.ts';
 import { createRootToken } from '../model/tokens/create.ts';
 import { PluginBinaries } from '../replication/operations/readiness/plugin-binaries.ts';
 import { createReplication } from '../replication/replication.ts';
@@ -121,6 +122,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       stepDown: () => node.stepDown(),
     });
 
+  const startChecks = outside.plugins && new StartChecks(env, outside.plugins);
   const loadSourceReader = async (edge: BackupEdge, stream: NonNullable<typeof outside.stream>) => {
     const { createSourceReader } = await import('../convert/standby/reader.ts');
     return createSourceReader({
@@ -132,7 +134,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       edge,
       stream,
       seals: deps.seals,
-      pluginFiles: outside.plugins,
+      pluginFiles: startChecks,
       otherNodes: () => ha.otherNodes?.() ?? [],
     });
   };
@@ -143,6 +145,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     config,
     raft,
     plugins: outside.plugins,
+    startChecks,
     pluginsInUse: () => pluginsInUse(barrier, paceOf(env)),
     otherNodes: () => ha.otherNodes?.() ?? [],
   });
@@ -182,7 +185,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     ),
     backends: () => core.backends,
     changeRole: (reason, commit) => node.changeRole(reason, commit),
-    drainRequests: (work) => node.drainRequests(work),
+    drain: (stop, options) => node.drain(stop, options),
     ...(deps.backupEdge && {
       logReaders: () => backups.logReaders(),
       backupChecks: () => backups.checks(),
@@ -229,7 +232,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
         core,
         edge,
         seals: deps.seals?.(),
-        pluginFiles: outside.plugins,
+        pluginFiles: startChecks,
         openAuditDevice: deps.openAuditDevice,
         otherNodes: () => ha.otherNodes?.() ?? [],
         changeRole: (reason, commit) => node.changeRole(reason, commit),
@@ -291,6 +294,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     roleChange: () => node.roleChange(),
     sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),
     stepDown: () => node.stepDown(),
+    drain: (stop, options) => node.drain(stop, options),
   };
 
   const position = () => node.position();

@@ -29,14 +29,14 @@ async function pair() {
   return { ...all, a, b, clock };
 }
 
-test('a DR secondary starts no plugin, and has its data, leases and logins after a promotion', async () => {
+test('a DR secondary sets up no plugin, and has its data, leases and logins after a promotion', async () => {
   const { sites, plugin, a, b, ofA, ofB, clock } = await pair();
   for (const key of ['x', 'own/x']) await a.write(`acme/${key}`, { value: key });
   const lease = await leaseOf(a, 'acme/creds/app');
   const token = (await a.write('auth/acme/login', { name: 'ann' })).text('auth.client_token');
   await clock.advance(10_000);
   await sites.settle(a.write(`${DR}/primary/demote`));
-  assert.deepEqual([ofA.running.size, ofB.started], [0, []]);
+  assert.deepEqual([ofA.running.size, ofB.used], [0, []]);
 
   await sites.settle(b.operate('promote'));
   for (const key of ['x', 'own/x']) assert.equal((await b.read(`acme/${key}`)).at('data.value'), key);
@@ -124,7 +124,7 @@ test('readiness and the doctor name the standby nodes of both sites, and a silen
   const { checks } = await b.settle(b2.vault.core.replication.examineNode({ active: false, nodes: [] }));
   assert.match(checks.find(({ name }) => name === 'plugins')?.reason ?? '', /a checksum mismatch/);
   assert.deepEqual(
-    [standby.name, 'b1', 'b2'].flatMap((name) => files.get(name)?.started),
+    [standby.name, 'b1', 'b2'].flatMap((name) => files.get(name)?.used),
     [],
   );
 

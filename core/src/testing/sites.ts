@@ -54,7 +54,7 @@ export type Answer = {
 /** `settings` may be replaced before a restart. */
 export type SiteSeal = { settings: SealSettings; readonly strict?: boolean };
 
-const OPERATION_TOKEN = 'hvs.the-operation-token-of-a-test';
+export const OPERATION_TOKEN = 'hvs.the-operation-token-of-a-test';
 
 export class Sites extends World {
   readonly accounts = accountServer();

@@ -8,7 +8,7 @@ injector:
 
 server:
   # The chart's hook waits 5 s before SIGTERM, and the server drains requests for up to 10 s.
-  terminationGracePeriodSeconds: 30
+  terminationGracePeriodSeconds: 60
 
   # The production size of docs/performance.md.
   resources:

@@ -90,7 +90,7 @@ export function assemble(
   const seals = sealsOf(settings.seals ?? [], settings.multiseal?.value ?? false, environment, findings);
   const requestWorkers = requestWorkersFrom(environment, findings) ?? settings.requestWorkers?.value ?? 0;
   const apiLevel = environment['HOLDFAST_VAULT_API_LEVEL'] || settings.apiLevel?.value;
-  const plugins = pluginsOf(settings, findings);
+  const plugins = pluginsOf(settings, environment, findings);
   checkInitialize(initialize, seals, findings);
   checkVariables(environment, findings);
   const auditLimit = auditLimitOf(settings.auditLogMaxSize, environment[AUDIT_LIMIT.variable], findings);

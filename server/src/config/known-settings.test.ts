@@ -690,6 +690,20 @@ test('a restriction that cannot be obeyed is told from a setting that restricts 
   );
 });
 
+test('plugin_environment passes on or sets variables, and refuses what it cannot obey', () => {
+  const read = (list: string) =>
+    withLine(`plugin_directory = "/p"\nplugin_environment = ${list}`, { HTTPS_PROXY: 'http://proxy' });
+  const { plugins, warnings } = read('["HTTPS_PROXY", "A=b=c,d", "EMPTY=", "UNSET"]');
+  assert.deepEqual(plugins?.variables, { HTTPS_PROXY: 'http://proxy', A: 'b=c,d', EMPTY: '' });
+  assert.deepEqual(plugins?.proxies, ['HTTPS_PROXY']);
+  assert.match(warnings.join(), /names UNSET, which the server's environment lacks/);
+  assert.throws(
+    () => read('["A", "not a name=hidden"]'),
+    /entry 2 of "plugin_environment" must be NAME or NAME=value$/,
+  );
+  assert.throws(() => read('["PLUGIN_CLIENT_CERT=x"]'), /belongs to the plugin protocol/);
+});
+
 test('a wrong plugin setting disables plugins, and does not stop the start', () => {
   const plugins = (line: string) => withLine(`plugin_directory = "/p"\n${line}`).plugins;
   for (const mode of ['0750', '750', '"0750"'])

@@ -1,6 +1,7 @@
 /** Releases up to 0.3.0 ignored these settings, so a wrong one does not stop the start. It keeps plugins from running. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Environment } from './assemble.ts';
 import type { Findings, Placed } from './place.ts';
 import type { Settings } from './settings.ts';
 
@@ -11,15 +12,29 @@ export type PluginConfig = {
   /** The required owner and permissions of the directory and of each binary. */
   readonly uid?: number | undefined;
   readonly mode?: number | undefined;
+  /** What this node gives to each plugin. Secret. */
+  readonly variables?: Readonly<Record<string, string>>;
+  /** The names among PROXY_VARIABLES that the server has. */
+  readonly proxies?: readonly string[];
 };
 
-export function pluginsOf(settings: Settings, findings: Findings): PluginConfig | undefined {
+const PROXY_VARIABLES = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy', 'ALL_PROXY', 'all_proxy'];
+/** The handshake sets these. */
+const RESERVED =
+  /^(?:PLUGIN_(?:CLIENT_CERT|PROTOCOL_VERSIONS|MULTIPLEX_GRPC|UNIX_SOCKET_DIR)|(?:VAULT|BAO)_(?:(?:BACKEND|DATABASE)_PLUGIN|PLUGIN_(?:AUTOMTLS_ENABLED|METADATA_MODE)|UNWRAP_TOKEN|VERSION))$/;
+
+export function pluginsOf(
+  settings: Settings,
+  environment: Environment,
+  findings: Findings,
+): PluginConfig | undefined {
   const {
     pluginDirectory: given,
     pluginTmpdir: tmpdir,
     pluginFileUid: uid,
     pluginFilePermissions: mode,
   } = settings;
+  const variables = variablesOf(settings, environment, findings);
   if (!given?.value) return undefined;
   const warn = ({ place }: Placed<string>, problem: string): undefined => {
     findings.warning(place, `${problem}: no plugin can run`);
@@ -35,5 +50,28 @@ export function pluginsOf(settings: Settings, findings: Findings): PluginConfig 
     tmpdir: tmpdir && resolve(tmpdir.value),
     uid: uid && Number(uid.value),
     mode: (mode && Number.parseInt(mode.value, 8)) || undefined,
+    variables,
+    proxies: PROXY_VARIABLES.filter((name) => environment[name]),
   };
+}
+
+/** `NAME` takes the server's value, and `NAME=value` sets one. Messages quote no value. */
+function variablesOf(
+  { pluginEnvironment: given }: Settings,
+  environment: Environment,
+  findings: Findings,
+): Record<string, string> {
+  if (given === undefined) return {};
+  const variables = new Map<string, string>();
+  for (const [at, entry] of given.value.entries()) {
+    const [, name, value] = /^([A-Za-z_]\w*)(?:=([^\0]*))?$/.exec(entry) ?? [];
+    const problem = (text: string) => `entry ${at + 1} of "plugin_environment" ${text}`;
+    if (name === undefined) findings.problem(given.place, problem('must be NAME or NAME=value'));
+    else if (RESERVED.test(name))
+      findings.problem(given.place, problem(`sets ${name}, which belongs to the plugin protocol`));
+    else if ((value ?? environment[name]) === undefined)
+      findings.warning(given.place, problem(`names ${name}, which the server's environment lacks`));
+    else variables.set(name, value ?? environment[name] ?? '');
+  }
+  return Object.fromEntries(variables);
 }

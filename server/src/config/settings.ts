@@ -70,6 +70,7 @@ export type Settings = {
   readonly unauthenticatedAccess?: Placed<readonly string[]> | undefined;
   readonly pluginDirectory?: Placed<string> | undefined;
   readonly pluginTmpdir?: Placed<string> | undefined;
+  readonly pluginEnvironment?: Placed<readonly string[]> | undefined;
   readonly pluginFileUid?: Placed<string> | undefined;
   readonly pluginFilePermissions?: Placed<string> | undefined;
   readonly registration?: RegistrationStanza | undefined;
@@ -180,6 +181,7 @@ export function readSettings(
     unauthenticatedAccess: readGroups(reader, findings),
     pluginDirectory: reader.string('plugin_directory'),
     pluginTmpdir: reader.given('plugin_tmpdir'),
+    pluginEnvironment: reader.list('plugin_environment'),
     pluginFileUid: reader.given('plugin_file_uid'),
     pluginFilePermissions: reader.given('plugin_file_permissions'),
     registration: readRegistration(reader),

@@ -104,7 +104,7 @@ function wrongPatchType(contentType: string): Refusal {
   return new Refusal(415, `PATCH requires Content-Type of ${MERGE_PATCH}, provided ${type}`);
 }
 
-/** `GET …?list=true` is LIST, and `GET …?scan=true` is otherwise SCAN. Only a scan keeps `scan` in its query. */
+/** `GET …?list=true` is LIST, and `GET …?scan=true` is otherwise SCAN. A plain list loses `scan` from its query. */
 function listAsked(
   method: string,
   operation: OperationName,
@@ -113,7 +113,7 @@ function listAsked(
   const isList = method === 'LIST' || (method === 'GET' && isTrue(query, 'list'));
   const isScan =
     method === 'SCAN' || (method === 'GET' && !isList && parseBool(query['scan']?.[0] ?? '') === true);
-  if (!isList && !isScan && query['scan'] === undefined) return { operation, query };
+  if (!isList && !isScan) return { operation, query };
   const rest: Record<string, readonly string[]> = Object.create(null);
   for (const [name, values] of Object.entries(query))
     if (name !== 'list' && name !== 'scan') rest[name] = values;

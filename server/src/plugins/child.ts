@@ -3,13 +3,13 @@
  *
  * Invariants
  *   -    The verified descriptor is executed, so a file that takes over its name does not run.
- *   -    It inherits no variable and no descriptor of the server.
+ *   -    It inherits no descriptor of the server, and only the variables that `plugin_environment` names.
  *   -    Its process group and its folder end with it, with its guard, and with the server.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { symlink } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { readdir, symlink } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Signal } from '@holdfast/core/base/env';
 import type { PluginLaunch } from '@holdfast/core/base/plugins';
@@ -51,7 +51,13 @@ export async function startChild(
     const folder = await privateSocketFolder(deps.tmpdir, 'plugin-', 'a plugin');
     guard = startGuard(folder);
     const program = await programOf(binary, folder);
-    const env = { TMPDIR: folder, ...variablesOf(launch.env), ...protocol, PLUGIN_UNIX_SOCKET_DIR: folder };
+    const env = {
+      TMPDIR: folder,
+      ...variablesOf(launch.env),
+      ...deps.variables,
+      ...protocol,
+      PLUGIN_UNIX_SOCKET_DIR: folder,
+    };
     if (until.aborted) throw until.reason;
     binary.requireUnchanged();
     closeAllOnExec();
@@ -88,6 +94,9 @@ async function programOf({ file, path, isScript }: VerifiedBinary, folder: strin
   if (!RUNS_DESCRIPTORS) return path;
   const link = join(folder, basename(path));
   await symlink(`/proc/self/fd/${isScript ? FIRST_DESCRIPTOR : file.fd}`, link);
+  // A wrapper script finds the files beside it by `$0`, which is this link.
+  for (const name of isScript ? await readdir(dirname(path)).catch(() => []) : [])
+    if (name !== basename(path)) await symlink(join(dirname(path), name), join(folder, name));
   return link;
 }
 

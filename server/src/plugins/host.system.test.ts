@@ -135,6 +135,20 @@ test('a plugin gets its args and env, and no variable or descriptor of the serve
   await child.exited;
 });
 
+test('a wrapper script finds the files beside it, and the variables of the node override the registered ones', async (t) => {
+  const { deps, config, at, install, signal } = stage(t);
+  install('echo "$HTTPS_PROXY $OTHER"', 'real');
+  const wrapper = { ...install('exec "$(dirname "$0")/real"'), env: ['HTTPS_PROXY=catalog', 'OTHER=kept'] };
+  const child = await startChild({ ...deps, variables: { HTTPS_PROXY: 'node' } }, wrapper, {}, signal);
+  assert.equal(await text(child.stdout), 'node kept\n');
+  await child.exited;
+  assert.ok(existsSync(at('real')));
+
+  const proxies = ['HTTPS_PROXY', 'http_proxy', 'ALL_PROXY'];
+  const plugins = pluginsOnDemand(deps.env, { ...config, proxies, variables: { HTTP_PROXY: '' } }, '');
+  assert.deepEqual(plugins.withheldProxies(wrapper), ['ALL_PROXY']);
+});
+
 test('the guard kills the children of a plugin too', async (t) => {
   const { config } = stage(t);
   const child = spawn('/bin/sh', ['-c', '(echo; sleep 30; echo survived >&2) & wait'], { detached: true });

@@ -1,6 +1,6 @@
 /** A private folder for the unix sockets of a child process. */
 import { once } from 'node:events';
-import { mkdtemp, readdir, rm, utimes } from 'node:fs/promises';
+import { lutimes, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -42,7 +42,7 @@ export async function privateSocketFolder(
 export async function touchSockets(sockets: string, now: Date): Promise<void> {
   // A socket may be closed meanwhile.
   await Promise.allSettled(
-    ['.', ...(await readdir(sockets))].map((name) => utimes(join(sockets, name), now, now)),
+    ['.', ...(await readdir(sockets))].map((name) => lutimes(join(sockets, name), now, now)),
   );
 }
 

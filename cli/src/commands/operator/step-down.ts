@@ -10,7 +10,8 @@ export const stepDown = command({
 Usage: {program} operator step-down [options]
 
   Makes the active node step down so that a standby node takes over. If none
-  does, the same node may become active again.
+  does, the same node may become active again. It first waits up to 30 s for
+  calls to external systems, and logs its progress.
 
       $ {program} operator step-down
 `,

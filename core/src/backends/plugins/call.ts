@@ -60,7 +60,8 @@ export function call(question: Question, world: World): Promise<Finding> {
     const isFramed = access === 'token' || access === 'sudo';
     const failure = signal.aborted
       ? signal.reason
-      : refusalIn(reply, { isFramed, headers: allowedHeaders(mount, response?.headers) });
+      : (session.unconfirmed() ??
+        refusalIn(reply, { isFramed, headers: allowedHeaders(mount, response?.headers) }));
     if (failure === undefined)
       return { ...question, instance, response, role, mayHaveWritten: session.writes() > writes };
     void abandon(instance, mount, request.path, response);
@@ -92,10 +93,11 @@ function admitted(
   return isBinary ? { ...request, data: {} } : request;
 }
 
-async function handle(
+/** Sends a request that may change an external system. It goes on after `signal` is aborted. */
+export async function handle(
   session: Session,
   request: PluginRequest,
-  { env, signal }: World,
+  { instance, env, signal }: World,
 ): Promise<PluginReply> {
   if (signal.aborted) throw signal.reason;
   const waiting = createScope();
@@ -109,6 +111,9 @@ async function handle(
   signal.addEventListener('abort', linger, { once: true });
   try {
     return await session.backend.handle(request, waiting.signal);
+  } catch (failure) {
+    if (waiting.signal.aborted) instance.hosting?.interrupted(instance);
+    throw failure;
   } finally {
     signal.removeEventListener('abort', linger);
     void waiting.end();

@@ -39,6 +39,8 @@ export type HostDeps = {
   /** The end of the session. */
   readonly until: Signal;
   readonly wrote: () => void;
+  /** A write is stored here, and the secondaries have not confirmed it. */
+  readonly unconfirmed: (refusal: Refusal) => void;
 };
 
 type Found = { readonly mount: MountEntry; readonly isDisabled: boolean };
@@ -111,7 +113,15 @@ export function hostOf(deps: HostDeps): PluginHost {
 }
 
 function storageOf(deps: HostDeps): PluginStorage {
-  const { hosting, entries } = deps;
+  const { hosting, instance, entries } = deps;
+  const store = (work: (tx: Tx) => Promise<void>) =>
+    write(deps, work).catch((failure: unknown) => {
+      if (failure instanceof SharedWrite) throw badRequest(READ_ONLY);
+      // After an error a plugin may undo its change outside, although the result is stored.
+      if (failure instanceof Refusal && failure.status === 504) return deps.unconfirmed(failure);
+      if (!(failure instanceof Refusal) || failure.status >= 500) hosting.interrupted(instance);
+      throw failure;
+    });
   return {
     async get(key) {
       const value = await read(deps, (tx) => entries.get(tx, key));
@@ -120,13 +130,9 @@ function storageOf(deps: HostDeps): PluginStorage {
       return value;
     },
     list: (prefix, page) => read(deps, (tx) => entries.list(tx, prefix, page)),
-    put: (key, value) => write(deps, (tx) => entries.put(tx, hosting.env, key, value)).catch(asReadOnly),
-    delete: (key) => write(deps, (tx) => entries.delete(tx, key)).catch(asReadOnly),
+    put: (key, value) => store((tx) => entries.put(tx, hosting.env, key, value)),
+    delete: (key) => store((tx) => entries.delete(tx, key)),
   };
-}
-
-function asReadOnly(failure: unknown): never {
-  throw failure instanceof SharedWrite ? badRequest(READ_ONLY) : failure;
 }
 
 function mustBeOpen({ until }: HostDeps): void {
@@ -147,7 +153,6 @@ async function write<T>(deps: HostDeps, work: (tx: Tx) => Promise<T>): Promise<T
       const { mount } = await currentMount(tx, instance);
       const result = await work(inNamespace(tx, mount.namespace));
       mustBeOpen(deps);
-      if (!hosting.mayWrite()) throw new Refusal(503, 'the write lease of this primary has lapsed');
       wrote();
       return result;
     })

@@ -7,16 +7,17 @@ import type { World } from '../../model/logical/reach.ts';
 import { PluginUnavailable } from '../../model/logical/supervision.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
+import { handle } from './call.ts';
 import { responseIn } from './errors.ts';
 import { currentMount } from './host.ts';
 import { needsPrimary } from './secondary.ts';
-import { initialize, inSession, mountFields } from './session.ts';
+import { hostingOf, initialize, inSession, mountFields } from './session.ts';
 
 /** As in Vault. */
 const ROLLBACK_INTERVAL_MS = 60_000;
 
 /** Monotonic. It outlasts a session, so restarts do not put the work off. */
-const DUE: Slot<{ at?: number }> = { create: () => ({}) };
+const DUE: Slot<{ at?: number; isRunning?: boolean }> = { create: () => ({}) };
 
 export const periodicJob: BackendJob = {
   what: 'periodic work of plugins',
@@ -33,7 +34,8 @@ export const periodicJob: BackendJob = {
   },
 };
 
-function visit({ instance, env, signal }: World): Promise<void> {
+function visit(world: World): Promise<void> {
+  const { instance, env, signal } = world;
   return inSession(instance, signal, async (session, mount) => {
     const move = async (tx: Tx) =>
       !(await currentMount(tx, instance)).isDisabled && session.entries.moveLocal(tx, env);
@@ -41,13 +43,16 @@ function visit({ instance, env, signal }: World): Promise<void> {
     while (!signal.aborted && (await instance.store.transact(move))) await pace();
     const [due, now] = [instance.memory(DUE), env.clock.monotonic()];
     due.at ??= now + ROLLBACK_INTERVAL_MS;
-    if (now < due.at) return;
+    // Its writes are never refused, so it waits for as long as a client's write would be.
+    if (now < due.at || due.isRunning || !(await hostingOf(instance).admits(mount))) return;
     due.at = now + ROLLBACK_INTERVAL_MS;
-    if (!session.isInitialized) await initialize(instance, session, mount, signal);
-    const reply = await session.backend.handle(
-      { operation: 'rollback', path: '', ...mountFields(mount) },
-      signal,
-    );
-    if (reply.error?.kind !== 'unsupported-operation' && !needsPrimary(instance, reply)) responseIn(reply);
+    due.isRunning = true;
+    try {
+      if (!session.isInitialized) await initialize(instance, session, mount, session.until);
+      const reply = await handle(session, { operation: 'rollback', path: '', ...mountFields(mount) }, world);
+      if (reply.error?.kind !== 'unsupported-operation' && !needsPrimary(instance, reply)) responseIn(reply);
+    } finally {
+      due.isRunning = false;
+    }
   });
 }

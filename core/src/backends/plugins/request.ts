@@ -1,4 +1,4 @@
-/** A client's request as a plugin gets it. Its data is exactly what the policies were asked about. */
+/** A client's request as a plugin gets it. The policies were asked about all of its data. */
 import { fromBase64, toBase64, toHex, utf8 } from '../../base/bytes.ts';
 import type { PluginRequest } from '../../base/plugins.ts';
 import type { Context } from '../../model/logical/context.ts';
@@ -64,10 +64,12 @@ function operationOf({ request, creates }: Call): string {
   return request.method === 'HEAD' ? 'header' : request.operation;
 }
 
-function dataOf({ operation, body, query }: Request): Json {
+/** As in Vault, only a write has a body. */
+function dataOf(request: Request): Json {
+  const { operation, body, query } = request;
   if (operation === 'update' || operation === 'patch') return body;
   const asked = Object.entries(query)
-    .filter(([name]) => name !== 'help' && name !== 'scan')
+    .filter(([name]) => name !== 'help' && !(name === 'scan' && isScan(request)))
     .map(([name, values]) => [name, values.length === 1 ? values[0] : values]);
-  return { ...Object.fromEntries(asked), ...body };
+  return Object.fromEntries(asked);
 }

@@ -3,7 +3,13 @@ import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import type { Slot } from '../../base/memory.ts';
-import type { BackendProcess, PluginBackend, PluginReply, PluginRequest } from '../../base/plugins.ts';
+import {
+  type BackendProcess,
+  type PluginBackend,
+  PluginFailure,
+  type PluginReply,
+  type PluginRequest,
+} from '../../base/plugins.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import type { Hosting } from '../../model/logical/delegate.ts';
 import type { MountInstance } from '../../model/logical/instance.ts';
@@ -22,6 +28,8 @@ export type Session = {
   readonly entries: PluginEntries;
   /** How many writes the plugin has made. */
   readonly writes: () => number;
+  /** Set by a write that the secondaries have not confirmed. The plugin may have cached it, so the session answers no more. */
+  readonly unconfirmed: () => Refusal | undefined;
   /** Only on a performance secondary. */
   readonly invalidations: Invalidations | undefined;
   isInitialized: boolean;
@@ -66,6 +74,8 @@ export async function inSession<T>(
       return work(session, mount);
     });
   } catch (failure) {
+    if (failure instanceof PluginFailure && failure.kind === 'unknown')
+      instance.hosting?.interrupted(instance);
     throw explained(mount, failure);
   }
 }
@@ -102,7 +112,7 @@ export async function initialize(
 async function open(
   instance: MountInstance,
   running: BackendProcess,
-  { entry, signal, until }: Opening,
+  { entry, briefly, until }: Opening,
 ): Promise<Session> {
   const hosting = hostingOf(instance);
   const { mount } = await instance.store.read((tx) => currentMount(tx, instance));
@@ -110,18 +120,23 @@ async function open(
   const entries = new PluginEntries(instance, paths);
   const invalidations = isReplica(instance) ? new Invalidations(hosting, instance, until) : undefined;
   let writes = 0;
-  const backend = await running.setup(
-    {
-      uuid: mount.plugin?.backendAwareUuid ?? '',
-      config: {
-        ...mount.options,
-        plugin_name: entry.name,
-        plugin_type: entry.kind,
-        plugin_version: entry.version,
-      },
-      host: hostOf({ hosting, instance, until, entries, wrote: () => void writes++ }),
+  let unconfirmed: Refusal | undefined;
+  const host = hostOf({
+    ...{ hosting, instance, until, entries },
+    wrote: () => void writes++,
+    unconfirmed(refusal) {
+      if (unconfirmed === undefined && !until.aborted) void instance.plugins.release();
+      unconfirmed = refusal;
     },
-    signal,
+  });
+  const config = {
+    ...mount.options,
+    plugin_name: entry.name,
+    plugin_type: entry.kind,
+    plugin_version: entry.version,
+  };
+  const backend = await briefly((signal) =>
+    running.setup({ uuid: mount.plugin?.backendAwareUuid ?? '', config, host }, signal),
   );
   invalidations?.start(backend);
   const session: Session = {
@@ -129,6 +144,7 @@ async function open(
     until,
     entries,
     writes: () => writes,
+    unconfirmed: () => unconfirmed,
     invalidations,
     isInitialized: false,
     lateCalls: 0,
@@ -139,9 +155,9 @@ async function open(
       throw new Fault(`it is of type "${backend.type}", and was registered as "${entry.kind}"`);
     if (entries.declare(backend.paths))
       await instance.store.transact((tx) => currentMount(tx, instance).then(() => entries.storePaths(tx)));
-    await initialize(instance, session, mount, signal);
+    await initialize(instance, session, mount, until);
   } catch (failure) {
-    await Promise.allSettled([backend.cleanup(signal)]);
+    await Promise.allSettled([briefly((signal) => backend.cleanup(signal))]);
     throw failure;
   }
   if (!until.aborted) instance.memory(LATEST).session = session;

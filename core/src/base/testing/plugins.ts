@@ -57,6 +57,8 @@ export class MemoryPlugins implements Plugins {
   readonly running: Set<MemoryProcess> = new Set();
   /** Every start so far. */
   readonly started: PluginLaunch[] = [];
+  /** Every setup for a mount or a connection. A trial start has none. */
+  readonly used: PluginLaunch[] = [];
 
   install(command: string, program: MemoryProgram, sha256: string = MEMORY_SHA256): PluginBinary {
     this.files.set(command, { program, sha256 });
@@ -70,11 +72,16 @@ export class MemoryPlugins implements Plugins {
     return { kind: 'checksum', message: `checksums did not match: "${command}" has SHA-256 ${file.sha256}` };
   }
 
+  withheldProxies(): readonly string[] {
+    return [];
+  }
+
   async startBackend(launch: PluginLaunch, until: Signal): Promise<BackendProcess> {
     const program = await this.#program(launch);
     if (program.type === 'database') throw wrongType('backend');
     const { running, call, alive } = this.#run(launch, program, until);
     const setup: BackendProcess['setup'] = async (given, signal) => {
+      this.used.push(launch);
       const mounted = createScope(alive);
       const host = hostUntil(given.host, mounted.signal);
       const backend = await call(signal, () => program.setup(host, given)).catch(async (failure) => {
@@ -100,6 +107,7 @@ export class MemoryPlugins implements Plugins {
     if (program.type !== 'database') throw wrongType('database');
     const { running, call } = this.#run(launch, program, until);
     const open = (): PluginDatabase => {
+      this.used.push(launch);
       const database = program.open();
       return {
         initialize: (config, verifies, signal) =>

@@ -234,7 +234,9 @@ export class LeaderLoop {
   async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {
     const { vault, ledger } = this.#state.instance;
     const retire = () => vault.core.seal.retire();
-    const rootKey = await (this.#reopening === undefined ? retire() : vault.node.drainRequests(retire));
+    const rootKey = await (this.#reopening === undefined
+      ? retire()
+      : vault.node.drain(retire, { holdsAtOnce: true, waitsForRequests: true }));
     try {
       this.#deps.storage.retreat();
       await ledger.close();

@@ -197,7 +197,7 @@ export class Lifecycle {
       // Most of a DR secondary's backlog needs no pause.
       await ledger.inbox?.drain();
       stop.resume = this.pause.begin();
-      stop.rootKey = await lone.node.drainRequests(() => lone.core.seal.retire());
+      stop.rootKey = await lone.node.drain(() => lone.core.seal.retire(), { waitsForRequests: true });
       await ledger.inbox?.drain();
       const entries = await readSealEntries(ledger);
       await ledger.close({ checkpoint: false });

@@ -115,7 +115,7 @@ test('the catalog and its pins arrive, and a plugin with a built-in name stays e
     ['kv/a', 'built in'],
   ] as const)
     assert.equal((await site.read(path)).at('data.size'), size);
-  assert.deepEqual(plugins.started.flatMap(({ args, env }) => [...args, ...env]).sort(), ['A=b', 'v2.0.0']);
+  assert.deepEqual(plugins.used.flatMap(({ args, env }) => [...args, ...env]).sort(), ['A=b', 'v2.0.0']);
   assert.ok(site.vault.core.barrier.ledger.features().includes('plugins'));
 });
 
@@ -147,4 +147,14 @@ test('a plugin that cannot run stops a restore, unless this cluster has its own 
   }));
   const { site } = await converted(t, source, { ...options, registered });
   for (const { name } of registered) assert.equal((await site.read(`${name}/a`)).at('data.size'), 1);
+});
+
+test('a plugin that has the right checksum and does not start stops a restore, and is never set up', async (t) => {
+  const { source, plugins, catalog, options } = world();
+  plugins.install('other', { type: 'database', open: () => assert.fail() });
+  catalog('app', '', { command: 'other' });
+  source.mount('app/', 'app').put('a', 'x');
+  const { blockers } = await converted(t, source, options);
+  assert.match(blockers.join(), /"other" does not start: the binary is not a secrets engine/);
+  assert.deepEqual(plugins.used, []);
 });

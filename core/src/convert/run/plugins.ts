@@ -1,7 +1,6 @@
 /** Whether this node could run the plugin of a mount or connection. */
 import { absentType } from '@holdfast/api/absent';
 import { originOf } from '@holdfast/api/known-plugins';
-import type { Plugins } from '../../base/plugins.ts';
 import {
   type CatalogEntry,
   notRegistered,
@@ -11,13 +10,14 @@ import {
   withPin,
 } from '../../model/mounts/external-plugins.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
+import type { StartChecks } from '../../model/mounts/start-checks.ts';
 import type { Attempt } from './item/attempt.ts';
 
 export type TargetPlugins = {
   /** This cluster's own catalog. It stays, because it describes the binaries on these hosts. */
   readonly registered: readonly CatalogEntry[];
   /** Undefined without `plugin_directory`. */
-  readonly files: Pick<Plugins, 'check'> | undefined;
+  readonly files: Pick<StartChecks, 'verify'> | undefined;
 };
 
 export async function whyNotRunnable(
@@ -38,7 +38,7 @@ export async function whyNotInstalled(
   entry: CatalogEntry,
 ): Promise<string | undefined> {
   inputs?.addUntracked();
-  const problem = target?.files ? (await target.files.check(entry))?.message : 'plugin_directory is not set';
+  const problem = target?.files ? (await target.files.verify(entry))?.message : 'plugin_directory is not set';
   return (
     problem &&
     `the plugin ${quoted(entry.name)} needs the file ${quoted(entry.command)} with the SHA-256 ${entry.sha256} in the plugin_directory of every node: ${problem}`

@@ -24,7 +24,12 @@ export type BackupAccess = Readonly<Record<string, NodeAccess['access']>>;
 export type BinaryState = 'ok' | 'unconfigured' | BinaryProblem['kind'];
 
 /** One state for each entry of the plugin catalog with that hash. Heartbeats may be stored unencrypted, so it has no names. */
-export type BinaryReport = { readonly catalog: string; readonly states: readonly BinaryState[] };
+export type BinaryReport = {
+  readonly catalog: string;
+  readonly states: readonly BinaryState[];
+  /** Positions of the entries whose trial start failed. Their state is `not-executable`, which earlier releases know. */
+  readonly unstarted?: readonly number[];
+};
 
 /** A node's heartbeat. Nodes of earlier versions report neither `sealed` nor the `features` that they support. */
 export type Echo = NodeInfo & {

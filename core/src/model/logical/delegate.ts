@@ -50,11 +50,13 @@ export type Delegate = {
 /** What the active node lends to the callbacks of such a process, which come at any time and belong to no request. */
 export type Hosting = {
   readonly env: Env;
-  /** As in `reach`, a write of key material returns when the secondaries have it. */
+  /** It refuses no write for a lack of secondaries. After the commit it waits for them as in `reach`, and may reject with status 504. */
   readonly store: Store;
   readonly apiAddress: string;
-  /** False while the write lease has lapsed. */
-  mayWrite(): boolean;
+  /** Whether the writes of a call that begins now could be stored, and be as durable as the mount asks. */
+  admits(mount: MountEntry): Promise<boolean>;
+  /** Reports that a call may have changed an external system without storing the result. */
+  interrupted(instance: MountInstance): void;
   /** Before the use of these keys of the mount. Refusal 503 if one is key material that the secondaries must have, and lack. */
   awaitKeys(instance: MountInstance, keys: readonly string[]): Promise<void>;
   readonly performance: {

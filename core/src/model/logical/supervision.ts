@@ -7,8 +7,8 @@ import type { CatalogEntry, PluginId } from '../mounts/external-plugins.ts';
 
 export type Opening = {
   readonly entry: CatalogEntry;
-  /** Aborted at the deadline of `open`. */
-  readonly signal: Signal;
+  /** Bounds a call that should answer at once. An initialization takes as long as it needs. */
+  readonly briefly: <T>(call: (signal: Signal) => Promise<T>) => Promise<T>;
   /** Aborted when the session is over, for whatever reason. */
   readonly until: Signal;
 };
@@ -23,7 +23,7 @@ export type PluginUser<Session> = {
   readonly revision?: string;
   /** The session serves one call, beside the one that is kept under `key`. */
   readonly isTransient?: boolean;
-  /** Not called after a crash or when the role ends. */
+  /** Not called after a crash, or when the role ends without a drain. */
   close(session: Session, signal: Signal): Promise<void>;
 } & (
   | { openBackend(process: BackendProcess, opening: Opening): Promise<Session> }
@@ -68,6 +68,8 @@ export interface Supervision {
   reload(selects: (user: PluginStatus) => boolean): Promise<void>;
   /** Waits until this node has carried out a global reload. Undefined for one that is not stored here. */
   reloaded(id: string): Promise<ReloadResult | undefined>;
+  /** For a planned stop. The next use opens a session again. */
+  closeSessions(): Promise<void>;
 }
 
 /** Nothing of the call has reached the plugin. */

@@ -1,5 +1,6 @@
 /** What DR replication needs from the node. */
 
+import type { Drained } from '../../model/ha/drain.ts';
 import type { Cause } from '../../model/ha/fitness.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
@@ -77,6 +78,6 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly purgeStranded?: () => Promise<boolean>;
   /** Identity of this cluster, known while it is unsealed. */
   readonly identity: () => { readonly clusterId: string; readonly clusterName?: string } | undefined;
-  /** Holds new requests, waits a bounded time for all that have begun, then runs `work`. Absent without a kernel. */
-  readonly drainRequests?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Absent without a kernel. */
+  readonly drain?: Drained;
 };

@@ -9,7 +9,12 @@
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
-import { CONNECT_MS_MAX, DEMOTE_DRAIN_MS_MAX, REQUESTS_DRAIN_MS_MAX } from '../../base/limits.ts';
+import {
+  CALLS_DRAIN_MS_MAX,
+  CONNECT_MS_MAX,
+  DEMOTE_DRAIN_MS_MAX,
+  REQUESTS_DRAIN_MS_MAX,
+} from '../../base/limits.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
@@ -45,6 +50,8 @@ export type PeerRequest =
       readonly activation: ActivationPayload;
       /** The target accepts forwarded requests. Release 0.1.0 does not. */
       readonly takesRequests?: true;
+      /** The target waits while the primary drains its calls to external systems. Earlier releases do not. */
+      readonly awaitsCalls?: true;
     }
   /** The credentials with which the primary follows the caller after an automatic failover. */
   | { readonly kind: 'agree-failover'; readonly heir: Peer; readonly activation: ActivationPayload }
@@ -122,7 +129,8 @@ export async function ask<R extends PeerRequest>(
   try {
     const sent = encrypt(deps, request, EMPTY);
     await orAborted(channel.sendWithin(sent, CONNECT_MS_MAX), signal);
-    const frame = expectFrame(await orAborted(channel.receiveWithin(RESPONSE_MS_MAX), signal), 'rpc');
+    const ms = RESPONSE_MS_MAX + (request.kind === 'hand-over' ? CALLS_DRAIN_MS_MAX : 0);
+    const frame = expectFrame(await orAborted(channel.receiveWithin(ms), signal), 'rpc');
     const reply = decrypt<Reply<PeerResponses[R['kind']]>>(deps, frame, sent.salt);
     if ('declined' in reply) throw new Declined(reply.declined);
     return reply.answer;

@@ -47,7 +47,7 @@ export type ActiveDeps = OutsideDeps & {
   readonly tokens: TokenDeps;
   readonly maxLeaseTtlMs: number;
   readonly backends: readonly Backend[];
-  /** False while the write lease has lapsed. */
+  /** False while the write lease has lapsed, and during a planned stop. */
   readonly mayWrite: () => boolean;
   readonly cluster: JobCluster;
   /** Whether a performance secondary may still need the data of a disabled mount. */

@@ -12,6 +12,7 @@ import type { Env, LogLevel } from '../../base/env.ts';
 import type { Memory } from '../../base/memory.ts';
 import type { AuditBroker } from '../../model/audit/broker.ts';
 import type { AutopilotControl, AutopilotIntervals } from '../../model/ha/autopilot.ts';
+import type { Drained } from '../../model/ha/drain.ts';
 import type { Fitness } from '../../model/ha/fitness.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
@@ -162,6 +163,7 @@ export interface Core {
   sealedFor?(): string | undefined;
   /** Leaves the active role to another node; a single node takes it again (sys/step-down). */
   stepDown(): Promise<void>;
+  readonly drain: Drained;
 }
 
 /** What the active node of this cluster is: on a standby as far as it knows. */

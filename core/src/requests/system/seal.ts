@@ -3,7 +3,8 @@ import { NO_CONTENT } from '../../model/logical/request.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
-  await core.replication.witness.sealing(() => core.seal.sealByOperator());
+  const seal = () => core.replication.witness.sealing(() => core.seal.sealByOperator());
+  await core.drain(seal, { holdsAtOnce: true });
   return NO_CONTENT;
 };
 

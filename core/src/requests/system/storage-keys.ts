@@ -87,6 +87,7 @@ export const systemKeys: KeyTable = keyTable([
   { keys: 'local/core/mount-departures/', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/held-mounts', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/staged-writes/', class: 'cluster', path: 'mounts' },
+  { keys: 'local/core/interrupted-calls', class: 'cluster', path: 'replication/dr/readiness' },
   { keys: 'local/core/wal-purge', class: 'cluster', path: 'mounts' },
   { keys: 'local/core/adopted-damage', class: 'cluster', path: 'mounts' },
 

@@ -26,7 +26,7 @@ export class AclServer implements Databases {
   busyFor = 0;
   failedLogins = 0;
   /** Runs once, between the next change and its answer. */
-  afterChange: (() => void) | undefined;
+  afterChange: (() => void | Promise<void>) | undefined;
 
   letsIn({ username, password }: Json): boolean {
     return this.users.get(String(username)) === hashed(password);
@@ -53,7 +53,7 @@ export class AclServer implements Databases {
     else this.users.delete(name);
     const { afterChange } = this;
     this.afterChange = undefined;
-    afterChange?.();
+    await afterChange?.();
     return [];
   };
 }

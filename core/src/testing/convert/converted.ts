@@ -11,6 +11,7 @@ import type { converterOf } from '../../convert/converters/converters.ts';
 import type { Conversion, ConvertedSource } from '../../convert/run/conversion.ts';
 import { openConversion } from '../../convert/run/open.ts';
 import type { CatalogEntry } from '../../model/mounts/external-plugins.ts';
+import { StartChecks } from '../../model/mounts/start-checks.ts';
 import { createRootToken } from '../../model/tokens/create.ts';
 import { HANDLERS } from '../../node/handlers.ts';
 import { createVault } from '../../node/vault.ts';
@@ -60,7 +61,10 @@ export async function converted(
     source,
     exclude,
     keepsClosed: options.keepsClosed ?? false,
-    plugins: { registered: options.registered ?? [], files: outside?.plugins },
+    plugins: {
+      registered: options.registered ?? [],
+      files: outside?.plugins && new StartChecks(env, outside.plugins),
+    },
     takenAt: env.clock.now(),
     signal: createScope().signal,
   });

@@ -63,6 +63,13 @@ type Unconfirmed = {
 
 type Noted = Pick<Unconfirmed, 'note'>;
 
+export type Coverage = {
+  /** The request passes the loss gate by itself. */
+  readonly isCovered?: boolean | undefined;
+  /** An external system may have been changed already, so no write is refused for a lack of secondaries. */
+  readonly hasActed?: () => boolean;
+};
+
 export type KeyGuardDeps = {
   readonly env: Env;
   readonly barrier: BarrierControl;
@@ -78,6 +85,8 @@ export class KeyGuard {
   readonly #open = new Map<string, Unconfirmed>();
   /** Confirmed, while their notes are still stored. */
   readonly #spent = new Set<string>();
+  /** Transactions that store the result of a change outside, which a refusal would lose (R59). */
+  readonly #admitted = new WeakSet<Tx>();
   #made = 0;
   #sweeping = false;
 
@@ -218,12 +227,15 @@ export class KeyGuard {
   }
 
   /** `store` for work that acts outside on what it has stored, such as a new password: the secondaries have it first. */
-  awaiting(store: Store, isCovered = false): Store {
+  awaiting(store: Store, { isCovered = false, hasActed }: Coverage = {}): Store {
     return {
       read: (work) => store.read(work),
       transact: async (work, beforeEffect) => {
         const touched: Touched = { read: [], written: [] };
-        const result = await store.transact((tx) => work(new TrackedTx(tx, touched)), beforeEffect);
+        const result = await store.transact((tx) => {
+          if (hasActed?.()) this.#admitted.add(tx);
+          return work(new TrackedTx(tx, touched));
+        }, beforeEffect);
         if (!this.isIdle) await this.afterWrite(touched.written);
         if (touched.written.length > 0 && !isCovered)
           await this.#deps.guard.confirmWithinLoss(this.#deps.barrier.ledger.head().index);
@@ -297,7 +309,7 @@ export class KeyGuard {
     const note = noteOf(found);
     const demands = await this.#demandsOf(note);
     // A rekey is admitted by its ceremony, before that spends the key holders' shares. So is a rotation.
-    if (!opensEpoch && sealNote === undefined) await guard.admit(demands);
+    if (!opensEpoch && sealNote === undefined && !this.#admitted.has(tx)) await guard.admit(demands);
     const isSynchronous = demands.some(({ secondaries = guard.settings.durability }) => secondaries > 0);
     const members = membersOf(row, await listSecondaries(tx));
     // After a failover the former primary counts too, but not for the keyring of the promotion itself.

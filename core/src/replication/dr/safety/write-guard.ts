@@ -136,6 +136,11 @@ export class WriteGuard {
     this.#shortSince.delete(wanted);
   }
 
+  /** Whether `admit` would pass without waiting. */
+  admits(demands: readonly Demand[]): boolean {
+    return this.#shortage(demands) === undefined;
+  }
+
   /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
   async confirm(demands: readonly Demand[]): Promise<string | undefined> {
     if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;

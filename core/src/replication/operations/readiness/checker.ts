@@ -24,6 +24,7 @@ import { fitnessChecks } from './fitness-checks.ts';
 import { FormatCensus } from './format-census.ts';
 import { unattendedAuditChecks } from './host-checks.ts';
 import { HostProbe } from './host-probe.ts';
+import { interruptionChecks } from './interruption-checks.ts';
 import { keyMaterialChecks, sharesNoticeOf } from './key-material-checks.ts';
 import { readinessOf, type StoredFacts, sealedReadiness } from './readiness.ts';
 import { safetyChecks } from './safety-checks.ts';
@@ -72,6 +73,11 @@ export class ReadinessChecker {
     return this.#plugins?.nextSteps() ?? [];
   }
 
+  /** The cluster that serves reports them. */
+  async interruptions(): Promise<readonly Check[]> {
+    return ['primary', 'disabled'].includes(this.#dr.state.role()) ? interruptionChecks(this.#dr) : [];
+  }
+
   /** Waits for a host probe first, if the last one is out of date. */
   async refreshed(): Promise<Readiness> {
     await this.host.refresh();
@@ -106,6 +112,7 @@ export class ReadinessChecker {
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
       ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),
+      ...(stored ? await this.interruptions().catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : autoFailoverChecks(dr.witness.view(), state.role())),
       ...((stored &&
         this.#plugins?.checks(state.sessions().filter(({ id }) => stored.secondaries.includes(id)))) ??

@@ -1,5 +1,5 @@
 /**
- * Whether every node that may take over has the binaries of the plugin catalog. Each node checks its own files, runs none of them,
+ * Whether every node that may take over has the binaries of the plugin catalog. Each node checks its own files, tries a start,
  * and reports in its heartbeat. A DR secondary passes the results on in its pings. A report counts only for the catalog that it
  * was made for.
  *
@@ -19,6 +19,7 @@ import {
   type PluginId,
   resolvePlugin,
 } from '../../../model/mounts/external-plugins.ts';
+import type { StartChecks, StartProblem } from '../../../model/mounts/start-checks.ts';
 import type { ReplicationDeps } from '../../dr/deps.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PLUGIN_NODES_MAX, type SiteBinaries } from '../../dr/protocol/heartbeat.ts';
@@ -26,12 +27,14 @@ import { go, warn } from './check.ts';
 
 type Deps = Pick<ReplicationDeps, 'env' | 'barrier' | 'config' | 'otherNodes'> & {
   readonly plugins: Plugins | undefined;
+  readonly startChecks: StartChecks | undefined;
   readonly pluginsInUse: () => Promise<readonly PluginId[]>;
   readonly raft: Pick<RaftCluster, 'nodeId' | 'nodeIds'> | undefined;
 };
 
 type Catalog = { readonly entries: readonly CatalogEntry[]; readonly id: string; readonly readAt: string };
 type Finding = SiteBinaries['findings'][number];
+type State = BinaryState | 'no-start';
 type PluginCheck = Check<'plugins'>;
 
 /** An older report says nothing about the present. */
@@ -42,12 +45,13 @@ const WAIT_MS_MAX = 3000;
 const USAGE_MS = 10_000;
 const NAMED_MAX = 4;
 
-const PROBLEMS: Readonly<Record<Exclude<BinaryState, 'ok'>, string>> = {
+const PROBLEMS: Readonly<Record<Exclude<State, 'ok'>, string>> = {
   unconfigured: 'needs plugin_directory',
   missing: 'is missing',
   checksum: 'has a checksum mismatch',
   'not-executable': 'is not executable',
   refused: 'has a wrong owner, mode or location',
+  'no-start': 'does not start (the log of that node has the reason)',
 };
 
 const IN_USE = 'Plugins in use cannot run on this node';
@@ -66,7 +70,7 @@ export class PluginBinaries {
   #searchDueMonotonic = 0;
   #searching: Promise<void> | undefined;
   /** By label, so that each problem is logged once. */
-  #logged: ReadonlyMap<string, BinaryState> = new Map();
+  #logged: ReadonlyMap<string, State> = new Map();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -157,11 +161,25 @@ export class PluginBinaries {
 
   /** For the doctor, which visits every node. */
   async examine(): Promise<readonly NodeCheck[]> {
+    const { env, startChecks } = this.#deps;
+    const repeating = startChecks?.repeat(this.#catalog?.entries ?? []);
+    // The last result stands in for a slow trial.
+    if (repeating)
+      await Promise.allSettled([withDeadline(env.timers, WAIT_MS_MAX, 'timed out', () => repeating)]);
     await this.refresh();
     if (!this.#catalog?.entries.length) return [];
     const [finding] = findingOf(this.#catalog, this.#unused, '', this.report());
-    if (finding === undefined) return [go('plugins', '', 'This node has the registered plugin binaries.')];
-    return [{ ...checkOf(finding), state: finding.problems === '' ? 'unknown' : 'warn' }];
+    const binaries: NodeCheck = finding
+      ? { ...checkOf(finding), state: finding.problems === '' ? 'unknown' : 'warn' }
+      : go('plugins', '', 'This node has the registered plugin binaries, and each starts.');
+    return [binaries, ...this.#proxyChecks(this.#catalog)];
+  }
+
+  #proxyChecks({ entries }: Catalog): readonly NodeCheck[] {
+    const names = new Set(entries.flatMap((entry) => this.#deps.plugins?.withheldProxies(entry) ?? []));
+    if (names.size === 0) return [];
+    const remedy = 'Add the names to plugin_environment, or add "NAME=" if plugins need no proxy.';
+    return [warn('plugins', 'proxy', `This node has ${[...names].join(', ')}, and plugins do not.`, remedy)];
   }
 
   #isNeeded(): boolean {
@@ -173,7 +191,7 @@ export class PluginBinaries {
   }
 
   async #probeAll(): Promise<void> {
-    const { env, barrier, plugins } = this.#deps;
+    const { env, barrier, startChecks } = this.#deps;
     const readAt = barrier.ledger.head().sharedRoot;
     if (this.#catalog?.readAt !== readAt) {
       const entries = await barrier.read((tx) => catalogEntries(tx));
@@ -181,12 +199,18 @@ export class PluginBinaries {
       this.#catalog = { entries, id: toHex(env.crypto.sha256(binaries)).slice(0, 16), readAt };
     }
     const { entries, id } = this.#catalog;
-    const states: BinaryState[] = [];
-    for (const entry of entries)
-      states.push(plugins === undefined ? 'unconfigured' : ((await plugins.check(entry))?.kind ?? 'ok'));
-    this.#last = { report: { catalog: id, states }, endedMonotonic: env.clock.monotonic() };
+    const problems: (StartProblem | undefined)[] = [];
+    for (const entry of entries) problems.push(await startChecks?.known(entry));
+    const states = problems.map((problem): State => (startChecks ? (problem?.kind ?? 'ok') : 'unconfigured'));
+    const unstarted = states.flatMap((state, at) => (state === 'no-start' ? [at] : []));
+    const report = {
+      catalog: id,
+      states: states.map((state) => (state === 'no-start' ? 'not-executable' : state)),
+      ...(unstarted.length > 0 && { unstarted }),
+    };
+    this.#last = { report, endedMonotonic: env.clock.monotonic() };
     env.metrics.gauge('vault.plugin.unusable_binaries', states.filter((state) => state !== 'ok').length);
-    this.#log(entries, states);
+    this.#log(entries, states, problems);
     if (!this.ofSite()?.findings.some(({ problems }) => problems !== '')) {
       this.#unused = new Set();
       this.#searchDueMonotonic = 0;
@@ -210,9 +234,13 @@ export class PluginBinaries {
     return unused;
   }
 
-  #log(entries: readonly CatalogEntry[], states: readonly BinaryState[]): void {
+  #log(
+    entries: readonly CatalogEntry[],
+    states: readonly State[],
+    problems: readonly (StartProblem | undefined)[],
+  ): void {
     const log = this.#deps.env.log.named('plugins');
-    const logged = new Map<string, BinaryState>();
+    const logged = new Map<string, State>();
     for (const [at, entry] of entries.entries()) {
       const [label, state = 'missing'] = [labelOf(entry), states[at]];
       logged.set(label, state);
@@ -222,7 +250,7 @@ export class PluginBinaries {
       else
         log.write('warn', 'plugin binary cannot run on this node', {
           command,
-          reason: `${label} ${PROBLEMS[state]}`,
+          reason: state === 'no-start' ? (problems[at]?.message ?? '') : `${label} ${PROBLEMS[state]}`,
         });
     }
     this.#logged = logged;
@@ -242,7 +270,7 @@ function findingOf(
 ): Finding[] {
   if (report?.catalog !== id) return [{ node, problems: '' }];
   const all = entries.map(labelOf).flatMap((label, at) => {
-    const state = report.states[at] ?? 'missing';
+    const state = report.unstarted?.includes(at) ? 'no-start' : (report.states[at] ?? 'missing');
     return state === 'ok' ? [] : [{ label, text: `${label} ${PROBLEMS[state]}` }];
   });
   if (all.length === 0) return [];

@@ -27,6 +27,8 @@ export type CurrentState = {
   readonly performanceSteps: readonly string[];
   /** One for each node that lacks the binary of a plugin in use. */
   readonly pluginSteps?: readonly string[];
+  /** Names the mounts whose calls to external systems were interrupted. */
+  readonly interruption?: { readonly reason: string; readonly remedy: string } | undefined;
   /** The last contact with the primary, if it is unreachable now. */
   readonly unreachableSince: number | undefined;
   /** Whether stranded writes are kept, or may yet come. */
@@ -70,7 +72,7 @@ const CURRENT_STEP: { readonly [state in Report['state']]: Step['state'] } = {
 export function reportOf(run: Run, present: CurrentState): Report {
   const { state, hooks, publicAddress } = present;
   const { finished, servedUntil } = run;
-  const missing = state === 'done' ? missingOf(run) : null;
+  const missing = state === 'done' ? missingOf(run, present) : null;
   const next = nextOf(run, present, missing).map(
     (step): UiStep => (typeof step === 'string' ? { line: step, text: step } : step),
   );
@@ -136,7 +138,7 @@ function summaryOf(run: Run, { state, outdated, unreachableSince }: CurrentState
   return `${self} became a secondary of ${other} ${at}.${since || unreachable}`;
 }
 
-function missingOf(run: Run): Missing {
+function missingOf(run: Run, { interruption, outdated }: CurrentState): Missing {
   const { promotion, stranded = [] } = run;
   if (promotion?.source !== undefined) {
     const { requested, writtenAfter, summary } = promotion.source;
@@ -151,7 +153,10 @@ function missingOf(run: Run): Missing {
   // A demoted primary may have been promoted again without this cluster's knowledge.
   if (promotion !== undefined && (!promotion.planned || (run.formerEnd ?? 0) > promotion.lastIndex))
     return lossOf(run, promotion);
-  if (stranded.length === 0) return NOTHING;
+  if (stranded.length === 0)
+    return interruption && !outdated
+      ? { ...NOTHING, summary: `No WAL entry is missing. ${interruption.reason}` }
+      : NOTHING;
   const records = stranded.reduce((sum, set) => sum + set.records, 0);
   const ids = stranded.map(({ id }) => id);
   return {
@@ -242,6 +247,7 @@ function nextOf(run: Run, present: CurrentState, missing: Missing | null): reado
     run.workflow === 'failover' && shortfall,
     run.promotion && clientsStep(run, present),
     ...((run.promotion && present.pluginSteps) ?? []),
+    run.promotion && present.interruption && `${present.interruption.reason} ${present.interruption.remedy}`,
     ...(run.promotion?.source ? stepsAfterStandby(run.promotion.source) : []),
     unplanned &&
       `Keep clients away from ${nameOf(run.other)}: it accepts writes until it learns of the promotion.`,

@@ -54,6 +54,7 @@ export async function readReports(
     awaitsFormer,
     performanceSteps,
     pluginSteps: readiness.pluginSteps(),
+    interruption: (await readiness.interruptions())[0],
     shortfall,
     shares,
     lostWrites,

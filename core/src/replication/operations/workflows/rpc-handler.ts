@@ -154,14 +154,22 @@ async function handOver(
   );
   if (gap !== undefined) throw badRequest(`${gap.reason} ${gap.remedy}`);
   const forwards = request.takesRequests === true && dr.guard.settings.forwardingMs > 0;
-  const overlapMs = forwards ? dr.forwarding.overlapMs() : 0;
-  // This call verifies the route back, and that the target is still waiting for this request.
-  await askOver(deps, link, { kind: 'ready', overlapMs }, signal).catch((error: unknown) => {
-    throw badRequest(`it cannot reach the cluster port of ${nameOf(target)} (${reasonOf(error)})`);
-  });
-  await deps.relay?.record({ path: `${PRIMARY}/demote`, body: { heir: known.id }, from: from.remoteAddress });
+  let overlapMs = 0;
+  const announce = async () => {
+    if (forwards) overlapMs = dr.forwarding.overlapMs();
+    // This call verifies the route back, and that the target is still waiting for this request.
+    await askOver(deps, link, { kind: 'ready', overlapMs }, signal).catch((error: unknown) => {
+      throw badRequest(`it cannot reach the cluster port of ${nameOf(target)} (${reasonOf(error)})`);
+    });
+    await deps.relay?.record({
+      path: `${PRIMARY}/demote`,
+      body: { heir: known.id },
+      from: from.remoteAddress,
+    });
+  };
   const demotion = () => demote(dr, { link, target: known, ...(forwards && { overlapMs }) });
-  await (deps.drainRequests?.(demotion) ?? demotion());
+  const options = { announce, waitsForRequests: true, isBrief: request.awaitsCalls !== true };
+  await (deps.drain?.(demotion, options) ?? announce().then(demotion));
   return null;
 }
 

@@ -82,7 +82,7 @@ export const STEPS: { readonly [name in StepName]: StepDefinition } = {
   'hand-over': {
     run: handOverStep,
     text: (self, other) =>
-      `Demote ${other}: it stops writes, sends its last WAL entries and follows ${self}.`,
+      `Demote ${other}: it drains calls to external systems (up to 30 s), stops writes, sends its last WAL entries and follows ${self}.`,
   },
   'last-snapshot': { run: lastSnapshotStep, text: (_, other) => `Take a last snapshot of ${other}.` },
   'source-stop': {

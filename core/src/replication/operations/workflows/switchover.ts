@@ -129,6 +129,7 @@ async function requestHandOver(
     heir: selfOf(dr),
     activation: prepared.activation,
     takesRequests: true,
+    awaitsCalls: true,
   } as const;
   const failure = await askOver(dr.deps, link, request, signal).catch((error: unknown) => error);
   if (signal.aborted) return;

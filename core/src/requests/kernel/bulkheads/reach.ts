@@ -11,12 +11,14 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { EpochStart } from '../../../model/logical/context.ts';
 import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
 import type { Reach, World } from '../../../model/logical/reach.ts';
+import type { Coverage } from '../../../replication/dr/keys/key-guard.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { envOf } from '../mounts/env.ts';
 import { mayBeOfTenant, type OutsideDeps, outsideOf } from '../namespaces/outside.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
+import type { OutsideCalls } from './outside-calls.ts';
 
 /** The deadline unless `max_request_duration` allows more. A shorter setting ends the client's wait, and lets the work finish. */
 export const REACH_MS_MAX = 30_000;
@@ -39,13 +41,18 @@ export type ReachDeps = OutsideDeps & {
   /** `default_max_request_duration`, ms. */
   readonly requestMsMax?: number | undefined;
   /** Wraps the store, so that a write of key material returns when the secondaries have it. */
-  readonly reachStore: (store: Store, isCovered: boolean) => Store;
+  readonly reachStore: (store: Store, coverage: Coverage) => Store;
+  /** Only on the main thread of the active node. */
+  readonly calls?: OutsideCalls;
   /** Absent where this node stores nothing. */
   readonly areKeysReplicated?: World['areKeysReplicated'];
   readonly epochs: () => readonly EpochStart[];
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;
 };
+
+/** Makes a change outside, if it may begin. The work counts as a call from its first change on. */
+type Admit = <T>(noLease: string, change: () => Promise<T>) => Promise<T>;
 
 /** The `Reach` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
 export function reachFrom(
@@ -64,12 +71,19 @@ export function reachFrom(
       { outside: kept, sharesCredentials },
       asServer ?? instance.namespace === undefined,
     );
-    const outside = onlyLooks
-      ? whole
-      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, mayWrite), whole);
-    const store = storeInNamespace(deps.reachStore(deps.store, isCovered), instance.namespace);
     const scope = createScope(owner);
     const { signal } = scope;
+    let endCall: (() => void) | undefined;
+    const admit: Admit = async (noLease, change) => {
+      if (!mayWrite()) throw new Uncovered(503, noLease);
+      if (!signal.aborted) endCall ??= deps.calls?.begin(instance);
+      return change();
+    };
+    const outside = onlyLooks
+      ? whole
+      : [leased, leasedAws, leasedDirectories].reduce((all, guard) => guard(all, admit), whole);
+    const coverage = { isCovered, hasActed: () => endCall !== undefined };
+    const store = storeInNamespace(deps.reachStore(deps.store, coverage), instance.namespace);
     // The work keeps the rights that it began with, so it must not see what a tenant has configured since.
     const isOfRoot = asServer === undefined && !instance.namespace && instance.uuid !== SYSTEM_MOUNT.uuid;
     const readAll: World['readAll'] = (reading) =>
@@ -115,6 +129,7 @@ export function reachFrom(
       throw failure;
     } finally {
       await scope.end();
+      endCall?.();
     }
   };
 }
@@ -140,39 +155,34 @@ function keptFor(outside: Outside, keeper: Keeper): Outside {
  * A successor may own the users of a database by now. So each statement needs the write lease, whichever handler or job sends
  * it, and however long it has waited for its turn.
  */
-function leased(outside: Outside, mayWrite: () => boolean): Outside {
+function leased(outside: Outside, admit: Admit): Outside {
   const { databases } = outside;
   if (databases === undefined) return outside;
   const session: Databases['session'] = (lane, target, signal, work) =>
     databases.session(lane, target, signal, (query) =>
-      work((...statement) =>
-        mayWrite() ? query(...statement) : Promise.reject(new Uncovered(503, NO_LEASE)),
-      ),
+      work((...statement) => admit(NO_LEASE, () => query(...statement))),
     );
   return { ...outside, databases: { session } };
 }
 
 /** The same for each call that changes an AWS account. */
-function leasedAws(outside: Outside, mayWrite: () => boolean): Outside {
+function leasedAws(outside: Outside, admit: Admit): Outside {
   const { aws } = outside;
   if (aws === undefined) return outside;
   const call: Aws['call'] = (one, signal) =>
-    changesNothing(one) || mayWrite()
-      ? aws.call(one, signal)
-      : Promise.reject(new Uncovered(503, NO_LEASE_FOR_AWS));
+    changesNothing(one) ? aws.call(one, signal) : admit(NO_LEASE_FOR_AWS, () => aws.call(one, signal));
   return { ...outside, aws: { ...aws, call } };
 }
 
 /** The same for each change of a directory. Binds and searches need no lease. */
-function leasedDirectories(outside: Outside, mayWrite: () => boolean): Outside {
+function leasedDirectories(outside: Outside, admit: Admit): Outside {
   const { directories } = outside;
   if (directories === undefined) return outside;
   const session: Directories['session'] = (target, signal, work) =>
     directories.session(target, signal, (open) =>
       work({
         ...open,
-        change: (one) =>
-          mayWrite() ? open.change(one) : Promise.reject(new Uncovered(503, NO_LEASE_FOR_LDAP)),
+        change: (one) => admit(NO_LEASE_FOR_LDAP, () => open.change(one)),
       }),
     );
   return { ...outside, directories: { ...directories, session } };

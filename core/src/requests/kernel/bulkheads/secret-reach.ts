@@ -1,10 +1,12 @@
 /** How an engine reaches the external system for a lease, whose mount may have become a tenant's since. */
 
 import { AssertionError } from '../../../base/assert.ts';
+import type { Slot } from '../../../base/memory.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { SingleFlight } from '../../../base/single-flight.ts';
 import { mountOfLease, type SecretLease } from '../../../model/leases/lease.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
-import type { Mounts } from '../../../model/logical/instance.ts';
+import type { MountInstance, Mounts } from '../../../model/logical/instance.ts';
 import type { Reach } from '../../../model/logical/reach.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_REVOCATION, UNCONVERTED } from '../../../model/mounts/closed.ts';
@@ -13,17 +15,21 @@ import { mayBeOfTenant } from '../namespaces/outside.ts';
 
 type Deps = { readonly backends: readonly Backend[]; readonly mounts: Mounts; readonly store: Store };
 
+/** By lease ID. The expiry job joins a revocation that a client has begun. */
+const REVOCATIONS: Slot<SingleFlight<void>> = { create: () => new SingleFlight() };
+
 /** `isConfined`: the root namespace issued the lease, and the mount now gets only a tenant's rights. */
 export async function reachOfLease(
   { mounts, store }: Deps,
   lease: SecretLease,
-): Promise<{ readonly reach: Reach; readonly isConfined: boolean }> {
+): Promise<{ readonly instance: MountInstance; readonly reach: Reach; readonly isConfined: boolean }> {
   const { mount, isOfTenant } = await store.read(async (tx) => ({
     mount: lease.left && (await mountOfLease(tx, lease)),
     isOfTenant: await mayBeOfTenant(tx, lease.storage),
   }));
   const instance = mount ? mounts.of(mount) : mounts.at(lease);
   return {
+    instance,
     reach: (work, options) => instance.reach(work, { ...(isOfTenant && { asServer: false }), ...options }),
     isConfined: isOfTenant && lease.namespace === undefined,
   };
@@ -35,9 +41,14 @@ export async function revokeSecret(deps: Deps, lease: SecretLease): Promise<void
   const secrets = engineNamed(deps.backends, lease.mountType)?.secrets;
   if (secrets === undefined)
     throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
-  const { reach, isConfined } = await reachOfLease(deps, lease);
-  if (isConfined && secrets.revokeMoved) return secrets.revokeMoved(lease.internal, reach);
-  await reach((world) => secrets.revoke(lease.internal, world, lease));
+  const { instance, reach, isConfined } = await reachOfLease(deps, lease);
+  await instance
+    .memory(REVOCATIONS)
+    .share(lease.id, () =>
+      isConfined && secrets.revokeMoved
+        ? secrets.revokeMoved(lease.internal, reach)
+        : reach((world) => secrets.revoke(lease.internal, world, lease)),
+    );
 }
 
 export async function promisedUntil(deps: Deps, lease: SecretLease): Promise<number | undefined> {

@@ -34,6 +34,8 @@ export type MountJobDeps = OutsideDeps & {
   readonly scope: Pick<Scope, 'run' | 'signal'>;
   readonly activeSince: number;
   readonly arrivals: Arrivals;
+  /** False while no step may begin. */
+  readonly mayWrite: () => boolean;
 };
 
 /** The pause of a job that has nothing to do before the next role change, ms. */
@@ -41,6 +43,8 @@ export const DORMANT_MS: number = 24 * 3_600_000;
 
 /** A round waits so long for the step of one mount. Then the step goes on beside it, within its tenant's share. */
 const STEP_WAIT_MS = 2000;
+/** Until a round that could not visit every mount is tried again. */
+const PAUSED_MS = 1000;
 const LONG_STEPS_MAX = 1024;
 const SPAWNED_MAX = 1024;
 
@@ -63,6 +67,7 @@ export async function runRound(
   let pauseMs = job.intervalMs;
   let failed: { readonly failure: unknown } | undefined;
   for await (const mount of mountsForJob(store, env, { table, type: backend.name }, scope.signal)) {
+    if (!deps.mayWrite()) return Math.min(pauseMs, PAUSED_MS);
     // Nobody could read a password that a closed mount has rotated.
     if (mount.closed) continue;
     try {

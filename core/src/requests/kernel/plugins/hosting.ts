@@ -4,7 +4,9 @@ import { REPLICATION_STATE } from '../../../base/plugins.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Hosting } from '../../../model/logical/delegate.ts';
 import { localPrefix, parseMountPrefix } from '../../../model/mounts/mount.ts';
+import type { OutsideCalls } from '../bulkheads/outside-calls.ts';
 import type { Core } from '../core.ts';
+import { demandOfMount } from '../durability/mount-demands.ts';
 import { effectiveTtls } from '../matrix/pass.ts';
 import { tokenDeps } from '../matrix/steps.ts';
 import { askPrimary } from './lease-calls.ts';
@@ -17,13 +19,17 @@ const PERFORMANCE_STATES = {
   secondary: REPLICATION_STATE.performanceSecondary,
 } as const;
 
-export function hostingOf(core: Core): Hosting {
+export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
   const { guard, keys, performance } = core.replication;
   return {
     env: core.env,
-    store: keys.awaiting(core.store),
+    store: keys.awaiting(core.store, { hasActed: () => true }),
     apiAddress: core.config.apiAddress,
-    mayWrite: () => guard.mayWrite(),
+    admits: async (mount) =>
+      (await core.barrier.ledger.hasRoom()) &&
+      guard.admits([demandOfMount(core, mount)]) &&
+      !calls.isStopping,
+    interrupted: (instance) => calls.interrupted(instance),
     async awaitKeys({ prefix }, names) {
       if (keys.isIdle) return;
       const stored = names.flatMap((name) => [prefix + name, localPrefix(parseMountPrefix(prefix)) + name]);

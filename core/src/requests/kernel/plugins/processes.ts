@@ -152,6 +152,11 @@ export class Processes {
     if (!child.multiplexes && this.#shared === run) this.#shared = undefined;
     this.#failures.succeeded();
     this.#log.write('info', 'plugin started', labels);
+    const variables = this.#deps.plugins.withheldProxies(this.entry).join(', ');
+    if (variables !== '') {
+      const message = 'plugin does not get the proxy variables of the server; add them to plugin_environment';
+      this.#log.write('warn', message, { ...labels, variables });
+    }
     env.metrics.increment('vault.plugin.starts', 1, labels);
     count(this.entry, 1);
     const exited = child.exited.then((reason) => this.#fail(run, 'exit', reason));

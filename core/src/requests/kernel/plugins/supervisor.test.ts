@@ -6,6 +6,7 @@ import { MemoryPlugins } from '../../../base/testing/plugins.ts';
 import type { PluginUser } from '../../../model/logical/supervision.ts';
 import { putCatalogEntry } from '../../../model/mounts/external-plugins.ts';
 import { stage } from '../../../testing/stage.ts';
+import { OutsideCalls } from '../bulkheads/outside-calls.ts';
 import { Supervisor } from './supervisor.ts';
 
 test('a mount has one session, which ends with the write lease and returns without a request', async () => {
@@ -23,13 +24,22 @@ test('a mount has one session, which ends with the write lease and returns witho
   const plugin = { kind: 'secret', name: 'acme', version: '' } as const;
   await store.transact(async (tx) => putCatalogEntry(tx, { ...plugin, ...binary, args: [], env: [] }));
   let hasLease = true;
-  const supervisor = new Supervisor({ env, store, plugins, mayWrite: () => hasLease });
+  const supervisor = new Supervisor({
+    env,
+    store,
+    plugins,
+    mayWrite: () => hasLease,
+    calls: new OutsideCalls(env, store),
+  });
   const user: PluginUser<PluginBackend> = {
     plugin,
-    openBackend: (child, { signal }) => child.setup({ uuid: '', config: {} }, signal),
+    openBackend: (child, { briefly }) => briefly((signal) => child.setup({ uuid: '', config: {} }, signal)),
     close: (backend, signal) => backend.cleanup(signal),
   };
-  const mount = supervisor.of({ uuid: 'one', namespace: undefined }, () => false);
+  const mount = supervisor.of(
+    { uuid: 'one', prefix: 'shared/logical/one/', namespace: undefined },
+    () => false,
+  );
   const use = (revision: string) =>
     mount.use({ ...user, revision }, createScope().signal, async () => undefined);
   await use('a');

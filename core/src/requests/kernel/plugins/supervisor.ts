@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -  Only the active role has a supervisor, and its end waits until every process is gone.
- *   -  No call begins without the write lease, and every process ends within TICK_MS of its lapse.
+ *   -  No call begins without the write lease. A process ends within TICK_MS of its lapse, or after the calls of its mounts.
  *   -  A mount has one session at a time, because a plugin caches the mount's storage.
  *   -  Without a user there is no timer.
  */
@@ -13,6 +13,7 @@ import { assert } from '../../../base/assert.ts';
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { sameJson } from '../../../base/json.ts';
+import { CALLS_DRAIN_MS_MAX } from '../../../base/limits.ts';
 import { PluginFailure, type Plugins } from '../../../base/plugins.ts';
 import {
   allEnded,
@@ -27,6 +28,7 @@ import { Wakeup } from '../../../base/wakeup.ts';
 import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
 import {
   type MountPlugins,
+  type Opening,
   type PluginStatus,
   PluginUnavailable,
   type PluginUser,
@@ -36,6 +38,7 @@ import {
 import { type CatalogEntry, notRegistered, resolvePlugin } from '../../../model/mounts/external-plugins.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
+import type { OutsideCalls } from '../bulkheads/outside-calls.ts';
 import { roleLeft } from '../bulkheads/reach.ts';
 import { GlobalReloads } from './global-reloads.ts';
 import { labelsOf, Processes, Restarts, type Run } from './processes.ts';
@@ -46,9 +49,10 @@ export type SupervisorDeps = {
   /** Absent without `plugin_directory`, and in the copy of a drill or restore test. */
   readonly plugins: Plugins | undefined;
   readonly mayWrite: () => boolean;
+  readonly calls: OutsideCalls;
 };
 
-type Mount = Pick<MountInstance, 'uuid' | 'namespace'>;
+type Mount = Pick<MountInstance, 'uuid' | 'prefix' | 'namespace'>;
 
 type Session = {
   readonly life: Scope;
@@ -75,7 +79,7 @@ const ROUND_MS = 2000;
 const OPEN_MS_MAX = 60_000;
 const CLOSE_MS_MAX = 2000;
 /** For the calls of a session that is closed. The next session of a mount waits for them, and that of a connection does not. */
-const DRAIN_MS_MAX = { auth: 10_000, secret: 10_000, database: 90_000 } as const;
+const DRAIN_MS_MAX = { auth: CALLS_DRAIN_MS_MAX, secret: CALLS_DRAIN_MS_MAX, database: 90_000 } as const;
 
 const NO_LEASE = 'the write lease of this primary has lapsed: it runs no plugin';
 
@@ -87,6 +91,7 @@ export const NO_PLUGINS: MountPlugins & Supervision = {
   status: () => [],
   reload: () => Promise.reject(roleLeft()),
   reloaded: () => Promise.reject(roleLeft()),
+  closeSessions: async () => undefined,
 };
 
 export class Supervisor implements Supervision {
@@ -149,6 +154,10 @@ export class Supervisor implements Supervision {
     return (await this.#reloads.follow()).get(id);
   }
 
+  async closeSessions(): Promise<void> {
+    await Promise.all(this.#all().map((seat) => this.#release(seat)));
+  }
+
   async end(): Promise<void> {
     this.#seats.clear();
     await this.#scope.end();
@@ -158,10 +167,12 @@ export class Supervisor implements Supervision {
 
   async #use<S, T>(seat: Seat, signal: Signal, work: (session: S) => Promise<T>): Promise<T> {
     const { session, ready } = this.#open(seat);
+    let endCall: (() => void) | undefined;
     session.calls += 1;
     try {
       const value = session.opened ? session.opened.value : await orAborted(ready, signal);
       this.#mustBeActive();
+      endCall = this.#deps.calls.begin(seat.mount);
       // The user with this key has opened it.
       return await work(value as S);
     } catch (failure) {
@@ -173,6 +184,7 @@ export class Supervisor implements Supervision {
         throw new PluginFailure(failure.kind, reason);
       throw failure;
     } finally {
+      endCall?.();
       session.calls -= 1;
       session.idle.wake();
       if (seat.user.isTransient) void this.#release(seat);
@@ -184,7 +196,7 @@ export class Supervisor implements Supervision {
   }
 
   #mustBeActive(): void {
-    if (this.#scope.signal.aborted) throw roleLeft();
+    if (this.#scope.signal.aborted || this.#deps.calls.isClosed) throw roleLeft();
     if (!this.#deps.mayWrite()) throw new Uncovered(503, NO_LEASE);
   }
 
@@ -240,23 +252,32 @@ export class Supervisor implements Supervision {
   }
 
   async #setUp({ mount, user, processes, restarts }: Seat, session: Session): Promise<unknown> {
-    const { timers, log } = this.#deps.env;
+    const {
+      env: { timers, log },
+      calls,
+    } = this.#deps;
     const { entry } = processes;
     const until = session.life.signal;
     await restarts.due(until);
     session.run = await processes.join(session.life, ownerOfMount(mount));
     const process = await session.run.process;
     if (until.aborted) throw until.reason;
-    const open = (signal: Signal) => {
-      if ('openBackend' in user && 'setup' in process)
-        return user.openBackend(process, { entry, signal, until });
+    const briefly: Opening['briefly'] = (call) =>
+      withDeadline(timers, OPEN_MS_MAX, 'its setup timed out', call);
+    const open = () => {
+      if ('openBackend' in user && 'setup' in process) {
+        // Its initialization may write as any other call does.
+        const endCall = calls.begin(mount);
+        return calls
+          .markRunning()
+          .then(() => user.openBackend(process, { entry, briefly, until }))
+          .finally(endCall);
+      }
       assert('openDatabase' in user && 'open' in process, 'a user asks for a plugin of its own kind');
-      return user.openDatabase(process, { entry, signal, until });
+      return user.openDatabase(process, { entry, briefly, until });
     };
     try {
-      const value = await withDeadline(timers, OPEN_MS_MAX, 'its setup timed out', (signal) =>
-        orAborted(open(signal), until),
-      );
+      const value = await orAborted(open(), until);
       session.opened = { value };
       return value;
     } catch (failure) {
@@ -302,13 +323,13 @@ export class Supervisor implements Supervision {
   async #watch(signal: Signal): Promise<void> {
     const { env, mayWrite } = this.#deps;
     this.#isWatching = true;
+    let heldAt = env.clock.monotonic();
     let roundAt = env.clock.monotonic() + ROUND_MS;
     while (this.#seats.size + this.#sessions.size > 0) {
       await env.timers.sleep(TICK_MS, signal);
-      if (!mayWrite()) {
-        if (this.#sessions.size > 0) env.log.named('plugins').write('warn', NO_LEASE);
-        for (const { life } of [...this.#sessions.keys()]) void life.end();
-      } else if (env.clock.monotonic() >= roundAt) {
+      if (mayWrite()) heldAt = env.clock.monotonic();
+      if (!mayWrite()) this.#endWithoutLease(env.clock.monotonic() - heldAt < CALLS_DRAIN_MS_MAX);
+      else if (env.clock.monotonic() >= roundAt) {
         roundAt = Number.POSITIVE_INFINITY;
         // Slow storage must not delay the next look at the write lease.
         this.#spawn(() =>
@@ -322,12 +343,22 @@ export class Supervisor implements Supervision {
     this.#isWatching = false;
   }
 
+  /** The call of a mount may have changed an external system already. A database plugin's change is stored before its call. */
+  #endWithoutLease(awaitsCalls: boolean): void {
+    const busy = new Set<Run | undefined>();
+    for (const [{ run, calls, opened }, { user }] of awaitsCalls ? this.#sessions : [])
+      if (opened && calls > 0 && 'openBackend' in user) busy.add(run);
+    const ending = [...this.#sessions.keys()].filter(({ run }) => !busy.has(run));
+    if (ending.length > 0) this.#deps.env.log.named('plugins').write('warn', NO_LEASE);
+    for (const { life } of ending) void life.end();
+  }
+
   /** An engine or auth method may have timers of its own, so it is restarted without waiting for a request. */
   async #round(): Promise<void> {
     await this.#reloads.follow();
     for (const seat of this.#all()) {
       const entry = await this.#resolve(seat.user);
-      if (!this.#holds(seat) || !this.#deps.mayWrite()) continue;
+      if (!this.#holds(seat) || !this.#deps.mayWrite() || this.#deps.calls.isStopping) continue;
       if (entry && 'openBackend' in seat.user) this.#open(this.#seat(seat.mount, seat.user, entry));
       else if (!isOf(seat.processes, entry)) void this.#release(seat);
     }

@@ -38,6 +38,7 @@ export async function runJobs(backend: Backend, parts: Parts): Promise<number> {
     mounts: testMounts(parts),
     scope: { signal, run: (task: (signal: Signal) => Promise<void>) => void tasks.push(task(signal)) },
     arrivals: new Arrivals(env.timers),
+    mayWrite: () => true,
     activeSince: env.clock.now(),
     cluster: { id: () => 'test', isPartial: () => false, tellWriter: async () => false },
   };

@@ -228,6 +228,7 @@ export async function systemNode(
     knownRole: () => roleState(core.replication),
     identity: () => (barrier.sealed() ? undefined : { clusterId: 'c1', clusterName: 'vault-cluster-c1' }),
     activeSince: () => (barrier.sealed() ? undefined : Date.UTC(2024, 0, 2)),
+    drain: (stop) => stop(),
     async stepDown() {
       stepDowns += 1;
     },

@@ -1,0 +1,104 @@
+/**
+ * Whether this node can start a registered plugin. A trial ends after the handshake and one health check. The plugin is never set
+ * up, so it gets no storage and no configuration with which to call an external system.
+ */
+import { messageOf } from '@holdfast/api/values';
+import type { Env } from '../../base/env.ts';
+import type { BinaryProblem, Plugins } from '../../base/plugins.ts';
+import { createScope, withDeadline } from '../../base/scope.ts';
+import { SingleFlight } from '../../base/single-flight.ts';
+import type { CatalogEntry } from './external-plugins.ts';
+
+export type StartProblem = BinaryProblem | { readonly kind: 'no-start'; readonly message: string };
+
+type Trial = { readonly problem: StartProblem | undefined; readonly at: number };
+
+const PING_MS_MAX = 5000;
+/** A library or a file beside the binary can disappear while its hash stays. */
+const SUCCESS_MS = 3_600_000;
+const FAILURE_MS = 60_000;
+/** An operator who has repaired the cause need not wait. */
+const FRESH_FAILURE_MS = 3000;
+const TRIALS_MAX = 4096;
+
+export class StartChecks {
+  readonly #env: Pick<Env, 'clock' | 'timers'>;
+  readonly #plugins: Plugins;
+  readonly #trials = new Map<string, Trial>();
+  readonly #flights = new SingleFlight<StartProblem | undefined>();
+
+  constructor(env: Pick<Env, 'clock' | 'timers'>, plugins: Plugins) {
+    this.#env = env;
+    this.#plugins = plugins;
+  }
+
+  /** Waits for a trial, unless the last one is recent. */
+  verify(entry: CatalogEntry): Promise<StartProblem | undefined> {
+    return this.#withFile(entry, (last) =>
+      this.#holds(last, FRESH_FAILURE_MS) ? last.problem : this.#try(entry),
+    );
+  }
+
+  /** Waits only for the first trial. Later ones run in the background. */
+  known(entry: CatalogEntry): Promise<StartProblem | undefined> {
+    return this.#withFile(entry, (last) => {
+      if (last === undefined) return this.#try(entry);
+      const { problem } = last;
+      if (!this.#holds(last, FAILURE_MS)) void this.#try(entry);
+      return problem;
+    });
+  }
+
+  /** Repeats the trials of these entries. */
+  async repeat(entries: readonly CatalogEntry[]): Promise<void> {
+    for (const entry of entries) await this.#withFile(entry, () => this.#try(entry));
+  }
+
+  async #withFile(
+    entry: CatalogEntry,
+    start: (last: Trial | undefined) => StartProblem | undefined | Promise<StartProblem | undefined>,
+  ): Promise<StartProblem | undefined> {
+    const problem = await this.#plugins.check(entry);
+    if (problem === undefined) return start(this.#trials.get(keyOf(entry)));
+    this.#trials.delete(keyOf(entry));
+    return problem;
+  }
+
+  #holds(trial: Trial | undefined, failureMs: number): trial is Trial {
+    return (
+      trial !== undefined && this.#env.clock.monotonic() - trial.at < (trial.problem ? failureMs : SUCCESS_MS)
+    );
+  }
+
+  /** Never rejects. */
+  #try(entry: CatalogEntry): Promise<StartProblem | undefined> {
+    return this.#flights.share(keyOf(entry), async () => {
+      const problem = await this.#start(entry).then(
+        () => undefined,
+        (failure: unknown) =>
+          ({
+            kind: 'no-start',
+            message: `"${entry.command}" does not start: ${messageOf(failure)}`,
+          }) as const,
+      );
+      if (this.#trials.size >= TRIALS_MAX) this.#trials.clear();
+      this.#trials.set(keyOf(entry), { problem, at: this.#env.clock.monotonic() });
+      return problem;
+    });
+  }
+
+  async #start(entry: CatalogEntry): Promise<void> {
+    const { signal } = createScope();
+    const started = await (entry.kind === 'database'
+      ? this.#plugins.startDatabase(entry, signal)
+      : this.#plugins.startBackend(entry, signal));
+    const late = 'it did not answer a health check';
+    await withDeadline(this.#env.timers, PING_MS_MAX, late, (ping) => started.ping(ping)).finally(() =>
+      started.kill(),
+    );
+  }
+}
+
+function keyOf({ kind, command, sha256, args, env }: CatalogEntry): string {
+  return JSON.stringify([kind === 'database', command, sha256, args, env]);
+}

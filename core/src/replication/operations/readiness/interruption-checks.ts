@@ -1,0 +1,28 @@
+/** Names the mounts whose calls to external systems were interrupted. It needs no token, so a tenant's mount shows as its namespace ID. */
+
+import type { Check } from '@holdfast/api/failover';
+import { recentInterruptions } from '../../../model/mounts/interruptions.ts';
+import { publicPath } from '../../../model/mounts/public-path.ts';
+import type { DrContext } from '../../dr/context.ts';
+import { warn } from './check.ts';
+
+const NAMED_MAX = 8;
+
+export async function interruptionChecks({ deps }: DrContext): Promise<readonly Check<'plugins'>[]> {
+  const names = await deps.barrier.read(async (tx) => {
+    const { paths, isComplete } = await recentInterruptions(tx, deps.env.clock.now());
+    const shown = new Set<string>();
+    for (const path of paths.slice(0, NAMED_MAX)) shown.add(await publicPath(tx, path));
+    const more = paths.length - NAMED_MAX;
+    return more > 0 ? [...shown, `${more} more${isComplete ? '' : ' at least'}`] : [...shown];
+  });
+  if (names.length === 0) return [];
+  return [
+    warn(
+      'plugins',
+      'calls',
+      `Calls to external systems may have been interrupted in the last 24 hours: ${names.join(', ')}.`,
+      'Verify the rotated credentials of these mounts, and look there for accounts without a lease. The server log names each mount.',
+    ),
+  ];
+}

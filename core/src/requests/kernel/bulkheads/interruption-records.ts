@@ -1,0 +1,90 @@
+/** Which mounts an active role records as interrupted: at its end, and for a predecessor that had no chance to. */
+
+import type { Env } from '../../../base/env.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { EXTERNAL } from '../../../model/mounts/external-plugins.ts';
+import { INTERRUPTION_MS, recordInterruptions } from '../../../model/mounts/interruptions.ts';
+import { mountRequestPath, parseMountPrefix } from '../../../model/mounts/mount.ts';
+import { mountByUuid } from '../../../model/mounts/table.ts';
+import { eachMountInCluster } from '../../../model/mounts/walk.ts';
+import { PROMOTION_KEY, type Promotion } from '../../../replication/dr/rows.ts';
+import { loadPromotion } from '../../../replication/performance/fencing/promotion.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
+
+const MARKER_KEY = 'own/core/plugins-running';
+
+/** `promoted` is the time of the last promotion that was accounted for. */
+type Marker = { readonly isRunning: boolean; readonly promoted?: number | undefined };
+
+export type Ending = {
+  /** Storage prefixes of the mounts whose calls were interrupted. */
+  readonly prefixes: readonly string[];
+  /** No other call of a plugin is running. */
+  readonly isStopped: boolean;
+};
+
+export function markRunning(store: Store): Promise<void> {
+  return store.transact((tx) => setRunning(tx, true));
+}
+
+export async function recordEnding(env: Env, store: Store, { prefixes, isStopped }: Ending): Promise<void> {
+  await store.transact(async (tx) => {
+    const paths: string[] = [];
+    for (const id of [...new Set(prefixes)].map(parseMountPrefix)) {
+      const mount = await mountByUuid(tx, id, id.uuid);
+      if (mount !== undefined) paths.push(mountRequestPath(mount));
+    }
+    await record(env, tx, paths, 'a call did not finish');
+    if (isStopped) await setRunning(tx, false);
+  });
+}
+
+/** At the start of a role. Nobody knows which plugins were in a call at a crash or a failover, so all their mounts count. */
+export async function recordUncleanStop(env: Env, store: Store): Promise<void> {
+  const [marker, promotion] = await store.read((tx) => Promise.all([markerIn(tx), lastPromotion(tx)]));
+  const isPromoted = promotion !== undefined && promotion.time !== marker.promoted;
+  if (!isPromoted && !marker.isRunning) return;
+  const hasFailedOver =
+    isPromoted && promotion.mayHaveLost && env.clock.now() - promotion.time < INTERRUPTION_MS;
+  // A marker from before this cluster was a DR secondary is about data that has been replaced.
+  const hasCrashed = marker.isRunning && !(isPromoted && promotion.wasPassive);
+  const paths: string[] = [];
+  for (const table of hasFailedOver || hasCrashed ? (['mounts', 'auth'] as const) : [])
+    for await (const mount of eachMountInCluster(store, paceOf(env), table, {
+      order: 'type',
+      value: EXTERNAL,
+    }))
+      paths.push(mountRequestPath(mount));
+  await store.transact(async (tx) => {
+    await record(env, tx, paths, hasFailedOver ? 'failover' : 'the active node did not stop cleanly');
+    putJson(tx, MARKER_KEY, { isRunning: false, promoted: promotion?.time });
+  });
+}
+
+/** Of DR or performance replication, whichever came later. */
+async function lastPromotion(tx: ReadTx) {
+  const [dr, performance] = [await getJson<Promotion>(tx, PROMOTION_KEY), await loadPromotion(tx)];
+  if (performance !== undefined && performance.time > (dr?.time ?? 0)) {
+    const mayHaveLost = performance.isForced || performance.loss.kind !== 'nothing';
+    return { time: performance.time, mayHaveLost, wasPassive: false };
+  }
+  return dr && { time: dr.time, mayHaveLost: !dr.planned, wasPassive: true };
+}
+
+async function record({ clock, log }: Env, tx: Tx, paths: readonly string[], cause: string): Promise<void> {
+  await recordInterruptions(tx, clock.now(), paths);
+  tx.afterCommit(() => {
+    for (const mount of paths)
+      log.named('core').write('warn', 'a change in an external system may not be stored', { mount, cause });
+  });
+}
+
+async function markerIn(tx: ReadTx): Promise<Marker> {
+  return (await getJson<Marker>(tx, MARKER_KEY)) ?? { isRunning: false };
+}
+
+async function setRunning(tx: Tx, isRunning: boolean): Promise<void> {
+  const marker = await markerIn(tx);
+  if (marker.isRunning !== isRunning) putJson(tx, MARKER_KEY, { ...marker, isRunning });
+}

@@ -1,0 +1,196 @@
+/** Nothing comes between a plugin's change in an external system and its write, or the mount is named (R59). */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Check } from '@holdfast/api/failover';
+import { utf8 } from '../base/bytes.ts';
+import { CALLS_DRAIN_MS_MAX } from '../base/limits.ts';
+import { MEMORY_SHA256, MemoryPlugins } from '../base/testing/plugins.ts';
+import type { Json } from '../model/logical/request.ts';
+import { INTERRUPTION_MS } from '../model/mounts/interruptions.ts';
+import type { SafetySettings } from '../replication/dr/safety/settings.ts';
+import { AclServer, CONNECTION } from '../testing/backends/database.ts';
+import { DR, OPERATION_TOKEN, type Site, Sites } from '../testing/sites.ts';
+
+/** `p/` has a plugin whose calls take `outside.ms` between the change and the write. */
+async function pair(safety: Partial<SafetySettings> = {}) {
+  const sites = new Sites();
+  sites.config = { requestMsMax: 90_000 };
+  const { timers } = sites.env;
+  const outside = { password: '', ms: 4000, startMs: 0, calls: [] as string[] };
+  const [ofA, ofB] = [new MemoryPlugins(), new MemoryPlugins()];
+  for (const plugins of [ofA, ofB])
+    plugins.install('p', {
+      type: 'secret',
+      paths: { sealWrapStorage: ['password'] },
+      setup: ({ storage }) => ({
+        async initialize() {
+          outside.calls.push('initialize');
+          if (outside.startMs > 0) await timers.sleep(outside.startMs);
+          return undefined;
+        },
+        async handle({ operation, path, data }) {
+          outside.calls.push(operation);
+          if (path === 'echo') return { response: { data } };
+          if (path === 'creds') return { response: { secret: { internal: { user: 'u' } } } };
+          if (operation === 'read')
+            return {
+              response: { data: { password: new TextDecoder().decode(await storage.get('password')) } },
+            };
+          if (operation === 'update') outside.password += 'x';
+          const { password } = outside;
+          await timers.sleep(outside.ms);
+          if (operation === 'update') await storage.put('password', utf8(password), true);
+          return {};
+        },
+      }),
+    });
+  sites.pluginsOf = (name) => (name === 'a' ? ofA : ofB);
+  const { a, b, clock } = await Sites.pair(safety, sites);
+  await sites.settle(a.send('delete', 'sys/mounts/accounts'));
+  await sites.settle(a.write('sys/plugins/catalog/secret/p', { command: 'p', sha256: MEMORY_SHA256 }));
+  await sites.settle(a.write('sys/mounts/p', { type: 'p' }));
+  const rotate = async () => {
+    const answer = a.send('update', 'p/rotate');
+    await clock.advance(100);
+    return { answer };
+  };
+  const knows = async (site: Site) =>
+    (await sites.settle(site.read('p/password'))).at('data.password') === outside.password;
+  const count = (operation: string) => outside.calls.filter((each) => each === operation).length;
+  return { sites, a, b, clock, outside, ofA, ofB, rotate, knows, count };
+}
+
+async function verb(site: Site, name: string) {
+  await site.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
+  return site.write(`${DR}/${name}`, {}, OPERATION_TOKEN);
+}
+
+async function findings(site: Site): Promise<string> {
+  const checks = (await site.read(`${DR}/readiness`)).at('data.checks') as Check[];
+  return checks
+    .flatMap(({ name, state, reason }) =>
+      name === 'plugins' && state !== 'go' && !reason.includes('unknown') ? [reason] : [],
+    )
+    .join();
+}
+
+for (const stop of ['step-down', 'seal'])
+  test(`a ${stop} lets a call finish, and names no mount`, async () => {
+    const { sites, a, rotate, knows } = await pair();
+    const { answer } = await rotate();
+    await sites.settle(a.write(`sys/${stop}`));
+    assert.equal((await answer).status, 204);
+    if (stop === 'seal') await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+    assert.deepEqual([await knows(a), await findings(a)], [true, '']);
+  });
+
+test('a switchover serves clients while it waits for a call, and loses nothing', async () => {
+  const { sites, a, b, clock, outside, rotate, knows } = await pair();
+  outside.ms = 25_000;
+  await rotate();
+  const switchover = verb(b, 'switchover');
+  await clock.advance(15_000);
+  await a.write('kv/data/meanwhile', { data: { a: 'b' } });
+  assert.equal((await sites.settle(switchover)).at('data.missing.summary'), 'Nothing is missing.');
+  assert.deepEqual([await knows(b), await findings(b)], [true, '']);
+});
+
+test('a call beyond the limit is aborted, and the report and readiness name its mount for a day', async () => {
+  const { sites, b, clock, outside, rotate, knows } = await pair();
+  outside.ms = CALLS_DRAIN_MS_MAX + 20_000;
+  await rotate();
+  const report = await sites.settle(verb(b, 'switchover'));
+  assert.match(report.text('data.missing.summary'), /^No WAL entry is missing\. .* interrupted .*: p\/\.$/);
+  assert.equal(await knows(b), false);
+  assert.match(await findings(b), /interrupted .*: p\/\.$/);
+  clock.setNow(clock.now() + INTERRUPTION_MS);
+  assert.equal(await findings(b), '');
+});
+
+test('a crash of the plugin in a call names its mount, and so do a crash of the node and a failover', async () => {
+  const crashed = await pair();
+  await crashed.rotate();
+  for (const running of crashed.ofA.running) running.crash();
+  await crashed.clock.advance(100);
+  assert.match(await findings(crashed.a), /: p\/\./);
+
+  const { sites, a, knows } = await pair();
+  await knows(a);
+  await sites.settle(a.restart());
+  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  assert.match(await findings(a), /: p\/\./);
+
+  const lost = await pair();
+  await lost.sites.part(lost.a, lost.b);
+  const report = await lost.sites.settle(verb(lost.b, 'failover'));
+  assert.match(report.text('data.next'), /interrupted .*: p\/\./);
+});
+
+test('in synchronous mode a call that has begun stores its write, and periodic work waits for the secondary', async () => {
+  const { sites, a, b, clock, rotate, knows, count } = await pair({
+    durability: 1,
+    durabilityTimeoutMs: 1000,
+  });
+  const { answer } = await rotate();
+  await sites.settle(b.vault.core.seal.seal());
+  assert.equal((await sites.settle(answer)).status, 504);
+  await clock.advance(130_000);
+  assert.equal(count('rollback'), 0);
+  await sites.settle(b.write('sys/unseal', { key: a.keys.unseal }));
+  await clock.advance(20_000);
+  assert.deepEqual([await knows(a), count('rollback'), await findings(a)], [true, 1, '']);
+});
+
+test('a slow initialization, revocation or periodic call is sent once', async () => {
+  const { sites, a, clock, outside, count } = await pair();
+  const lease = { lease_id: (await sites.settle(a.read('p/creds'))).text('lease_id'), sync: true };
+  outside.ms = 40_000;
+  await sites.settle(a.write('sys/leases/revoke', lease));
+  assert.equal(count('revoke'), 1);
+
+  outside.ms = 100_000;
+  await clock.advance(115_000);
+  assert.equal(count('rollback'), 1);
+  await clock.advance(60_000);
+
+  Object.assign(outside, { startMs: 100_000, calls: [] });
+  void a.send('update', 'sys/mounts/slow', { type: 'p' });
+  await clock.advance(110_000);
+  assert.equal((await a.send('read', 'slow/echo')).status, 200);
+  assert.equal(count('initialize'), 1);
+});
+
+test('a step-down also waits for a built-in engine, whose client gets its credential', async () => {
+  const [sites, server] = [new Sites(), new AclServer()];
+  sites.outside = { ...sites.outside, databases: server };
+  const a = await sites.add('a');
+  await a.write('sys/mounts/database', { type: 'database' });
+  await a.write('database/config/cache', CONNECTION);
+  await a.write('database/roles/reader', { db_name: 'cache' });
+  server.afterChange = () => sites.env.timers.sleep(10_000);
+  const issued = a.send('read', 'database/creds/reader');
+  await sites.env.clock.advance(100);
+  await sites.settle(a.write('sys/step-down'));
+  assert.ok(server.letsIn((await issued).at('data') as Json));
+  await a.write('sys/leases/lookup', { lease_id: (await issued).text('lease_id') });
+});
+
+test('as in Vault, a plugin gets no body with a DELETE', async () => {
+  const { sites, a } = await pair();
+  const answer = await sites.settle(a.send('delete', 'p/echo', { given: 'in the body' }));
+  assert.doesNotMatch(JSON.stringify(answer.json), /given/);
+});
+
+test('a DR secondary reports a plugin that has the right checksum and does not start, until it does', async () => {
+  const { b, clock, ofB } = await pair();
+  const { program } = ofB.files.get('p') ?? assert.fail();
+  ofB.files.delete('p');
+  await clock.advance(3000);
+  ofB.install('p', { type: 'database', open: () => assert.fail() });
+  await clock.advance(3000);
+  assert.match(await findings(b), /the secret plugin p does not start/);
+  ofB.install('p', program);
+  const { checks } = await b.vault.core.replication.examineNode({ active: true, nodes: [] });
+  assert.equal(checks.find(({ name }) => name === 'plugins')?.state, 'go');
+  assert.deepEqual([await findings(b), ofB.used, ofB.running.size], ['', [], 0]);
+});
