@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: "Split brain: {{ $labels.instance }} and another primary both accept writes: run 'holdfast operator dr status -brief'"
           condition: split-brain
-          next_step: "Stop the cluster of {{ $labels.instance }}, the former primary. It keeps its writes, and can then rejoin. Ask the status first, because neither may be newer."
+          next_step: "Ask the status first, which compares the epochs. Demote the cluster of {{ $labels.instance }}, the former primary. It keeps its writes, and can then rejoin."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsplitbrain"
       - record: holdfast:cause
         labels: { cause: SplitBrain }
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is sealed: run 'holdfast operator dr status -brief'"
           condition: sealed
-          next_step: "Have a quorum of key holders unseal it. A DR secondary takes the primary's shares. Under an auto seal, no key is needed: the status names the step instead."
+          next_step: "Under an auto seal no key is needed, and the status names the step. Under a Shamir seal: Have a quorum of key holders unseal it. A DR secondary takes the primary's shares."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastsealed"
       - record: holdfast:cause
         labels: { cause: Sealed }
@@ -218,7 +218,7 @@ groups:
         annotations:
           summary: "{{ $value }} revoked credentials are valid again on {{ $labels.instance }}: run 'holdfast operator dr status -brief'"
           condition: revived
-          next_step: "Revoke them again. After a restore, revoke only those that it was not meant to bring back."
+          next_step: "Unless a restore was meant to bring them back: Revoke them again."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcredentialsrevived"
       - alert: HoldfastPrimaryUnprotected
         expr: |

@@ -177,7 +177,9 @@ export type WhoServes = {
 export type LostWrites = {
   /** `unknown` until the former primary follows, then `stranded` until the sets are dropped. */
   readonly state: 'unknown' | 'stranded';
-  /** While `unknown`, a lower bound. */
+  /** With `stranded`: the sets are of earlier events, and the loss of the last failover is still unknown. */
+  readonly awaits_former_primary?: true;
+  /** While the loss is unknown, a lower bound. */
   readonly records: number;
   readonly summary: string;
 };

@@ -94,10 +94,9 @@ export function alertRules(): readonly Rule[] {
       (alert, at, alerts): Rule => ({
         ...alert,
         code,
-        nextStep: fill(stepOf(condition).text, { ...IN_ALERT, caution: alert.caution ?? '' }).replace(
-          /^./,
-          (first) => first.toUpperCase(),
-        ),
+        nextStep: `${alert.caution ?? ''} ${fill(stepOf(condition).text, { ...IN_ALERT, caution: '' })}`
+          .trim()
+          .replace(/^./, (first) => first.toUpperCase()),
         hiddenBy: [
           ...alerts.slice(0, at).map((earlier) => [earlier, 'site'] as const),
           ...Object.entries({ ...condition.causes, ...alert.causes }).flatMap(([cause, scope]) =>

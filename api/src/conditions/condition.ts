@@ -45,7 +45,7 @@ export type Alert = {
   readonly causes?: Causes;
   /** The next step of a condition that is only this alert. */
   readonly next?: string;
-  /** What the rule cannot tell, for `{caution}` in the next step. */
+  /** What the rule cannot tell, and so says before the next step. */
   readonly caution?: string;
   /** The labels that identify it, if it has no `instance`. */
   readonly by?: string;

@@ -28,17 +28,14 @@ export const FAILOVER_CONDITIONS = {
     kind: 'two-primaries',
     text: '{primary} and {site} both accept writes (split brain).',
     risk: 'Their data diverges, and a revocation on one does not apply on the other.',
-    next: run(
-      'demote',
-      'Stop {site}, the former primary. It keeps its writes, and can then rejoin.{caution}',
-    ),
+    next: run('demote', 'Demote {site}, the former primary. It keeps its writes, and can then rejoin.'),
     section: 'two-clusters-are-primary',
     variants: {
       undecided: { next: ask('Ask {site} for its epoch. Unless one is newer, choose which to demote.') },
     },
     alerts: page('SplitBrain', '30s', {
       expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
-      caution: ' Ask the status first, because neither may be newer.',
+      caution: 'Ask the status first, which compares the epochs.',
       summary: 'Split brain: {node} and another primary both accept writes: {status}',
     }),
   },
@@ -143,7 +140,15 @@ export const FAILOVER_CONDITIONS = {
     risk: UNKNOWN_LOSS,
     next: run('follow', 'Rejoin it as a DR secondary. Its unreplicated writes are saved.'),
     section: 'the-old-primary-is-back',
-    variants: { rejoining: { next: ask('Wait: it rejoins by itself. Its own status says if that fails.') } },
+    variants: {
+      rejoining: { next: ask('Wait: it rejoins by itself. Its own status says if that fails.') },
+      unlinked: {
+        next: run(
+          'follow',
+          'First have the network between the sites checked. Then rejoin it. Its unreplicated writes are saved.',
+        ),
+      },
+    },
     causes: { 'auto-failover': 'set' },
     alerts: page('Replaced', '', {
       expr: 'vault_core_fenced == 1',
@@ -155,7 +160,7 @@ export const FAILOVER_CONDITIONS = {
     kind: 'revived',
     text: 'Revoked credentials that a {event} made valid again: {count}.',
     risk: ACCESS,
-    next: run('revived', 'Revoke them again.{caution}', '-revoke'),
+    next: run('revived', 'Revoke them again.', '-revoke'),
     section: 'revoked-credentials-are-valid-again',
     variants: {
       restore: {
@@ -168,7 +173,7 @@ export const FAILOVER_CONDITIONS = {
     },
     alerts: page('CredentialsRevived', '', {
       expr: 'vault_replication_dr_revived_credentials > 0',
-      caution: ' After a restore, revoke only those that it was not meant to bring back.',
+      caution: 'Unless a restore was meant to bring them back:',
       summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',
     }),
   },
@@ -193,6 +198,8 @@ export const FAILOVER_CONDITIONS = {
         next: run('revived', 'List them, and revoke by ID those that must not work.'),
       },
     },
+    // Writes wait behind a lost revocation, and would count as conflicts.
+    causes: { revived: 'set' },
     checks: [{ name: 'lag', subject: 'lost writes' }],
   },
   'secondary-down': {

@@ -51,7 +51,7 @@ export const NODE_CONDITIONS = {
     alerts: page('Sealed', '1m', {
       expr: 'vault_core_unsealed == 0',
       summary: '{node} is sealed: {status}',
-      caution: ' Under an auto seal, no key is needed: the status names the step instead.',
+      caution: 'Under an auto seal no key is needed, and the status names the step. Under a Shamir seal:',
       causes: { ...BLOCKING, quorum: 'node' },
     }),
   },

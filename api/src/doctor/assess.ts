@@ -46,7 +46,7 @@ const SPLIT_BRAIN = {
   subject: '',
   state: 'stop',
   code: 'split-brain',
-  remedy: `${fill(stepOf(CONDITIONS['split-brain']).text, { caution: '', site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
+  remedy: `${fill(stepOf(CONDITIONS['split-brain']).text, { site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
 } as const;
 
 /** `sightings` says which clusters serve, including those that gave no report. Files are checked only with `generated`. */

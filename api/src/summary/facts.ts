@@ -77,6 +77,10 @@ export function checksOf({ status }: Pick<Site, 'status'>) {
   return status?.verdict?.checks ?? status?.checks ?? [];
 }
 
+export function awaitsFormerPrimary({ status }: Site): boolean {
+  return status?.lost_writes?.state === 'unknown' || status?.lost_writes?.awaits_former_primary === true;
+}
+
 export function hasStrandedWrites({ status }: Site): boolean {
   return status?.lost_writes?.state === 'stranded';
 }

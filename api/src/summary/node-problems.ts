@@ -3,6 +3,7 @@ import { NO_FAILOVER, NO_SERVICE } from '../conditions/shared-advice.ts';
 import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { isUp, NODE_FAULTS, type NodeHealth } from '../node-health.ts';
 import {
+  awaitsFormerPrimary,
   checksOf,
   type Facts,
   failedCheckOf,
@@ -122,7 +123,7 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Occurrence {
   const [sealed] = inState(site, 'sealed');
   if (sealed !== undefined) {
     const isFormerPrimaryAway = facts.sites.some(
-      ({ state, status }) => state === 'serving' && status?.lost_writes?.state === 'unknown',
+      (one) => one.state === 'serving' && awaitsFormerPrimary(one),
     );
     const caution = isFormerPrimaryAway
       ? ' If it is the former primary, keep clients away from it first: it may accept writes until it is fenced.'

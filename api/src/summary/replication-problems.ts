@@ -1,6 +1,7 @@
 /** What is wrong between the clusters while one of them serves, including the work that a failover leaves. Pure. */
 import { utcOf } from '../time.ts';
 import {
+  awaitsFormerPrimary,
   checksOf,
   type Facts,
   isRunning,
@@ -27,11 +28,11 @@ export function replicationProblems(primary: Site, { sites, lost }: Facts): read
 export function isMember(site: Site, primary: Site | undefined): boolean {
   if (site.isAsked || primary === undefined) return true;
   if (site.state === 'left') return false;
-  const { protection, lost_writes } = primary.status ?? {};
+  const { protection } = primary.status ?? {};
   // A secondary of the current epoch that the primary does not miss was revoked. No step may send a token there.
   const mayBeRevoked = site.state === 'standby' ? site.epoch >= primary.epoch : !isRunning(site);
   if (!mayBeRevoked || site.state === 'serving' || protection === undefined) return true;
-  const isAwaited = protection.known === 0 && lost_writes?.state === 'unknown';
+  const isAwaited = protection.known === 0 && awaitsFormerPrimary(primary);
   return isAwaited || protection.connected !== protection.known || isConnected(site, primary);
 }
 
@@ -54,11 +55,11 @@ function peerProblem(site: Site, primary: Site): Occurrence | undefined {
     return rejoinProblem(site, primary);
   if (site.state === 'standby') return site.status?.source ? undefined : linkProblem(site, primary);
   if (responds(site)) return undefined;
-  const { lost_writes, last_promotion } = primary.status ?? {};
+  const { last_promotion } = primary.status ?? {};
   const addresses = ` (${listOf(site.nodes) || site.api_address})`;
   const away = tookOverAutomatically(primary) ? 'auto-failover' : 'old-primary-away';
   const all = { ...values, addresses, time: utcOf(last_promotion?.time ?? '') };
-  return lost_writes?.state === 'unknown'
+  return awaitsFormerPrimary(primary)
     ? found(away, { site: primary, values: all })
     : found('secondary-down', { site, values: all });
 }
@@ -73,7 +74,9 @@ function rejoinProblem(site: Site, primary: Site): Occurrence {
     ? state === 'running' || state === 'retrying'
     : tookOverAutomatically(primary);
   const values = { primary: nameOf(primary), peer: nameOf(site), reason };
-  return found('fenced', { site, values, variant: isAutomatic ? 'rejoining' : undefined });
+  // A fenced cluster has heard from its successor, so the link has worked.
+  const byHand = site.state === 'replaced' ? undefined : 'unlinked';
+  return found('fenced', { site, values, variant: isAutomatic ? 'rejoining' : byHand });
 }
 
 function linkProblem(site: Site, primary: Site): Occurrence | undefined {
@@ -83,7 +86,7 @@ function linkProblem(site: Site, primary: Site): Occurrence | undefined {
     ? failing('link') !== undefined
     : primary.status !== undefined && !isConnected(site, primary);
   const followed = site.status?.serving?.cluster_id;
-  const isFormerPrimary = site.epoch < primary.epoch && primary.status?.lost_writes?.state === 'unknown';
+  const isFormerPrimary = site.epoch < primary.epoch && awaitsFormerPrimary(primary);
   if (isCut && (followed ? followed !== primary.cluster_id : isFormerPrimary))
     return rejoinProblem(site, primary);
   const lag = failing('lag') ?? failing('epoch');

@@ -191,6 +191,11 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'warning old-primary-away',
     /rejoins by itself/,
   ],
+  'a second failover, while the stranded set of the first is kept': [
+    of(a({ ...PROMOTED, lost_writes: { state: 'stranded', awaits_former_primary: true } }), dead('b')),
+    'warning old-primary-away',
+    /Start and unseal the servers of b/,
+  ],
   'automatic failover paused': [
     of(a({ ...check('auto-failover'), auto_failover: { mode: 'on', paused: true } }), b()),
     'warning not-armed',

@@ -7,6 +7,7 @@ import { utcOf } from '../time.ts';
 import { checkProblems, primaryProblems, storageNotes } from './check-problems.ts';
 import {
   addressOf,
+  awaitsFormerPrimary,
   checksOf,
   type Facts,
   hasStrandedWrites,
@@ -145,13 +146,13 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
     });
   if (primary?.status === undefined) return gaps;
   const unseen = sites.filter((site) => site.state === 'unreachable' && !responds(site)).map(nameOf);
-  if (unseen.length > 0 && primary.status.lost_writes?.state !== 'unknown')
+  if (unseen.length > 0 && !awaitsFormerPrimary(primary))
     gaps.push({
       text: `The role of ${unseen.join(', ')}: if it is only cut off, it may have been promoted. Ask it from its own site.`,
     });
   if (facts.backups === undefined && !checksOf(primary).some(({ name }) => name === 'backup'))
     gaps.push(gap('Backups: their status could not be read.', 'token'));
-  if (hasStrandedWrites(primary) && !facts.lost?.isComplete) {
+  if (hasStrandedWrites(primary) && !awaitsFormerPrimary(primary) && !facts.lost?.isComplete) {
     const text = 'Lost writes and revived credentials: stranded writes exist, and could not be read in full.';
     gaps.unshift(gap(text, 'revived', primary));
   }
@@ -185,7 +186,7 @@ function notesOf(primary: Site, { lost }: Facts): readonly string[] {
   const ofSets = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
     const set = `stranded set ${id} on ${keeper || nameOf(primary)}`;
     if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
-    return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.`] : [];
+    return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}. It can be dropped.`] : [];
   });
   return lost_writes?.state === 'unknown' && protection?.protected ? [lost_writes.summary ?? ''] : ofSets;
 }

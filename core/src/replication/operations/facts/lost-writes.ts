@@ -32,6 +32,7 @@ export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): L
     return isUnknown ? { state: 'unknown', records: leastLost(promotion), summary: unknown } : null;
   return {
     state: 'stranded',
+    ...(isUnknown && { awaits_former_primary: true }),
     records: keepers.reduce((sum, { records }) => sum + records, 0),
     summary:
       `Writes that a failover or restore rolled back are saved as stranded writes: ${kept}. ${unknown}`.trim(),

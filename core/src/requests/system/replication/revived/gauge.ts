@@ -4,8 +4,10 @@ import type { Core } from '../../../kernel/core.ts';
 import { findRevived } from '../revived.ts';
 
 const PAUSE_MS_MIN = 5000;
-/** Counting takes at most about 2% of the time. */
+/** Counting usually takes 2% of the time. While the alert fires, the pause is the shortest. */
 const PAUSE_FACTOR = 50;
+/** One slow count must not delay an alert, or its end. */
+const PAUSE_MS_MAX = 60_000;
 const UNKNOWN = -1;
 
 const LAST: Slot<{ count: number; dueMonotonic: number }> = {
@@ -24,7 +26,12 @@ export function gaugeRevived(core: Core, isActivePrimary: boolean): void {
     .then((count) => {
       const now = clock.monotonic();
       last.count = count;
-      last.dueMonotonic = now + Math.max(PAUSE_MS_MIN, (now - started) * PAUSE_FACTOR);
+      last.dueMonotonic =
+        now +
+        Math.min(
+          Math.max(PAUSE_MS_MIN, (now - started) * PAUSE_FACTOR),
+          count > 0 ? PAUSE_MS_MIN : PAUSE_MS_MAX,
+        );
     });
 }
 
