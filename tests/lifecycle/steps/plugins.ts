@@ -1,4 +1,4 @@
-/** Mounts the Go test plugin as a secrets engine and an auth method, which all later steps keep. Readiness names each node without a binary. */
+/** Mounts the Go test plugin as a secrets engine and an auth method, which all later steps keep. Readiness names each node without a binary. A step-down waits for a call. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,6 +32,15 @@ export const plugins: Step = {
     ])
       await server.must('POST', path, { value: name });
     const { lease_id } = await server.must('GET', `${name}/creds/app`);
+
+    const active = await primary.active();
+    const stateOfCall = async () =>
+      (await (await primary.active()).must('GET', `${name}/storage/slow`)).data.value;
+    const slow = active.call('POST', `${name}/fault/slow`, {});
+    await eventually(stateOfCall, (state) => state === 'begun');
+    await primary.operate('PUT', 'sys/step-down');
+    assert.equal((await slow).status, 204);
+    await eventually(stateOfCall, (state) => state === 'finished');
     deployment.pluginMounts = [...deployment.pluginMounts, { name, lease_id }];
   },
 };

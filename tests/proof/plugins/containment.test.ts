@@ -125,6 +125,16 @@ test('a plugin is contained', async (t) => {
     assert.ok((await hanging).status >= 500);
     await Promise.all(running.map(ended));
     await site.unseal();
+    const { checks } = (await site.must('GET', 'sys/replication/dr/readiness')).data;
+    assert.match(JSON.stringify(checks), /interrupted[^"]*faulty\//);
+  });
+
+  await t.test('a shutdown waits for a call', async () => {
+    const slow = site.call('POST', 'sound/fault/slow', {});
+    await until('the call runs', async () => (await site.call('GET', 'sound/storage/slow')).status === 200);
+    await site.restart();
+    assert.equal((await slow).status, 204);
+    assert.equal((await site.must('GET', 'sound/storage/slow')).data.value, 'finished');
   });
 
   await t.test('no plugin outlives kill -9 of the server', async () => {
@@ -142,7 +152,7 @@ test('only a DR primary runs plugins, and a wrong binary closes only its mounts'
   await mount('test');
   const { lease_id } = await a.must('GET', 'test/creds/one');
   await follow(a, b);
-  assert.deepEqual(pluginsOf(b), []);
+  await until('at most a trial start has run', async () => pluginsOf(b).length === 0);
 
   const pid = await pidAt(a, 'test');
   await settled(a, b);

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/vault/sdk/framework"
 	"github.com/hashicorp/vault/sdk/logical"
@@ -14,6 +15,8 @@ const (
 	mebibyte       = 1 << 20
 	floodMebibytes = 160
 	floodCalls     = 2000
+	// Longer than a server waits for its requests at a shutdown.
+	slowCall = 12 * time.Second
 )
 
 // The SDK replaces both variables with pipes that it streams to the host.
@@ -32,6 +35,12 @@ func fault(ctx context.Context, req *logical.Request) (*logical.Response, error)
 			return nil, err
 		}
 		select {}
+	case "slow":
+		if err := put(ctx, req, "slow", "begun"); err != nil {
+			return nil, err
+		}
+		time.Sleep(slowCall)
+		return nil, put(ctx, req, "slow", "finished")
 	case "flood-output":
 		text := strings.Repeat("flood\n", 10_000) + strings.Repeat("x", 4*mebibyte) + "\n"
 		for _, output := range append(processOutputs, os.Stdout, os.Stderr) {
