@@ -6,15 +6,13 @@
  */
 
 import { userpassLogin } from '@holdfast/api/endpoints/userpass';
-import { utf8 } from '../../../base/bytes.ts';
-import { PASSWORD_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
-import { aroundPassword, getUser, NOBODY, userName } from './user.ts';
+import { aroundPassword, checkNewName, getUser, NOBODY, userName } from './user.ts';
 
 type Call = Context<typeof userpassLogin>;
 
@@ -27,9 +25,10 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   const { password = '' } = fields;
   if (password === '') throw badRequest('missing password');
   const user = await getUser(view, name);
-  // bcrypt reads 72 bytes: a longer text must not pass for its beginning.
-  const hash = user === undefined || utf8(password).length > PASSWORD_BYTES_MAX ? NOBODY : user.passwordHash;
-  return { password, hash, remoteAddress: request.remoteAddress };
+  // The lockout keeps unknown names in memory.
+  if (user === undefined) checkNewName(name);
+  // Only a new password is limited to the 72 bytes that bcrypt reads. Old versions of Vault hashed the start of a longer one.
+  return { password, hash: user?.passwordHash ?? NOBODY, remoteAddress: request.remoteAddress };
 }
 
 async function reach({ password, hash, remoteAddress }: Question, { env, signal }: World): Promise<Finding> {

@@ -22,11 +22,17 @@ export const USERS = 'user/';
 /** The hash of a random password that was thrown away; same cost as those that are stored. */
 export const NOBODY = '$2b$10$UZravfAj4ZQ2ltWuelR43On9HlAUolXs1MXgvJXFqzSp7h6MlUvSe';
 
-/** The name in lower case. Refusal 400 for one that cannot be. */
+/** The name in lower case. Refusal 400 for an empty one. */
 export function userName(given: string): string {
   const name = given.toLowerCase();
-  if (name === '' || utf8(name).length > USER_NAME_BYTES_MAX) throw badRequest('missing username');
+  if (name === '') throw badRequest('missing username');
   return name;
+}
+
+/** A migrated user may have a longer name. */
+export function checkNewName(name: string): void {
+  if (utf8(name).length > USER_NAME_BYTES_MAX)
+    throw badRequest(`username length exceeds ${USER_NAME_BYTES_MAX} bytes`);
 }
 
 /** The user `name` (in lower case), or undefined. */
@@ -75,19 +81,22 @@ export function givenPassword(given: PasswordFields): GivenPassword | undefined 
   if (password !== '' && hash !== '') {
     throw badRequest('only one of password or password_hash may be provided');
   }
-  if (hash !== '') {
-    const cost = BCRYPT.exec(hash)?.[1];
-    if (cost === undefined) throw badRequest('password_hash is not a valid bcrypt hash');
-    if (Number(cost) > GIVEN_HASH_COST_MAX) {
-      throw badRequest(`password_hash has cost ${Number(cost)}; the maximum is ${GIVEN_HASH_COST_MAX}`);
-    }
-    return { hash };
-  }
+  if (hash !== '') return { hash: checkedHash(hash) };
   if (password === '') return undefined;
   if (utf8(password).length > PASSWORD_BYTES_MAX) {
     throw badRequest(`password length exceeds ${PASSWORD_BYTES_MAX} bytes`);
   }
   return { password };
+}
+
+/** Refusal 400 for a malformed hash, or one that takes long to check. */
+export function checkedHash(hash: string): string {
+  const cost = BCRYPT.exec(hash)?.[1];
+  if (cost === undefined) throw badRequest('password_hash is not a valid bcrypt hash');
+  if (Number(cost) > GIVEN_HASH_COST_MAX) {
+    throw badRequest(`password_hash has cost ${Number(cost)}; the maximum is ${GIVEN_HASH_COST_MAX}`);
+  }
+  return hash;
 }
 
 /** The hash that is stored of what was given. */

@@ -79,11 +79,10 @@ test('CVE-2025-6011: a wrong password, an unknown user and an over-long password
   await assert.rejects(login('ann', 'wrong'), answer);
   await assert.rejects(login('nobody', 'secret'), answer);
   await assert.rejects(login('ann', 'secret'.padEnd(73, 'x')), answer);
-  // 37 letters, 74 bytes: bcrypt would stop in front of the last letter.
   await assert.rejects(login('ann', 'é'.repeat(37)), answer);
   assert.equal(compared.length, 4);
-  assert.equal(compared[1], compared[2]);
-  assert.equal(compared[1], compared[3]);
+  assert.equal(compared[0], compared[2]);
+  assert.equal(compared[0], compared[3]);
   assert.match(compared[1] ?? '', /^\$2b\$10\$/);
   await assert.rejects(login('ann', ''), refused(400, 'missing password'));
 });
@@ -208,7 +207,10 @@ test('a password that is missing, and a name that is too long, are refused', asy
   await assert.rejects(change, refused(400, 'missing password'));
   assert.equal((await login('ann', 'one')).grant?.displayName, 'ann');
   await write('a'.repeat(512), { password: 'x' });
-  await assert.rejects(write('a'.repeat(513), { password: 'x' }), refused(400, 'missing username'));
+  await assert.rejects(
+    write('a'.repeat(513), { password: 'x' }),
+    refused(400, 'username length exceeds 512 bytes'),
+  );
   await assert.rejects(login('ann', ''), refused(400, 'missing password'));
 });
 

@@ -8,6 +8,7 @@ import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames } from '../old-token-fields.ts';
 import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
 import {
+  checkNewName,
   type GivenPassword,
   getUser,
   givenPassword,
@@ -42,6 +43,7 @@ async function ask({ fields }: Call): Promise<GivenPassword | undefined> {
 async function update({ view, fields }: Call, hash: string | undefined): Promise<Response> {
   const name = userName(fields.username);
   const before = await getUser(view, name);
+  if (before === undefined) checkNewName(name);
   const passwordHash = hash ?? before?.passwordHash;
   if (passwordHash === undefined) throw badRequest('missing password');
   const token = withTokenFields(before?.token ?? NO_PARAMETERS, {

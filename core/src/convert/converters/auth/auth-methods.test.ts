@@ -11,6 +11,7 @@ import {
   PEOPLE,
 } from '../../../backends/directory/testing/memory-directory.ts';
 import type { Outside } from '../../../base/outside.ts';
+import { testEnv } from '../../../base/testing/env.ts';
 import { converted } from '../../../testing/convert/converted.ts';
 import { TestSource } from '../../../testing/convert/source.ts';
 import { HOUR_NS, TokenSource } from '../../../testing/convert/token-source.ts';
@@ -154,6 +155,20 @@ test('a password in plaintext works from Vault, and stays dead from OpenBao', as
     const source = Object.assign(sourceOf('userpass', 'user/ann', { Password: 'old' }), { product });
     const { call } = await converted(t, source);
     assert.equal((await call('update', 'auth/m/login/ann', { password: 'old' })).status, status);
+  }
+});
+
+test('a user whose name and password are too long for a new one logs in, and can be changed and deleted', async (t) => {
+  const [name, password] = ['n'.repeat(600), `a${'é'.repeat(150)}`];
+  // Go's bcrypt of that time ignored what follows the first 72 bytes, which here end within a character.
+  const hash = await testEnv().crypto.passwordHash(`${password.slice(0, 37)}x`, 4, { turn: 'test' });
+  for (const user of [{ PasswordHash: btoa(hash) }, { Password: password }]) {
+    const { call } = await converted(t, sourceOf('userpass', `user/${name}`, user));
+    const statusOf = async (given: string) =>
+      (await call('update', `auth/m/login/${name}`, { password: given })).status;
+    assert.equal((await call('update', `auth/m/users/${name}`, { token_ttl: 60 })).status, 204);
+    assert.deepEqual([await statusOf(password), await statusOf(password.slice(0, 36))], [200, 400]);
+    assert.equal((await call('delete', `auth/m/users/${name}`)).status, 204);
   }
 });
 

@@ -1,5 +1,5 @@
 /** The userpass auth method. */
-import { givenPassword, NOBODY, putUser } from '../../../backends/auth/userpass/user.ts';
+import { checkedHash, NOBODY, putUser } from '../../../backends/auth/userpass/user.ts';
 import { text } from '../../../base/bytes.ts';
 import { PASSWORD_HASH_COST } from '../../../base/limits.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
@@ -23,14 +23,11 @@ async function convertUser(item: Item): Promise<void> {
 /** The first versions stored the password itself. Vault accepts it until the user has a hash, and OpenBao never does. */
 async function hashOf(item: Item, stored: Stored): Promise<string> {
   const plain = stored.text('Password');
-  const given = givenPassword({
-    password: item.product === 'vault' && !stored.has('PasswordHash') ? plain : '',
-    password_hash: text(stored.bytes('PasswordHash')),
-  });
-  if (given === undefined) {
-    item.note(`users/${item.name}`, 'it has no valid password, and cannot log in until one is set');
-    return NOBODY;
-  }
-  if ('hash' in given) return given.hash;
-  return item.env.crypto.passwordHash(given.password, PASSWORD_HASH_COST, { turn: item.mount.uuid });
+  // It may be longer than a new password. As at a login, bcrypt reads its first 72 bytes.
+  if (plain !== '' && item.product === 'vault' && !stored.has('PasswordHash'))
+    return item.env.crypto.passwordHash(plain, PASSWORD_HASH_COST, { turn: item.mount.uuid });
+  const hash = text(stored.bytes('PasswordHash'));
+  if (hash !== '') return checkedHash(hash);
+  item.note(`users/${item.name}`, 'it has no valid password, and cannot log in until one is set');
+  return NOBODY;
 }
