@@ -292,6 +292,21 @@ test('a plugin sees the identities, policies and TTLs of its own namespace and m
   assert.deepEqual(await listener.news(), ['p/write auth/p/x']);
 });
 
+test("a plugin's failure to renew a secret is a 400, unless the request may be sent again", async (t) => {
+  const { a, replies } = await world(t);
+  replies['read'] = () => SECRET;
+  const lease_id = (await a.read('p/x')).at('lease_id');
+  for (const [message, status] of [
+    ['the account is gone', 400],
+    ['permission denied', 400],
+    ['rate limit quota exceeded', 429],
+  ] as const) {
+    replies['renew'] = () => ({ error: { kind: 'unknown', message, code: 0 } });
+    const answer = await a.send('update', 'sys/leases/renew', { lease_id });
+    assert.deepEqual([answer.status, answer.text('errors').includes(message)], [status, true]);
+  }
+});
+
 test('a plugin decides on a renewal, and revokes its leases when its mount moves or is disabled', async (t) => {
   const { sites, a, replies, sent } = await world(t);
   replies['read'] = () => SECRET;

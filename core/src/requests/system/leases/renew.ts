@@ -1,10 +1,11 @@
 /** sys/leases/renew, and its old path sys/renew. */
 
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
+import { reasonOf } from '../../../backends/accounts/failure.ts';
 import { sameJson } from '../../../base/json.ts';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { relativeTo } from '../../../base/namespace.ts';
-import { badRequest } from '../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { storedLeaseId } from '../../../model/leases/given.ts';
 import { getLease, isRetained, mountOfLease, putSecretLease } from '../../../model/leases/lease.ts';
 import {
@@ -36,6 +37,8 @@ type Call = SystemContext & { readonly fields: RenewFields };
 
 /** The renewal that the engine was told, or has decided itself. Neither when it need not know. */
 type Outcome = { readonly told?: RenewedLease; readonly extension?: Extension };
+
+const KEPT_STATUSES: readonly number[] = [400, 412, 429, 503];
 
 function idOf({ tx, fields }: Call): Promise<string> {
   const id = fields.lease_id || fields.url_lease_id || '';
@@ -82,7 +85,16 @@ async function reach(
     return { told: renewed };
   };
   // What an engine notes of the new end is part of the renewal.
-  return (await reachOfLease(core, lease)).reach(tell, { isCovered: true });
+  return (await reachOfLease(core, lease)).reach(tell, { isCovered: true }).catch(notRenewed);
+}
+
+/**
+ * Vault answers 400 whatever has kept the engine from renewing, and only then does Spring Vault fetch a new secret. A request
+ * that was throttled, or has met a node that does not serve, keeps its status: it may be sent again.
+ */
+function notRenewed(error: unknown): never {
+  if (!(error instanceof Refusal) || KEPT_STATUSES.includes(error.status)) throw error;
+  throw badRequest(`failed to renew entry: ${reasonOf(error)}`);
 }
 
 async function handle(call: Call, { told, extension }: Outcome): Promise<Response> {

@@ -21,6 +21,21 @@ test('a user that the plugin names is renewed, and dropped after its connection 
   assert.deepEqual([server.users.size, plugins.running.size], [2, 0]);
 });
 
+test('the renewal of a user that the database has lost is a 400, as is one that the plugin does not survive', async () => {
+  const { server, must, call } = await pluginWorld();
+  const { lease_id } = await must('read', 'database/creds/reader');
+  const renew = async () => {
+    const { status, json } = await call('update', 'sys/leases/renew', { lease_id });
+    return `${status} ${json['errors']}`;
+  };
+  server.users.delete('V_1');
+  assert.match(await renew(), /^400 failed to renew entry: failed to renew user: .*no such user$/);
+  server.users.set('V_1', 'restored');
+  assert.match(await renew(), /^200/);
+  server.afterChange = server.crash;
+  assert.match(await renew(), /^400 failed to renew entry: .*exited/);
+});
+
 test('the plugin gets every field, and neither reads nor errors show the secret ones', async () => {
   const secrets = { private_key: 'hush-1', api_token: 'hush-2' };
   const { server, read, write, refusal } = await pluginWorld({ ...secrets, nodes: [1], port: '7' });
