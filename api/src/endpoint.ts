@@ -128,6 +128,8 @@ export type OperationDeclaration = {
    * transaction.
    */
   readonly onStandbyNode?: 'serve';
+  /** For an `unauthenticated` operation whose answer depends on the caller: a token that has ended is refused, as on any other path. */
+  readonly refusesEndedToken?: true;
   /** With `access: 'dr-operation'`: a token other than the DR operation token needs `sudo` too. */
   readonly sudo?: true;
   /** Its body or its response is no single document, and lasts as long as the client takes. */

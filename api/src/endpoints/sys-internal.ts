@@ -13,6 +13,7 @@ whose listing_visibility is "unauth" are shown, with little about them.`,
     read: {
       summary: 'List the mounts that the caller can see.',
       access: 'unauthenticated',
+      refusesEndedToken: true,
       onStandbyNode: 'serve',
     },
   },
@@ -30,6 +31,7 @@ Clients ask it to learn which version of kv they talk to.`,
     read: {
       summary: 'Show the mount that serves a path.',
       access: 'unauthenticated',
+      refusesEndedToken: true,
       onStandbyNode: 'serve',
     },
   },
@@ -42,7 +44,7 @@ export const sysInternalUiNamespaces = declare({
   synopsis: 'Namespaces that the caller can see.',
   description: 'Lists the descendants in which the caller has any capability.',
   fields: {},
-  operations: { read: { summary: 'List namespaces.', access: 'unauthenticated' } },
+  operations: { read: { summary: 'List namespaces.', access: 'unauthenticated', refusesEndedToken: true } },
 });
 
 export const sysInternalUiResultantAcl = declare({

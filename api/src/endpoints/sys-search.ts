@@ -23,5 +23,7 @@ by listing folder after folder. It needs a token and no rule for this path. It r
     limit: { type: 'int', default: 100, description: 'Maximum matches per response, up to 1000.' },
     after: { type: 'string', default: '', description: 'The "next" of the previous response.' },
   },
-  operations: { read: { summary: 'Search the names of secrets.', access: 'unauthenticated' } },
+  operations: {
+    read: { summary: 'Search the names of secrets.', access: 'unauthenticated', refusesEndedToken: true },
+  },
 });

@@ -250,7 +250,9 @@ function expected(endpoint: Endpoint, operation: OperationName, caller: Caller, 
   switch (accessIn(declaration, state)) {
     case 'unauthenticated':
     case 'login':
-      return 'reached';
+      return declaration.refusesEndedToken && (caller === 'wrong' || caller === 'dr-operation')
+        ? deniedTo(caller)
+        : 'reached';
     case 'dr-operation':
       if (caller === 'dr-operation') return 'reached';
       return caller === 'none' ? '400 DR operation token was not provided' : DENIED;

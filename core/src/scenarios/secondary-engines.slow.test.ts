@@ -281,3 +281,24 @@ test('a secondary drops its users although it learns of a root rotation and of t
   );
   await regions.until('the user is dropped', () => !database.users.has(creds.text('data.username')));
 });
+
+test("a secondary calls an ended token invalid, and one of the primary's, also before it forwards", async () => {
+  const { regions, a, b } = await Regions.joined();
+  const tokenOf = async (site: Site) => (await site.write('auth/token/create')).text('auth.client_token');
+  const ended = await tokenOf(b);
+  await b.write('auth/token/revoke', { token: ended });
+  for (const token of [ended, await tokenOf(a)]) {
+    for (const [operation, path] of [
+      ['read', 'sys/internal/ui/mounts/kv/a'],
+      ['read', 'kv/a'],
+      ['update', 'kv/a'],
+    ] as const) {
+      const answer = await regions.settle(b.send(operation, path, {}, token));
+      assert.match(
+        `${answer.status} ${answer.text('errors')}`,
+        /^403 .*invalid token/s,
+        `${operation} ${path}`,
+      );
+    }
+  }
+});

@@ -154,6 +154,10 @@ for (const [workers, on] of [
       const revoked = await read(token);
       assert.match(JSON.stringify(revoked.json), /invalid token/);
       assert.equal(revoked.by, a.standby.name);
+      for (const path of ['mounts', 'mounts/kv/a', 'namespaces']) {
+        const preflight = await a.call(a.standby, 'read', `sys/internal/ui/${path}`, {}, token);
+        assert.match(`${preflight.status} ${JSON.stringify(preflight.json)}`, /^403 .*invalid token/, path);
+      }
     });
 
     await t.test('shares one catch-up among concurrent reads', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Refusal } from '../../base/refusal.ts';
+import { invalidToken, Refusal } from '../../base/refusal.ts';
 import { putPolicy } from '../../model/policy/policies.ts';
 import { sealBatch } from '../../model/tokens/batch.ts';
 import { createRootToken, createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
@@ -118,10 +118,10 @@ test('a batch token authorises exactly the paths of its policies, while it lives
     b.replication.authorizeDrOperation(token, 'sys/replication/dr/secondary/disable', {}),
     denied,
   );
-  await assert.rejects(b.replication.authorizeDrOperation(child, PROMOTE, {}), denied);
+  await assert.rejects(b.replication.authorizeDrOperation(child, PROMOTE, {}), invalidToken());
   await assert.rejects(b.replication.authorizeDrOperation(unknown, PROMOTE, {}), denied);
   await world.env.clock.advance(TTL_MS);
-  await assert.rejects(b.replication.authorizeDrOperation(token, PROMOTE, {}), denied);
+  await assert.rejects(b.replication.authorizeDrOperation(token, PROMOTE, {}), invalidToken());
   await world.close();
 });
 
@@ -187,10 +187,9 @@ test('any token of the set whose policy allows it makes the key pair of a second
       const caller = await cluster.replication.authorizeDrOperation(token, path, {});
       assert.notEqual(caller, 'operation-token', cluster.name);
     }
-    for (const token of [reader, 'hvs.unknown']) {
-      const asked = cluster.replication.authorizeDrOperation(token, path, {});
-      await assert.rejects(asked, refused(403, 'permission denied'));
-    }
+    const ask = (token: string) => cluster.replication.authorizeDrOperation(token, path, {});
+    await assert.rejects(ask(reader), refused(403, 'permission denied'));
+    await assert.rejects(ask('hvs.unknown'), invalidToken());
   }
   await world.close();
 });
@@ -241,16 +240,17 @@ test('a fenced primary is demoted with its operation token, or with a token of i
   for (const token of [leaving, child]) {
     assert.notEqual(await a.replication.authorizeDrOperation(token, demote, {}), 'operation-token');
   }
-  const denied = refused(403, 'permission denied');
-  for (const token of [other, 'hvs.wrong']) {
-    await assert.rejects(a.replication.authorizeDrOperation(token, demote, {}), denied);
-  }
+  await assert.rejects(
+    a.replication.authorizeDrOperation(other, demote, {}),
+    refused(403, 'permission denied'),
+  );
+  await assert.rejects(a.replication.authorizeDrOperation('hvs.wrong', demote, {}), invalidToken());
   const root = await b.barrier.transact((tx) =>
     createRootToken(tx, { env: b.env, cipher: b.barrier.cipher }),
   );
   await assert.rejects(
     a.replication.authorizeDrOperation(root, demote, {}),
-    denied,
+    invalidToken(),
     'a knows no newer token',
   );
   await world.close();

@@ -9,7 +9,7 @@ import { inRanges } from '../../base/cidr.ts';
 import type { Env } from '../../base/env.ts';
 import { TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { Memory } from '../../base/memory.ts';
-import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
+import { badRequest, invalidToken, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
 import type { AccessQuestion, Acl } from '../../model/policy/acl.ts';
@@ -107,9 +107,10 @@ export async function authorizeDrOperation(
   const deps: TokenDeps = { env, cipher: barrier.cipher };
   return barrier.read(async (tx) => {
     const entry = await lookupToken(tx, deps, token);
+    if (entry === undefined) throw invalidToken();
     // A parent may have been revoked on the primary after the last record that came here.
-    const hasParent = !request.serviceTokens && batch && entry?.parent !== '';
-    if (entry === undefined || hasParent) throw permissionDenied();
+    const hasParent = !request.serviceTokens && batch && entry.parent !== '';
+    if (hasParent) throw permissionDenied();
     const { boundCidrs } = entry;
     if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw permissionDenied();
     const caller = await callerOf(tx, request.memory ?? new Memory(), entry, token, env);

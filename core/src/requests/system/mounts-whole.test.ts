@@ -134,8 +134,12 @@ test('the preflight of the kv commands works for a token that has nothing on sys
   const found = await ask('read', 'sys/internal/ui/mounts/secret/team/app', { token });
   assert.deepEqual(found.body.data['options'], { version: '2' });
   assert.equal((await ask('read', 'sys/internal/ui/mounts/kv/app', { token })).status, 403);
-  const anonymous = await ask('read', 'sys/internal/ui/mounts', { token: 'unknown' });
+  const anonymous = await ask('read', 'sys/internal/ui/mounts', { token: '' });
   assert.deepEqual(anonymous.body.data, { auth: {}, secret: {} });
+  for (const path of ['sys/internal/ui/mounts', 'sys/internal/ui/mounts/secret/team/app']) {
+    const { status, body } = await ask('read', path, { token: 'unknown' });
+    assert.match(`${status} ${JSON.stringify(body)}`, /^403 .*invalid token/, path);
+  }
 });
 
 test('the cubbyhole of a token cannot be read by root and ends with the token', async () => {

@@ -7,7 +7,7 @@ import {
   searchSecrets,
 } from '../../backends/engines/kv/search.ts';
 import { fromHex, text, toHex, utf8 } from '../../base/bytes.ts';
-import { badRequest, invalidToken, permissionDenied, Refusal } from '../../base/refusal.ts';
+import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import type { Caller, Context } from '../../model/logical/context.ts';
 import { reaching } from '../../model/logical/reach.ts';
 import type { Response } from '../../model/logical/request.ts';
@@ -18,8 +18,8 @@ type Call = Context<typeof sysSearch>;
 const MATCHES_MAX = 1000;
 const QUERY_LETTERS_MAX = 512;
 
-function callerOf({ caller, request }: Call): Caller {
-  if (caller === undefined) throw request.token ? invalidToken() : permissionDenied();
+function callerOf({ caller }: Call): Caller {
+  if (caller === undefined) throw permissionDenied();
   // A search stands for any number of lists.
   if (caller.token.numUses > 0) throw new Refusal(403, 'a token with a limited number of uses cannot search');
   return caller;

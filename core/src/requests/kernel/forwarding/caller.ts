@@ -5,7 +5,7 @@
  * from its own data. So a caller has no right there that it lacks here, and loses at once what was taken away on the primary.
  */
 
-import { permissionDenied } from '../../../base/refusal.ts';
+import { invalidToken } from '../../../base/refusal.ts';
 import { type IdentityOfToken, identityOfToken } from '../../../model/identity/entity.ts';
 import { callerWith, identityOfLogin } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
@@ -44,7 +44,7 @@ export async function describeCaller(tx: ReadTx, caller: Caller): Promise<Forwar
 export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCaller): Promise<Caller> {
   const { type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace } =
     forwarded;
-  if (!(await liveChain(tx, namespace))) throw permissionDenied();
+  if (!(await liveChain(tx, namespace))) throw invalidToken();
   const token: TokenEntry = {
     ...NO_TOKEN,
     ...{ type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace },

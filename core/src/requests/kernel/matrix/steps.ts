@@ -127,6 +127,8 @@ function validate(pass: Pass): void {
 /** Finds the caller when a good token came along; endpoints of this kind do without. */
 async function identify(pass: Pass): Promise<void> {
   const caller = await findCaller(pass);
+  if (caller === undefined && pass.request.token && pass.target.declaration.refusesEndedToken)
+    throw invalidToken();
   pass.caller = caller && mayEnter(caller, pass) ? caller : undefined;
   pass.allowed = true;
 }
