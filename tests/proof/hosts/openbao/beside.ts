@@ -30,6 +30,7 @@ type Asked = {
   readonly headers: Readonly<Record<string, string>>;
   /** What the client shows in the handshake. */
   readonly shows?: ApiOptions['shows'] | undefined;
+  readonly timeoutMs?: number;
 };
 
 export type Server = {
@@ -39,7 +40,10 @@ export type Server = {
 };
 
 /** By the name that requests have for them. */
-type Certificates = Readonly<Record<string, NonNullable<ApiOptions['shows']>>>;
+export type Certificates = Readonly<Record<string, NonNullable<ApiOptions['shows']>>>;
+
+/** Each server ends a request after 90 s. */
+const ANSWER_MS_MAX = 120_000;
 
 const LINE = /^(?:(\w+)=([\w.]+) )?(?:([\w-]+):(\w+) )?(?:as:(\S*) )?([A-Z]+) (\S+)(?: (.+))?$/;
 
@@ -76,6 +80,17 @@ async function answerTo(
   certificates: Certificates,
   others: readonly string[],
 ): Promise<string> {
+  const { status, json } = await send(server, line, certificates);
+  for (const other of others) delete json.data?.[other];
+  return `${status} ${JSON.stringify(alike('', json))}`;
+}
+
+/** Sends one line, and keeps what it asks for. */
+export async function send(
+  server: Server,
+  line: string,
+  certificates: Certificates = {},
+): ReturnType<Server['ask']> {
   const [, name, member = '', header, value = '', as, method = '', path = '', body] = LINE.exec(line) ?? [];
   assert.notEqual(method, '', `no request: ${line}`);
   const filled = (text: string) => text.replace(/\$(\w+)/g, (_, kept) => server.kept.get(kept) ?? '');
@@ -86,14 +101,14 @@ async function answerTo(
     token: as === undefined ? server.rootToken : filled(as),
     headers: header === undefined || header === 'shows' ? {} : { [header]: value },
     shows: header === 'shows' ? certificates[value] : undefined,
+    timeoutMs: ANSWER_MS_MAX,
   });
   if (name !== undefined) {
     const kept = member.split('.').reduce((found, key) => found?.[key], json);
     // It may stand in a JSON text, and PEM has line ends.
     server.kept.set(name, String(kept).replaceAll('\n', '\\n'));
   }
-  for (const other of others) delete json.data?.[other];
-  return `${status} ${JSON.stringify(alike('', json))}`;
+  return { status, json };
 }
 
 /** Members that OpenBao has and Vault lacks, and the other way round, or that are another at each call. */
