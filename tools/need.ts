@@ -28,6 +28,8 @@ const PACKAGES: Readonly<Record<string, string>> = {
   sh: 'dash',
   curl: 'curl',
   go: 'golang-go',
+  javac: 'default-jdk-headless',
+  mvn: 'maven',
   ssh: 'openssh-client',
   'ssh-keygen': 'openssh-client',
   ZXingReader: 'zxing-cpp-tools',
@@ -158,6 +160,20 @@ export function buildGoProgram(main: string, program: string, flags = goFlags(fa
 
 function goFlags(isOptimized: boolean): readonly string[] {
   return ['-buildvcs=false', '-ldflags=-s -w', `-gcflags=all=${isOptimized ? '' : '-N -l '}-dwarf=false`];
+}
+
+/** The class path of the dependencies in a Maven project file. */
+export function needJars(pom: string): string {
+  needPrograms('javac', 'mvn');
+  const hash = createHash('sha256').update(readFileSync(pom)).digest('hex');
+  const folder = join(tmpdir(), `holdfast-jars-${hash.slice(0, 16)}`);
+  if (!existsSync(folder)) {
+    const beside = mkdtempSync(`${folder}-`);
+    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies';
+    runInstaller('mvn', ['--batch-mode', '--quiet', '--file', pom, goal, `-DoutputDirectory=${beside}`]);
+    publish(beside, folder);
+  }
+  return join(folder, '*');
 }
 
 const LIBFAKETIME = [
