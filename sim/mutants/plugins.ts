@@ -7,9 +7,9 @@ const CONCEALS = 'a rotated password is lost, and the mount is not named';
 export const PLUGIN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-stop-waits-for-no-call',
-    file: 'requests/kernel/bulkheads/outside-calls.ts',
-    find: 'const awaited = [...this.#running];',
-    replace: 'const awaited = [];',
+    file: 'base/limits.ts',
+    find: 'export const CALLS_DRAIN_MS_MAX = 30_000;',
+    replace: 'export const CALLS_DRAIN_MS_MAX = 0;',
     breaks: `${LOSES} at a step-down, seal, shutdown or switchover`,
     profile: 'rotating-planned',
   },
@@ -24,8 +24,8 @@ export const PLUGIN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-lapse-kills-a-call',
     file: 'requests/kernel/plugins/supervisor.ts',
-    find: 'awaitsCalls ? this.#sessions : []',
-    replace: '[]',
+    find: 'this.#close(seat, clock.monotonic() + CALLS_DRAIN_MS_MAX)',
+    replace: 'life.end()',
     breaks: `${LOSES} when the write lease lapses`,
     profile: 'rotating-synchronous',
   },
@@ -39,8 +39,8 @@ export const PLUGIN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an-aborted-call-is-not-recorded',
-    file: 'requests/kernel/bulkheads/outside-calls.ts',
-    find: '...[...this.#running].map(({ prefix }) => prefix)',
+    file: 'requests/kernel/bulkheads/interruption-records.ts',
+    find: "await record(env, tx, paths, 'a call did not finish');",
     replace: '',
     breaks: `${CONCEALS} after a planned stop`,
     profile: 'rotating-slowly',

@@ -1086,13 +1086,16 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     scenario: { ...ROTATING, safety: { durability: 1, durabilityTimeoutMs: 1000 }, rotates: 'known' },
     async story(world, random) {
       const [a, b] = two(world);
-      // No rotation is in progress when the secondary stops.
-      world.passwords.answerMsMax = 1;
-      await world.scheduler.sleep(random.between(10_000, 50_000));
-      b.crash(false);
+      await world.scheduler.sleep(random.between(10_000, 35_000));
+      // No rotation is in progress when the link is cut.
+      world.passwords.isDown = true;
+      await world.scheduler.sleep(world.passwords.answerMsMax + 3000);
+      cut(world, a, b, false);
+      world.network.reset(a.name, b.name);
+      await world.scheduler.sleep(3000);
+      world.passwords.isDown = false;
       await world.scheduler.sleep(80_000);
       a.crash(false);
-      await b.boot();
       await promote(world, b);
     },
     worlds: 4,

@@ -1,7 +1,7 @@
 /** A client that has a plugin rotate its passwords, and an operator who stops nodes in the planned ways meanwhile. */
 import { MEMORY_SHA256 } from '@holdfast/core/base/testing/plugins';
 import type { Json } from '@holdfast/core/model/logical/request';
-import { succeeded } from '../world/api.ts';
+import { shown, succeeded } from '../world/api.ts';
 import { ROTATED_MOUNTS, ROTATOR } from '../world/password-service.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -14,7 +14,8 @@ const STOPS = ['step-down', 'seal', 'shutdown', 'switchover'] as const;
 export async function runRotator(world: World): Promise<void> {
   const random = world.random('rotator');
   await ensure(world, `sys/plugins/catalog/secret/${ROTATOR}`, { command: ROTATOR, sha256: MEMORY_SHA256 });
-  for (const mount of ROTATED_MOUNTS) await ensure(world, `sys/mounts/${mount}`, { type: ROTATOR });
+  for (const mount of ROTATED_MOUNTS)
+    await ensure(world, `sys/mounts/${mount.slice(0, -1)}`, { type: ROTATOR });
   while (world.busy) {
     await world.scheduler.sleep(random.exponential(ROTATION_MS));
     if (world.busy) void write(world, `${random.pick(ROTATED_MOUNTS)}rotate`, {});
@@ -50,5 +51,7 @@ async function ensure(world: World, path: string, body: Json): Promise<void> {
   for (; world.busy; await world.scheduler.sleep(500)) {
     const reply = await write(world, path, body);
     if (reply && (succeeded(reply) || JSON.stringify(reply).includes('already in use'))) return;
+    if (reply?.kind === 'answered' && reply.status === 400)
+      return world.violate('sim', `${path}: ${shown(reply)}`);
   }
 }

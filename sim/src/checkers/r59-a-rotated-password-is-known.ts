@@ -34,7 +34,7 @@ async function isKnown(world: World, primary: Machine, mount: string): Promise<b
   for (let look = 0; look < LOOKS; look++) {
     const reply = await primary.call('read', `${mount}password`, { token: primary.rootTokens[0] });
     // A failover may lose the mount itself, which its report counts.
-    if (reply.kind === 'answered' && reply.status === 404) return true;
+    if (reply.kind === 'answered' && reply.status === 404) return world.scenario.rotates === 'named';
     if (succeeded(reply) && dataOf(reply)['password'] === world.passwords.passwordOf(mount)) return true;
     await world.scheduler.sleep(LOOK_MS);
   }
@@ -42,7 +42,7 @@ async function isKnown(world: World, primary: Machine, mount: string): Promise<b
 }
 
 async function isNamed(primary: Machine, mount: string): Promise<boolean> {
-  const reply = await primary.call('read', 'sys/replication/dr/readiness');
+  const reply = await primary.call('read', 'sys/replication/dr/readiness', { token: primary.rootTokens[0] });
   const checks = succeeded(reply) ? (dataOf(reply)['checks'] as { code?: string; reason: string }[]) : [];
   return checks.some(({ code, reason }) => code === 'calls-interrupted' && reason.includes(mount));
 }

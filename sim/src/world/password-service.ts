@@ -19,6 +19,7 @@ export class PasswordService {
   readonly changes: { update: number; rollback: number } = { update: 0, rollback: 0 };
   /** Longest time from a change to its answer. */
   answerMsMax = 12_000;
+  isDown = false;
 
   constructor(random: Random, note: (what: string) => void) {
     this.#random = random;
@@ -57,7 +58,7 @@ export class PasswordService {
   /** As most plugins do, it changes the password first and stores it afterwards. */
   async #rotate(process: Process, host: PluginHost, request: PluginRequest): Promise<PluginReply> {
     const { operation, mountPoint: mount = '' } = request;
-    if (operation !== 'update' && operation !== 'rollback') return {};
+    if (this.isDown || (operation !== 'update' && operation !== 'rollback')) return {};
     if ((await stored(host, request)) !== this.passwordOf(mount))
       return {
         error: { kind: 'bad-request', code: 0, message: 'the external system refuses the stored password' },
