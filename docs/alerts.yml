@@ -64,6 +64,7 @@ groups:
         expr: |
           (vault_core_fenced == 1)
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"AutoFailover"})
+        for: 5m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is fenced because another cluster was promoted, and has to rejoin: run 'holdfast operator dr status -brief'"
@@ -72,7 +73,7 @@ groups:
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastreplaced"
       - record: holdfast:cause
         labels: { cause: Replaced }
-        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) ALERTS{alertname="HoldfastReplaced",alertstate="firing"})
+        expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastReplaced",alertstate="firing"} or (ALERTS{alertname="HoldfastReplaced",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastReplaced",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastFormerPrimaryAway
         expr: |
           (vault_replication_dr_former_primary_away_seconds >= 0 < 3600)

@@ -145,12 +145,13 @@ export const FAILOVER_CONDITIONS = {
       unlinked: {
         next: run(
           'follow',
-          'First have the network between the sites checked. Then rejoin it. Its unreplicated writes are saved.',
+          'After an outage, first have the network between the sites checked. Then rejoin it. Its unreplicated writes are saved.',
         ),
       },
     },
     causes: { 'auto-failover': 'set' },
-    alerts: page('Replaced', '', {
+    // Whoever has just started the site gets time to rejoin it.
+    alerts: page('Replaced', '5m', {
       expr: 'vault_core_fenced == 1',
       summary: '{node} is fenced because another cluster was promoted, and has to rejoin: {status}',
     }),
@@ -185,7 +186,7 @@ export const FAILOVER_CONDITIONS = {
     section: 'the-old-primary-is-back',
     variants: {
       conflicts: {
-        text: 'Lost writes that conflict with newer data: {count}.',
+        text: 'Lost writes that conflict with newer data, or wait for a revocation: {count}.',
         next: run(
           'put-back',
           'List them, and decide each with its owner. Then drop the stranded set.',
@@ -198,8 +199,6 @@ export const FAILOVER_CONDITIONS = {
         next: run('revived', 'List them, and revoke by ID those that must not work.'),
       },
     },
-    // Writes wait behind a lost revocation, and would count as conflicts.
-    causes: { revived: 'set' },
     checks: [{ name: 'lag', subject: 'lost writes' }],
   },
   'secondary-down': {

@@ -90,7 +90,7 @@ export async function surveyDeployment(
   const visit = async (address: string): Promise<NodeCheck | undefined> => {
     const health = await visitor.health(address);
     if ('problem' in health) return health.problem;
-    if (health.state !== 'down' && health.cluster_id === undefined) return SEALED;
+    if (health.state === 'sealed' || health.state === 'not-joined') return SEALED;
     const clusters = reports().flatMap((report) => [report, ...report.peers]);
     if (!clusters.some((cluster) => cluster.cluster_id === health.cluster_id)) return STRANGER;
     const token = token_is_portable || health.cluster_id === cluster_id ? options.token : options.onCallToken;

@@ -59,7 +59,11 @@ function peerProblem(site: Site, primary: Site): Occurrence | undefined {
   const addresses = ` (${listOf(site.nodes) || site.api_address})`;
   const away = tookOverAutomatically(primary) ? 'auto-failover' : 'old-primary-away';
   const all = { ...values, addresses, time: utcOf(last_promotion?.time ?? '') };
-  return awaitsFormerPrimary(primary)
+  // A secondary that has enrolled since the failover is not the former primary.
+  const isEnrolled = (primary.status?.secondaries ?? []).some(
+    ({ cluster_name }) => cluster_name === site.cluster_name,
+  );
+  return awaitsFormerPrimary(primary) && (!isEnrolled || tookOverAutomatically(primary))
     ? found(away, { site: primary, values: all })
     : found('secondary-down', { site, values: all });
 }

@@ -152,8 +152,11 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
     });
   if (facts.backups === undefined && !checksOf(primary).some(({ name }) => name === 'backup'))
     gaps.push(gap('Backups: their status could not be read.', 'token'));
-  if (hasStrandedWrites(primary) && !awaitsFormerPrimary(primary) && !facts.lost?.isComplete) {
-    const text = 'Lost writes and revived credentials: stranded writes exist, and could not be read in full.';
+  if (hasStrandedWrites(primary) && !facts.lost?.isComplete) {
+    const why = awaitsFormerPrimary(primary)
+      ? 'the former primary has not rejoined'
+      : 'could not be read in full';
+    const text = `Lost writes and revived credentials: stranded writes exist, and ${why}.`;
     gaps.unshift(gap(text, 'revived', primary));
   }
   return gaps;
@@ -186,7 +189,11 @@ function notesOf(primary: Site, { lost }: Facts): readonly string[] {
   const ofSets = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
     const set = `stranded set ${id} on ${keeper || nameOf(primary)}`;
     if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
-    return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}. It can be dropped.`] : [];
+    // A set is also the only record of a lost revocation.
+    const advice = lost?.isComplete && lost.revocable + lost.undecided === 0 ? ' It can be dropped.' : '';
+    return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
   });
-  return lost_writes?.state === 'unknown' && protection?.protected ? [lost_writes.summary ?? ''] : ofSets;
+  return awaitsFormerPrimary(primary) && protection?.protected
+    ? [lost_writes?.summary ?? '', ...ofSets]
+    : ofSets;
 }

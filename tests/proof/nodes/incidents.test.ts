@@ -222,7 +222,10 @@ test('each incident pages once, and the status and the Web UI name its condition
     assert.deepEqual([inUi.code, inUi.next], [inCli.code, inCli.next], name);
     const own = rules.filter(({ code }) => code === inCli.code);
     const step = new RegExp(`^${stepOf(CONDITIONS[inCli.code]).text.replace(/\{\w+\}/g, '.*')}$`, 'i');
-    for (const text of [inCli.next.text, ...own.map(({ nextStep }) => nextStep)])
+    for (const text of [
+      inCli.next.text,
+      ...own.map(({ nextStep, caution = '' }) => nextStep.replace(caution, '').trim()),
+    ])
       assert.match(text, step, name);
     const names = `"${own.map((rule) => `Holdfast${rule.name}`).join('|')}"`;
     return {

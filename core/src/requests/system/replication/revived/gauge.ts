@@ -4,8 +4,9 @@ import type { Core } from '../../../kernel/core.ts';
 import { findRevived } from '../revived.ts';
 
 const PAUSE_MS_MIN = 5000;
-/** Counting usually takes 2% of the time. While the alert fires, the pause is the shortest. */
+/** Counting takes about 2% of the time, and 20% while the alert fires. */
 const PAUSE_FACTOR = 50;
+const ALERTING_FACTOR = 4;
 /** One slow count must not delay an alert, or its end. */
 const PAUSE_MS_MAX = 60_000;
 const UNKNOWN = -1;
@@ -29,8 +30,8 @@ export function gaugeRevived(core: Core, isActivePrimary: boolean): void {
       last.dueMonotonic =
         now +
         Math.min(
-          Math.max(PAUSE_MS_MIN, (now - started) * PAUSE_FACTOR),
-          count > 0 ? PAUSE_MS_MIN : PAUSE_MS_MAX,
+          Math.max(PAUSE_MS_MIN, (now - started) * (count > 0 ? ALERTING_FACTOR : PAUSE_FACTOR)),
+          PAUSE_MS_MAX,
         );
     });
 }
