@@ -2,7 +2,7 @@
 
 import type { Env } from '../base/env.ts';
 import { CALLS_DRAIN_MS_MAX, REQUESTS_DRAIN_MS_MAX } from '../base/limits.ts';
-import { createScope } from '../base/scope.ts';
+import { createScope, withDeadline } from '../base/scope.ts';
 import type { Drain } from '../model/ha/drain.ts';
 import type { Gate } from '../requests/kernel/routing/gate.ts';
 import type { ActiveRole } from './role.ts';
@@ -14,30 +14,42 @@ export type DrainDeps = {
   readonly role: ActiveRole | undefined;
 };
 
+/** Clients wait so long for the calls that began during a stop. After that they are served again, until those calls have ended. */
+const HOLD_MS = 2000;
+
 export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options: Drain): Promise<T> {
   const { env, role } = deps;
   const { holdsAtOnce, announce, waitsForRequests, isBrief } = options;
-  if (role === undefined || role.calls.isClosed) {
-    if (announce) await announce();
-    return waitsForRequests ? holding(deps, REQUESTS_DRAIN_MS_MAX, stop) : stop();
-  }
-  const { calls, serving } = role;
+  const held = <R>(work: () => Promise<R>) =>
+    holding(deps, waitsForRequests ? REQUESTS_DRAIN_MS_MAX : 0, work);
   const limit = env.clock.monotonic() + CALLS_DRAIN_MS_MAX;
-  return calls.stopping(async () => {
+  const undo = [role?.calls.pause()];
+  try {
     // Clients are served while a slow call ends.
-    if (!holdsAtOnce && !calls.isIdle) await calls.finish(limit);
+    if (role && !holdsAtOnce && !role.calls.isIdle && !role.calls.isClosed) await role.calls.finish(limit);
     if (announce) await announce();
-    if (calls.isIdle && !waitsForRequests) return calls.closed(stop);
+    if (role === undefined || role.calls.isClosed || (role.calls.isIdle && !waitsForRequests)) {
+      undo.push(role?.calls.close());
+      const { settling } = role?.calls ?? {};
+      if (settling) return await held(() => settling.then(stop));
+      return await (waitsForRequests ? held(stop) : stop());
+    }
+    const { calls, serving } = role;
     const end = Math.max(isBrief ? 0 : limit, env.clock.monotonic() + REQUESTS_DRAIN_MS_MAX);
-    return holding(deps, waitsForRequests ? REQUESTS_DRAIN_MS_MAX : 0, () =>
-      calls.closed(async () => {
-        // A plugin ends the work of its own timers in its cleanup.
-        if (await calls.finish(end)) await serving.mounts.plugins.closeSessions();
-        await calls.recordStop();
-        return stop();
-      }),
-    );
-  });
+    const stopped = await held(async () => {
+      undo.push(calls.close());
+      const settled = calls.settle(end, () => serving.mounts.plugins.closeSessions(end));
+      await (holdsAtOnce
+        ? settled
+        : withDeadline(env.timers, HOLD_MS, '', () => settled).catch(() => undefined));
+      return calls.settling ? undefined : { value: await stop() };
+    });
+    if (stopped) return stopped.value;
+    await calls.settling;
+    return await holding(deps, 0, stop);
+  } finally {
+    for (const step of undo) step?.();
+  }
 }
 
 /** Holds new requests, and waits up to `ms` for those that have begun. */

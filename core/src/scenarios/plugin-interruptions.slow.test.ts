@@ -9,22 +9,35 @@ import type { Json } from '../model/logical/request.ts';
 import { INTERRUPTION_MS } from '../model/mounts/interruptions.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
-import { DR, OPERATION_TOKEN, type Site, Sites } from '../testing/sites.ts';
+import { DR, OPERATION_TOKEN, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
 
 /** `p/` has a plugin whose calls take `outside.ms` between the change and the write. */
 async function pair(safety: Partial<SafetySettings> = {}) {
   const sites = new Sites();
   sites.config = { requestMsMax: 90_000 };
   const { timers } = sites.env;
-  const outside = { password: '', ms: 4000, startMs: 0, calls: [] as string[] };
+  const outside = { password: '', ms: 4000, startMs: 0, calls: [] as string[], onTimer: async () => {} };
   const [ofA, ofB] = [new MemoryPlugins(), new MemoryPlugins()];
+  let ownWork: Promise<unknown> = Promise.resolve();
   for (const plugins of [ofA, ofB])
     plugins.install('p', {
       type: 'secret',
       paths: { sealWrapStorage: ['password'] },
       setup: ({ storage }) => ({
+        cleanup: () => ownWork.then(() => undefined),
         async initialize() {
           outside.calls.push('initialize');
+          // With a write-ahead entry, as HashiCorp's plugins have.
+          const rotate = async () => {
+            await storage.put('password-ahead', utf8('next'), true);
+            outside.password += 'x';
+            await timers.sleep(outside.ms);
+            await storage.put('password', utf8(outside.password), true);
+          };
+          outside.onTimer = async () => {
+            ownWork = Promise.allSettled([rotate()]);
+            await sites.env.clock.advance(100);
+          };
           if (outside.startMs > 0) await timers.sleep(outside.startMs);
           return undefined;
         },
@@ -139,6 +152,62 @@ test('in synchronous mode a call that has begun stores its write, and periodic w
   await sites.settle(b.write('sys/unseal', { key: a.keys.unseal }));
   await clock.advance(20_000);
   assert.deepEqual([await knows(a), count('rollback'), await findings(a)], [true, 1, '']);
+});
+
+test("work on a plugin's own timer is admitted by its first write, and a stop waits for it in the cleanup", async () => {
+  const { sites, a, b, clock, outside, knows } = await pair({ durability: 1, durabilityTimeoutMs: 1000 });
+  await knows(a);
+  await outside.onTimer();
+  await sites.settle(a.write('sys/step-down'));
+  assert.deepEqual([await knows(a), outside.password, await findings(a)], [true, 'x', '']);
+
+  await outside.onTimer();
+  await sites.settle(b.vault.core.seal.seal());
+  await clock.advance(60_000);
+  await outside.onTimer();
+  await clock.advance(20_000);
+  await sites.settle(b.write('sys/unseal', { key: a.keys.unseal }));
+  await clock.advance(20_000);
+  assert.deepEqual([await knows(a), outside.password], [true, 'xx']);
+});
+
+test('a second stop waits as the first does, and so does the demotion of a performance primary', async () => {
+  const { sites, a, clock, rotate, knows } = await pair();
+  await rotate();
+  const sealing = a.write('sys/seal');
+  await clock.advance(100);
+  await sites.settle(Promise.all([sealing, a.vault.core.drain(() => a.vault.core.seal.seal())]));
+  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  assert.deepEqual([await knows(a), await findings(a)], [true, '']);
+
+  await sites.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  const { answer } = await rotate();
+  await sites.settle(a.write(`${PERFORMANCE}/primary/demote`));
+  assert.equal((await answer).status, 204);
+});
+
+test('clients are served while a step-down waits for a call that began during it', async () => {
+  const { sites, a, clock, outside, rotate, knows } = await pair();
+  await rotate();
+  const stepDown = a.write('sys/step-down');
+  await clock.advance(3000);
+  outside.ms = 20_000;
+  await rotate();
+  await clock.advance(5000);
+  await a.write('kv/data/meanwhile', { data: { a: 'b' } });
+  await sites.settle(stepDown);
+  assert.deepEqual([await knows(a), await findings(a)], [true, '']);
+});
+
+test('a crash of the plugin in its initialization names its mount', async () => {
+  const { sites, a, clock, outside, ofA, knows } = await pair();
+  await knows(a);
+  outside.startMs = 10_000;
+  await sites.settle(a.write('sys/step-down'));
+  await clock.advance(6000);
+  for (const running of ofA.running) running.crash();
+  await clock.advance(100);
+  assert.match(await findings(a), /: p\/\./);
 });
 
 test('a slow initialization, revocation or periodic call is sent once', async () => {

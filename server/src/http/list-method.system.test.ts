@@ -63,7 +63,7 @@ test('SCAN and GET with scan=true are recursive lists, and LIST never is', async
   }
   assert.deepEqual(
     edge.requests.map(({ operation, query }) => `${operation} ${query['scan']}`),
-    ['list true', 'list true', 'list undefined', 'read undefined', 'list undefined', 'read undefined'],
+    ['list true', 'list true', 'list undefined', 'read false', 'list undefined', 'read x'],
   );
 });
 

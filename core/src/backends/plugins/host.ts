@@ -3,7 +3,7 @@
  * Each write is a transaction of its own.
  */
 import type { Signal } from '../../base/env.ts';
-import { DURATION_MS_MAX } from '../../base/limits.ts';
+import { CALLS_DRAIN_MS_MAX, DURATION_MS_MAX } from '../../base/limits.ts';
 import type {
   PluginAlias,
   PluginEntity,
@@ -39,6 +39,8 @@ export type HostDeps = {
   /** The end of the session. */
   readonly until: Signal;
   readonly wrote: () => void;
+  /** Whether a call is running, which was admitted before it began. */
+  readonly isInCall: () => boolean;
   /** A write is stored here, and the secondaries have not confirmed it. */
   readonly unconfirmed: (refusal: Refusal) => void;
 };
@@ -114,14 +116,23 @@ export function hostOf(deps: HostDeps): PluginHost {
 
 function storageOf(deps: HostDeps): PluginStorage {
   const { hosting, instance, entries } = deps;
-  const store = (work: (tx: Tx) => Promise<void>) =>
-    write(deps, work).catch((failure: unknown) => {
+  const { clock } = hosting.env;
+  let confirmedAt = Number.NEGATIVE_INFINITY;
+  const store = async (work: (tx: Tx) => Promise<void>) => {
+    // The first write on a plugin's own timer may be a write-ahead entry, whose refusal prevents the change outside.
+    const isAdmitted = deps.isInCall() || clock.monotonic() - confirmedAt < CALLS_DRAIN_MS_MAX;
+    try {
+      await write(deps, work, isAdmitted);
+      if (!isAdmitted || deps.isInCall()) confirmedAt = clock.monotonic();
+    } catch (failure) {
       if (failure instanceof SharedWrite) throw badRequest(READ_ONLY);
       // After an error a plugin may undo its change outside, although the result is stored.
-      if (failure instanceof Refusal && failure.status === 504) return deps.unconfirmed(failure);
+      if (isAdmitted && failure instanceof Refusal && failure.status === 504)
+        return deps.unconfirmed(failure);
       if (!(failure instanceof Refusal) || failure.status >= 500) hosting.interrupted(instance);
       throw failure;
-    });
+    }
+  };
   return {
     async get(key) {
       const value = await read(deps, (tx) => entries.get(tx, key));
@@ -145,14 +156,16 @@ async function read<T>(deps: HostDeps, work: (tx: ReadTx) => Promise<T>): Promis
 }
 
 /** It reads the mount in its transaction, so nothing is stored behind the deletion of the mount's data. */
-async function write<T>(deps: HostDeps, work: (tx: Tx) => Promise<T>): Promise<T> {
+async function write<T>(deps: HostDeps, work: (tx: Tx) => Promise<T>, isAdmitted = false): Promise<T> {
   const { hosting, instance, wrote } = deps;
   mustBeOpen(deps);
-  return hosting.store
+  return (isAdmitted ? hosting.admittedStore : hosting.store)
     .transact(async (tx) => {
       const { mount } = await currentMount(tx, instance);
       const result = await work(inNamespace(tx, mount.namespace));
       mustBeOpen(deps);
+      if (!isAdmitted && !hosting.mayWrite())
+        throw new Refusal(503, 'the write lease of this primary has lapsed');
       wrote();
       return result;
     })

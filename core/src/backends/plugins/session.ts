@@ -3,13 +3,7 @@ import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import type { Slot } from '../../base/memory.ts';
-import {
-  type BackendProcess,
-  type PluginBackend,
-  PluginFailure,
-  type PluginReply,
-  type PluginRequest,
-} from '../../base/plugins.ts';
+import type { BackendProcess, PluginBackend, PluginReply, PluginRequest } from '../../base/plugins.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import type { Hosting } from '../../model/logical/delegate.ts';
 import type { MountInstance } from '../../model/logical/instance.ts';
@@ -74,8 +68,6 @@ export async function inSession<T>(
       return work(session, mount);
     });
   } catch (failure) {
-    if (failure instanceof PluginFailure && failure.kind === 'unknown')
-      instance.hosting?.interrupted(instance);
     throw explained(mount, failure);
   }
 }
@@ -119,11 +111,12 @@ async function open(
   const paths = await instance.store.read(async (tx) => storedPaths(await instance.view(tx)));
   const entries = new PluginEntries(instance, paths);
   const invalidations = isReplica(instance) ? new Invalidations(hosting, instance, until) : undefined;
-  let writes = 0;
+  let [writes, calls] = [0, 0];
   let unconfirmed: Refusal | undefined;
   const host = hostOf({
     ...{ hosting, instance, until, entries },
     wrote: () => void writes++,
+    isInCall: () => calls > 0,
     unconfirmed(refusal) {
       if (unconfirmed === undefined && !until.aborted) void instance.plugins.release();
       unconfirmed = refusal;
@@ -135,9 +128,19 @@ async function open(
     plugin_type: entry.kind,
     plugin_version: entry.version,
   };
-  const backend = await briefly((signal) =>
+  const plugin = await briefly((signal) =>
     running.setup({ uuid: mount.plugin?.backendAwareUuid ?? '', config, host }, signal),
   );
+  const counted = <T>(call: Promise<T>) => {
+    calls += 1;
+    return call.finally(() => calls--);
+  };
+  const backend: PluginBackend = {
+    ...plugin,
+    initialize: (signal) => counted(plugin.initialize(signal)),
+    handle: (request, signal) => counted(plugin.handle(request, signal)),
+    cleanup: (signal) => counted(plugin.cleanup(signal)),
+  };
   invalidations?.start(backend);
   const session: Session = {
     backend,

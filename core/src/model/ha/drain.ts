@@ -6,7 +6,7 @@ export type Drain = {
   readonly announce?: () => Promise<unknown>;
   /** It also waits for long requests that call no external system. */
   readonly waitsForRequests?: boolean;
-  /** New requests are held for at most REQUESTS_DRAIN_MS_MAX. */
+  /** After `announce`, calls have only REQUESTS_DRAIN_MS_MAX. */
   readonly isBrief?: boolean;
 };
 

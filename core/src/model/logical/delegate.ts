@@ -50,8 +50,12 @@ export type Delegate = {
 /** What the active node lends to the callbacks of such a process, which come at any time and belong to no request. */
 export type Hosting = {
   readonly env: Env;
-  /** It refuses no write for a lack of secondaries. After the commit it waits for them as in `reach`, and may reject with status 504. */
+  /** As in `reach`, a write of key material returns when the secondaries have it. */
   readonly store: Store;
+  /** The same, but it refuses no write for a lack of secondaries. After the commit it may still reject with status 504. */
+  readonly admittedStore: Store;
+  /** False while the write lease has lapsed. */
+  mayWrite(): boolean;
   readonly apiAddress: string;
   /** Whether the writes of a call that begins now could be stored, and be as durable as the mount asks. */
   admits(mount: MountEntry): Promise<boolean>;

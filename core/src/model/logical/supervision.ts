@@ -68,8 +68,8 @@ export interface Supervision {
   reload(selects: (user: PluginStatus) => boolean): Promise<void>;
   /** Waits until this node has carried out a global reload. Undefined for one that is not stored here. */
   reloaded(id: string): Promise<ReloadResult | undefined>;
-  /** For a planned stop. The next use opens a session again. */
-  closeSessions(): Promise<void>;
+  /** For a planned stop, by the monotonic time `end`. The next use opens a session again. */
+  closeSessions(end: number): Promise<void>;
 }
 
 /** Nothing of the call has reached the plugin. */

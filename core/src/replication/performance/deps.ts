@@ -1,6 +1,7 @@
 /** What performance replication needs from the node and from DR. */
 
 import type { TreeStatus } from '@holdfast/api/dr-status';
+import type { Drained } from '../../model/ha/drain.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { MountEntry, MountId } from '../../model/mounts/mount.ts';
@@ -60,6 +61,8 @@ export type PerformanceDeps = NodeDeps & {
   /** This cluster's names and the cluster addresses of its nodes. */
   identity(setId: string): Identity;
   readonly dr: DrProtection;
+  /** Absent without a kernel. */
+  readonly drain?: Drained;
   /** `check` and `use` refuse while a node or DR secondary is too old (`../version-gate.ts`). */
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;

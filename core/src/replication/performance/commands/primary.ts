@@ -64,12 +64,15 @@ export function demote(roles: PerformanceRoleMachine): Promise<Response> {
     // Vault's procedure demotes an old primary that returns. Fencing has done that already.
     if (roles.isFenced()) return accepted(WARNING.demote);
     const primary = primaryOf(roles);
-    await barrier.transact(async (tx) => {
-      await refuseWhileMigrating(tx);
-      await stopWriting(barrier, tx);
-    });
-    await primary.server.drain();
-    await change('demoted to performance secondary', await primary.retire());
+    const demotion = async () => {
+      await barrier.transact(async (tx) => {
+        await refuseWhileMigrating(tx);
+        await stopWriting(barrier, tx);
+      });
+      await primary.server.drain();
+      await change('demoted to performance secondary', await primary.retire());
+    };
+    await (roles.deps.drain?.(demotion) ?? demotion());
     return accepted(WARNING.demote);
   });
 }

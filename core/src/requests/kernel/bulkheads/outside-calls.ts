@@ -30,6 +30,7 @@ export class OutsideCalls {
   readonly #unrecorded = new Set<string>();
   #isRecording = false;
   #marked: Promise<void> | undefined;
+  #settling: Promise<void> | undefined;
   #stops = 0;
   #closings = 0;
 
@@ -47,6 +48,11 @@ export class OutsideCalls {
   /** No call may begin. */
   get isClosed(): boolean {
     return this.#closings > 0 || this.#scope.signal.aborted;
+  }
+
+  /** Another stop has closed the calls, and waits for them. */
+  get settling(): Promise<void> | undefined {
+    return this.#settling;
   }
 
   /** A stop has nothing to wait for, and nothing to store. */
@@ -85,35 +91,44 @@ export class OutsideCalls {
       async (signal) => {
         // The pause also bounds the writes for a plugin that keeps crashing.
         for (; this.#unrecorded.size > 0; await this.#env.timers.sleep(RETRY_MS, signal))
-          await this.#record({ prefixes: [...this.#unrecorded], isStopped: false });
+          if (!this.isClosed) await this.#record({ prefixes: [...this.#unrecorded], isStopped: false });
         this.#isRecording = false;
       },
       () => undefined,
     );
   }
 
-  /** Pauses the background jobs while `work` runs. */
-  async stopping<T>(work: () => Promise<T>): Promise<T> {
+  /** Pauses the background jobs until the returned function is called. */
+  pause(): () => void {
     this.#stops += 1;
-    try {
-      return await work();
-    } finally {
-      this.#stops -= 1;
-    }
+    return () => void this.#stops--;
   }
 
-  /** Refuses new calls while `work` runs. */
-  async closed<T>(work: () => Promise<T>): Promise<T> {
+  /** Refuses new calls until the returned function is called. */
+  close(): () => void {
     this.#closings += 1;
-    try {
-      return await work();
-    } finally {
-      this.#closings -= 1;
-    }
+    return () => void this.#closings--;
   }
 
-  /** Waits for the calls that are running now, until the monotonic time `end`. Whether they have all ended. */
-  async finish(end: number): Promise<boolean> {
+  /**
+   * After `close`: waits for all calls until the monotonic time `end`, records the others, and removes the marker. Stops that
+   * overlap share this. Never rejects.
+   */
+  settle(end: number, closeSessions: () => Promise<void>): Promise<void> {
+    const finished = async () => {
+      await this.finish(end);
+      for (const { prefix } of this.#running) this.#unrecorded.add(prefix);
+    };
+    this.#settling ??= Promise.all([finished(), closeSessions()])
+      .then(() => this.#recordStop())
+      .finally(() => {
+        this.#settling = undefined;
+      });
+    return this.#settling;
+  }
+
+  /** Waits for the calls that are running now, until the monotonic time `end`. */
+  async finish(end: number): Promise<void> {
     const { clock, log, timers } = this.#env;
     const awaited = [...this.#running];
     const left = () => awaited.filter((call) => this.#running.has(call)).length;
@@ -127,13 +142,11 @@ export class OutsideCalls {
     }
     // The requests of these calls return to the gate, to commit their leases.
     if (awaited.length > 0) await timers.sleep(0);
-    return left() === 0;
   }
 
-  /** The last write of a planned stop: records the calls that are about to be aborted, and removes the marker. */
-  async recordStop(): Promise<void> {
+  async #recordStop(): Promise<void> {
     if (this.isIdle || this.#scope.signal.aborted) return;
-    const prefixes = [...this.#unrecorded, ...[...this.#running].map(({ prefix }) => prefix)];
+    const prefixes = [...this.#unrecorded];
     const marked = this.#marked;
     this.#marked = undefined;
     await withDeadline(this.#env.timers, RECORD_MS_MAX, 'timed out', async () => {
@@ -148,12 +161,14 @@ export class OutsideCalls {
 
   /** Never rejects. */
   async #record(ending: Ending): Promise<void> {
-    for (const prefix of ending.prefixes) this.#unrecorded.delete(prefix);
     try {
       await recordEnding(this.#env, this.#store, ending);
+      for (const prefix of ending.prefixes) this.#unrecorded.delete(prefix);
     } catch (failure) {
-      for (const prefix of ending.prefixes) this.#unrecorded.add(prefix);
-      this.#warn('failed to record interrupted calls', { reason: String(failure) });
+      this.#warn('failed to record interrupted calls', {
+        storage: ending.prefixes.join(),
+        reason: String(failure),
+      });
     }
   }
 

@@ -23,7 +23,9 @@ export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
   const { guard, keys, performance } = core.replication;
   return {
     env: core.env,
-    store: keys.awaiting(core.store, { hasActed: () => true }),
+    store: keys.awaiting(core.store),
+    admittedStore: keys.awaiting(core.store, { hasActed: () => true }),
+    mayWrite: () => guard.mayWrite(),
     apiAddress: core.config.apiAddress,
     admits: async (mount) =>
       (await core.barrier.ledger.hasRoom()) &&

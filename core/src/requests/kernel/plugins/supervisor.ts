@@ -3,7 +3,8 @@
  *
  * Invariants
  *   -  Only the active role has a supervisor, and its end waits until every process is gone.
- *   -  No call begins without the write lease. A process ends within TICK_MS of its lapse, or after the calls of its mounts.
+ *   -  No call begins without the write lease. Within TICK_MS of its lapse, database plugins end, and mounts are closed.
+ *   -  A mount whose session ends without its cleanup is recorded as interrupted.
  *   -  A mount has one session at a time, because a plugin caches the mount's storage.
  *   -  Without a user there is no timer.
  */
@@ -58,6 +59,8 @@ type Session = {
   readonly life: Scope;
   readonly idle: Wakeup;
   calls: number;
+  /** A plugin has the mount's storage and has not cleaned up, so it may be changing an external system. */
+  mayAct?: boolean | undefined;
   run?: Run;
   opened?: { readonly value: unknown };
 };
@@ -68,7 +71,7 @@ type Seat = {
   readonly user: PluginUser<unknown>;
   readonly processes: Processes;
   readonly restarts: Restarts;
-  current?: { readonly session: Session; readonly ready: Promise<unknown> };
+  current?: { readonly session: Session; readonly ready: Promise<unknown> } | undefined;
   error?: string | undefined;
 };
 
@@ -154,8 +157,15 @@ export class Supervisor implements Supervision {
     return (await this.#reloads.follow()).get(id);
   }
 
-  async closeSessions(): Promise<void> {
-    await Promise.all(this.#all().map((seat) => this.#release(seat)));
+  async closeSessions(end: number): Promise<void> {
+    const { clock, timers } = this.#deps.env;
+    for (const seat of this.#all()) void this.#release(seat, end);
+    // Also those that were being closed already.
+    const lives = [...this.#sessions.keys()].map(({ life }) => life);
+    const ms = Math.max(0, end - clock.monotonic()) + CLOSE_MS_MAX;
+    await withDeadline(timers, ms, 'timed out', () => Promise.all(lives.map(endOf))).catch(() =>
+      Promise.all(lives.map((life) => life.end())),
+    );
   }
 
   async end(): Promise<void> {
@@ -234,6 +244,7 @@ export class Supervisor implements Supervision {
     life.signal.addEventListener('abort', () => {
       this.#sessions.delete(session);
       seat.error = session.run?.failure;
+      if (session.mayAct) this.#deps.calls.interrupted(seat.mount);
     });
     const ready = Promise.all(former.map(([one]) => endOf(one.life)))
       .then(() => this.#setUp(seat, session))
@@ -268,10 +279,20 @@ export class Supervisor implements Supervision {
       if ('openBackend' in user && 'setup' in process) {
         // Its initialization may write as any other call does.
         const endCall = calls.begin(mount);
+        session.mayAct = true;
+        session.calls += 1;
         return calls
           .markRunning()
           .then(() => user.openBackend(process, { entry, briefly, until }))
-          .finally(endCall);
+          .then((value) => {
+            session.opened = { value };
+            return value;
+          })
+          .finally(() => {
+            endCall();
+            session.calls -= 1;
+            session.idle.wake();
+          });
       }
       assert('openDatabase' in user && 'open' in process, 'a user asks for a plugin of its own kind');
       return user.openDatabase(process, { entry, briefly, until });
@@ -282,6 +303,7 @@ export class Supervisor implements Supervision {
       return value;
     } catch (failure) {
       if (until.aborted) throw failure;
+      session.mayAct &&= failure instanceof PluginFailure && failure.kind === 'unknown';
       const reason = messageOf(failure);
       restarts.failed(reason);
       log
@@ -292,23 +314,31 @@ export class Supervisor implements Supervision {
   }
 
   /** Never rejects. */
-  async #release(seat: Seat): Promise<void> {
-    const { timers, log } = this.#deps.env;
-    const { mount, user, current } = seat;
+  #release(seat: Seat, end?: number): Promise<void> {
+    const { mount, user } = seat;
     const ofMount = this.#seats.get(mount.uuid);
     if (this.#holds(seat)) ofMount?.delete(user.key ?? '');
     if (ofMount?.size === 0) this.#seats.delete(mount.uuid);
+    return this.#close(seat, end);
+  }
+
+  /** The calls of the session and then its cleanup have until the monotonic time `end`. Never rejects. */
+  async #close(seat: Seat, end?: number): Promise<void> {
+    const { clock, timers, log } = this.#deps.env;
+    const { mount, user, current } = seat;
     if (current === undefined) return;
+    seat.current = undefined;
     const { session } = current;
+    const leftMs = (least: number) => Math.max(least, (end ?? 0) - clock.monotonic());
     try {
-      await session.idle.until(
-        () => session.calls === 0,
-        DRAIN_MS_MAX[user.plugin.kind],
-        session.life.signal,
-      );
-      const { opened } = session;
+      const drainMs = leftMs(end === undefined ? DRAIN_MS_MAX[user.plugin.kind] : 0);
+      await session.idle.until(() => session.calls === 0, drainMs, session.life.signal);
+      const { opened, calls, mayAct } = session;
+      // A plugin ends the work of its own timers in its cleanup.
+      const closeMs = mayAct ? leftMs(CLOSE_MS_MAX) : CLOSE_MS_MAX;
       if (opened)
-        await withDeadline(timers, CLOSE_MS_MAX, 'timed out', (signal) => user.close(opened.value, signal));
+        await withDeadline(timers, closeMs, 'timed out', (signal) => user.close(opened.value, signal));
+      session.mayAct &&= calls > 0;
     } catch {
       // The plugin's own words may hold a secret of its configuration.
       if (!session.life.signal.aborted)
@@ -323,12 +353,10 @@ export class Supervisor implements Supervision {
   async #watch(signal: Signal): Promise<void> {
     const { env, mayWrite } = this.#deps;
     this.#isWatching = true;
-    let heldAt = env.clock.monotonic();
     let roundAt = env.clock.monotonic() + ROUND_MS;
     while (this.#seats.size + this.#sessions.size > 0) {
       await env.timers.sleep(TICK_MS, signal);
-      if (mayWrite()) heldAt = env.clock.monotonic();
-      if (!mayWrite()) this.#endWithoutLease(env.clock.monotonic() - heldAt < CALLS_DRAIN_MS_MAX);
+      if (!mayWrite()) this.#endWithoutLease();
       else if (env.clock.monotonic() >= roundAt) {
         roundAt = Number.POSITIVE_INFINITY;
         // Slow storage must not delay the next look at the write lease.
@@ -343,14 +371,15 @@ export class Supervisor implements Supervision {
     this.#isWatching = false;
   }
 
-  /** The call of a mount may have changed an external system already. A database plugin's change is stored before its call. */
-  #endWithoutLease(awaitsCalls: boolean): void {
-    const busy = new Set<Run | undefined>();
-    for (const [{ run, calls, opened }, { user }] of awaitsCalls ? this.#sessions : [])
-      if (opened && calls > 0 && 'openBackend' in user) busy.add(run);
-    const ending = [...this.#sessions.keys()].filter(({ run }) => !busy.has(run));
-    if (ending.length > 0) this.#deps.env.log.named('plugins').write('warn', NO_LEASE);
-    for (const { life } of ending) void life.end();
+  /** A mount's call may have changed an external system already. A database plugin's change is stored before its call. */
+  #endWithoutLease(): void {
+    const { clock, log } = this.#deps.env;
+    const open = [...this.#sessions].filter(
+      ([session, seat]) => !session.mayAct || seat.current?.session === session,
+    );
+    if (open.length > 0) log.named('plugins').write('warn', NO_LEASE);
+    for (const [{ mayAct, life }, seat] of open)
+      void (mayAct ? this.#close(seat, clock.monotonic() + CALLS_DRAIN_MS_MAX) : life.end());
   }
 
   /** An engine or auth method may have timers of its own, so it is restarted without waiting for a request. */
