@@ -4,10 +4,10 @@
  * A certificate is public, so the header is all the proof that the client has its key. A client may send that header too. A
  * proxy then replaces it or adds its own value behind it, so nothing that stands before the proxy's value becomes the identity.
  */
-import { X509Certificate } from 'node:crypto';
 import { sameValue } from '@holdfast/core/base/bytes';
 import { elementsIn, SEQUENCE } from '@holdfast/core/base/der';
 import { badRequest } from '@holdfast/core/base/refusal';
+import { readCertificate } from '@holdfast/core/base/x509/certificate';
 import { addressIn } from '../config/address.ts';
 import type { ForwardedForConfig } from '../config/listener-stanza.ts';
 import type { Shown } from './client-certificates.ts';
@@ -95,24 +95,17 @@ function concatenatedIn(der: Uint8Array): Shown {
   return elements?.every(({ tag }) => tag === SEQUENCE) ? elements.map(({ whole }) => whole.slice()) : [der];
 }
 
-/**
- * Only its issuers follow a client's certificate, or that certificate again: Envoy's chain begins with it. Their signatures
- * decide, because a client's own certificate may call itself a CA, and have any name.
- */
+/** Only CAs follow a client's certificate, or that certificate again: Envoy's chain begins with it. */
 function isOfOneClient([own, ...others]: Shown): boolean {
-  const issuers = others.filter((der) => !sameValue(der, own));
-  if (own === undefined || issuers.length === 0) return true;
-  try {
-    const chain = [new X509Certificate(own)];
-    const left = new Set(issuers.map((der) => new X509Certificate(der)));
-    for (const signed of chain)
-      for (const issuer of left)
-        if (signed.verify(issuer.publicKey) && left.delete(issuer)) chain.push(issuer);
-    return left.size === 0;
-  } catch {
-    // X509Certificate says only by throwing that something is no certificate.
-    return false;
-  }
+  return others.every((der) => sameValue(der, own) || isAuthority(der));
+}
+
+function isAuthority(der: Uint8Array): boolean {
+  const certificate = readCertificate(der);
+  if (certificate === undefined) return false;
+  // The oldest roots have no extensions that could say so.
+  const { extensions, issuer, subject } = certificate;
+  return certificate.isAuthority || (extensions.size === 0 && sameValue(issuer, subject));
 }
 
 function percentDecoded(text: string): string | undefined {
