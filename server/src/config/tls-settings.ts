@@ -82,7 +82,7 @@ export function readTls(
   const verifyClient = reader.bool('tls_require_and_verify_client_cert');
   const noClientCerts = reader.bool('tls_disable_client_certs')?.value ?? false;
   reader.ignored('tls_prefer_server_cipher_suites', 'the server always prefers its own order');
-  const keyExchanges = readKeyExchanges(reader);
+  let keyExchanges = readKeyExchanges(reader);
   // No setting of Vault, but frequent in its configurations, and no slip of `tls_cert_file`.
   reader.ignored(
     'tls_ca_file',
@@ -118,6 +118,15 @@ export function readTls(
   }
   if (minVersion?.value === 'TLSv1.3' && maxVersion?.value === 'TLSv1.2') {
     findings.problem(maxVersion.place, '"tls_max_version" is below "tls_min_version"');
+  }
+  const isPostQuantumOnly = keyExchanges?.split(':').every((exchange) => exchange.includes('MLKEM'));
+  if (isPostQuantumOnly && maxVersion?.value === 'TLSv1.2') {
+    // Earlier releases ignored the key exchanges, and served.
+    findings.restriction(
+      maxVersion.place,
+      '"tls_key_exchange_preferences" has no effect: ML-KEM needs TLS 1.3',
+    );
+    keyExchanges = undefined;
   }
   if (certFile === undefined || keyFile === undefined) return undefined;
   return {

@@ -39,6 +39,13 @@ export function ignoredInConfig(
   return noEffect('config', ignored, `${kind} has no such setting`);
 }
 
+/** Only the type `plugin` takes its name from there. */
+export function ignoredPluginName(type: string, ...given: readonly unknown[]): readonly string[] {
+  const isIgnored =
+    type !== 'plugin' && given.some((name) => typeof name === 'string' && name !== '' && name !== type);
+  return isIgnored ? ['plugin_name has no effect: the type names the plugin'] : [];
+}
+
 /** Warnings about what `mount` stores without effect, unless it did so `before`. */
 export function ineffectiveSettings(mount: MountEntry, before: MountEntry | undefined): readonly string[] {
   const known = before === undefined ? [] : warningsOf(before);

@@ -4,7 +4,7 @@ import { sysAuth, sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { badRequest } from '../../base/refusal.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
-import { ignoredInConfig } from '../../model/mounts/ineffective.ts';
+import { ignoredInConfig, ignoredPluginName } from '../../model/mounts/ineffective.ts';
 import { planMount, removeMount } from '../../model/mounts/lifecycle.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
@@ -31,7 +31,14 @@ async function read({ tx, fields }: Call): Promise<Response> {
 
 const update = changingMount(async (call: Call) => ({
   mount: await planMount(call.tx, mountDeps(call.core), await mountInput(call, 'auth')),
-  notices: ignoredInConfig(call.fields.config ?? {}, 'auth'),
+  notices: [
+    ...ignoredInConfig(call.fields.config ?? {}, 'auth'),
+    ...ignoredPluginName(
+      call.fields.type ?? '',
+      call.fields.plugin_name,
+      call.fields.config?.['plugin_name'],
+    ),
+  ],
 }));
 
 async function remove({ tx, fields, core }: Call): Promise<Response> {

@@ -58,6 +58,26 @@ test('the audit keys of sys/ hold for a refused request too', async () => {
   assert.equal(lines.at(-1).request.data.policy, POLICY);
 });
 
+test('the audit keys of sys/ reveal no key share and no token', async () => {
+  const { site, lines } = await audited();
+  await site.write('sys/mounts/sys/tune', { audit_non_hmac_request_keys: 'key,token' });
+  for (const [path, field] of [
+    ['sys/rotate/root/update', 'key'],
+    ['sys/wrapping/unwrap', 'token'],
+  ] as const) {
+    await site.send('update', path, { [field]: 'hidden' });
+    assert.match(lines.at(-1).request.data[field], HASHED);
+  }
+});
+
+test('plugin_name beside another type than "plugin" gets a warning', async () => {
+  const site = await new Sites().add('a');
+  const enable = async (path: string, body: Json) =>
+    (await site.write(`sys/mounts/${path}`, body)).headerWarnings;
+  assert.match(await enable('a', { type: 'transit', plugin_name: 'other' }), /plugin_name has no effect/);
+  assert.equal(await enable('b', { type: 'plugin', plugin_name: 'transit' }), '');
+});
+
 test('TTLs, visibility and token_type take effect on auth/token and other methods, and sys/ refuses them', async () => {
   const site = await new Sites().add('a');
   const tuned = { default_lease_ttl: '1h', max_lease_ttl: '2h', listing_visibility: 'unauth' };

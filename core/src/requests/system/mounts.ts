@@ -5,7 +5,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { reaching } from '../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
-import { ignoredInConfig } from '../../model/mounts/ineffective.ts';
+import { ignoredInConfig, ignoredPluginName } from '../../model/mounts/ineffective.ts';
 import { type MountInput, mountToRemove, planMount, removeMount } from '../../model/mounts/lifecycle.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
@@ -59,7 +59,14 @@ async function read({ tx, fields }: Call): Promise<Response> {
 
 const update = changingMount(async (call: Call) => ({
   mount: await planMount(call.tx, mountDeps(call.core), await mountInput(call, 'mounts')),
-  notices: ignoredInConfig(call.fields.config ?? {}, 'mounts'),
+  notices: [
+    ...ignoredInConfig(call.fields.config ?? {}, 'mounts'),
+    ...ignoredPluginName(
+      call.fields.type ?? '',
+      call.fields.plugin_name,
+      call.fields.config?.['plugin_name'],
+    ),
+  ],
 }));
 
 async function remove({ tx, fields, core }: Call): Promise<Response> {

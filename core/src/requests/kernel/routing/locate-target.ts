@@ -152,16 +152,18 @@ export async function confirmMount({ target, request, standby }: Pass, tx: ReadT
     throw standby ? new NotActive() : new Refusal(404, noHandler(request.path));
 }
 
+/** Tuning needs no sudo, so it must not reveal the key shares and tokens of the other paths. Probes then never wait for the storage. */
+const AUDITED_IN_CLEAR = /^sys\/(?:polic(?:y|ies)|mounts|auth|remount|leases|namespaces|quotas)(?:\/|$)/;
+
 /**
  * Routing to `sys/` reads no storage, so the audit keys of that mount are looked up here. Undefined when there is nothing to wait
  * for. If the mount table is unreadable, every value is hashed: the requests that repair a cluster must still run.
  */
 export function loadSystemConfig(pass: Pass): Promise<void> | undefined {
   const { core, request, state, standby, store, target } = pass;
-  const { access, outsideTransaction, unaudited } = target.declaration;
+  const { unaudited } = target.declaration;
   if (target.mount !== SYSTEM_MOUNT || target.unmounted || unaudited) return undefined;
-  // Probes and unseal keys never wait for the storage.
-  if (access === 'unauthenticated' && outsideTransaction) return undefined;
+  if (!AUDITED_IN_CLEAR.test(request.path)) return undefined;
   if ((state !== 'active' && standby === undefined) || core.audit.devices().length === 0) return undefined;
   return store
     .read((tx) => findMount(inNamespace(tx, request.namespace), SYSTEM_MOUNT.path))
