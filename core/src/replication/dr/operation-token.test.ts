@@ -162,7 +162,7 @@ test('a token that is bound to addresses authorises nothing from elsewhere', asy
     );
   assert.notEqual(await from('192.0.2.7'), 'operation-token');
   for (const elsewhere of ['198.51.100.7', undefined]) {
-    await assert.rejects(from(elsewhere), refused(403, 'permission denied'));
+    await assert.rejects(from(elsewhere), invalidToken());
   }
   await world.close();
 });

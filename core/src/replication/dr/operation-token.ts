@@ -108,11 +108,12 @@ export async function authorizeDrOperation(
   return barrier.read(async (tx) => {
     const entry = await lookupToken(tx, deps, token);
     if (entry === undefined) throw invalidToken();
+    const { boundCidrs } = entry;
+    // Whoever has stolen the token does not learn that it is valid.
+    if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw invalidToken();
     // A parent may have been revoked on the primary after the last record that came here.
     const hasParent = !request.serviceTokens && batch && entry.parent !== '';
     if (hasParent) throw permissionDenied();
-    const { boundCidrs } = entry;
-    if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw permissionDenied();
     const caller = await callerOf(tx, request.memory ?? new Memory(), entry, token, env);
     // No DR operation wraps its answer.
     if (!isGranted(caller.acl, { ...question, wrapTtlMs: undefined }, request.sudo)) throw permissionDenied();
