@@ -370,7 +370,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'"
           condition: plugins
-          next_step: "On {{ $labels.instance }}: Apply the remedy that the status names."
+          next_step: "Apply the remedy that the status names."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastpluginbinaryunusable"
       - alert: HoldfastSafetySuspended
         expr: |

@@ -13,6 +13,7 @@ export const RUNBOOK_SECTIONS = [
   'a-server-is-sealed',
   'the-dr-secondary-is-behind-or-not-ready',
   'a-node-is-down',
+  'a-plugin-fails',
   'backups-are-failing',
   'a-cluster-has-lost-its-quorum',
   'two-clusters-are-primary',

@@ -24,6 +24,8 @@ const OF_CHECK = {
   text: '{reason}',
   risk: 'A failover may fail, or lose data.',
 } as const;
+/** The check names the node, which may be one of the other site. */
+const OF_PLUGINS = { ...OF_CHECK, next: '{remedy}', section: 'a-plugin-fails' } as const;
 const LINK_DOWN = {
   ...OF_SECONDARY,
   kind: 'link-down',
@@ -149,7 +151,8 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   plugins: {
-    ...OF_CHECK,
+    ...OF_PLUGINS,
+    risk: 'The mounts of that plugin are unavailable while that node is active.',
     checks: [{ name: 'plugins' }],
     alerts: warn('PluginBinaryUnusable', '10m', {
       expr: 'vault_plugin_unusable_binaries > 0',
@@ -157,7 +160,11 @@ export const REPLICATION_CONDITIONS = {
         "{node} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'",
     }),
   },
-  'calls-interrupted': { ...OF_CHECK, checks: [{ name: 'plugins', subject: 'calls' }] },
+  'calls-interrupted': {
+    ...OF_PLUGINS,
+    risk: 'A rotated credential may no longer work.',
+    checks: [{ name: 'plugins', subject: 'calls' }],
+  },
   'safety-suspended': {
     ...OF_CHECK,
     causes: UNPROTECTED,

@@ -198,7 +198,7 @@ async function readinessChecks(
     name === 'seal' && subject === '' && seal !== undefined && wouldStaySealed(seal);
   const findingsIn = (checks: readonly Check[]) =>
     checks
-      .filter((check) => isFinding(check) && !COVERED.includes(check.name))
+      .filter((check) => isFinding(check) && (!COVERED.includes(check.name) || check.subject === 'calls'))
       .map(
         (check): NodeCheck => ({
           ...check,

@@ -22,7 +22,7 @@ export async function interruptionChecks({ deps }: DrContext): Promise<readonly 
       'plugins',
       'calls',
       `Calls to external systems may have been interrupted in the last 24 hours: ${names.join(', ')}.`,
-      'Verify the rotated credentials of these mounts, and look there for accounts without a lease. The server log names each mount.',
+      'Test the rotated credentials of these mounts, reset those that fail, and look for accounts without a lease. The server log names each mount.',
     ),
   ];
 }

@@ -57,7 +57,7 @@ const PROBLEMS: Readonly<Record<Exclude<State, 'ok'>, string>> = {
 const IN_USE = 'Plugins in use cannot run on this node';
 const UNUSED = 'Unused plugins cannot run on this node';
 const INSTALL =
-  'Install the registered binary in plugin_directory of that node, or deregister the plugin if nothing uses it.';
+  'Install the registered binary in plugin_directory of that node, or repair what its log names. A plugin that nothing uses can be deregistered.';
 
 export class PluginBinaries {
   readonly #deps: Deps;

@@ -82,6 +82,8 @@ test('a performance secondary forwards changes, and a global reload restarts bot
   await world.settle(b.write('sys/mounts/own', { type: 'x', local: true }));
   for (const site of [a, b]) await world.settle(site.read('m/a'));
   const starts = async (scope: string) => {
+    // The trial starts of a new catalog entry come first.
+    await world.env.clock.advance(3000);
     for (const { started } of [ofA, ofB]) started.length = 0;
     await world.settle(b.write('sys/plugins/reload/secret/x', { scope }));
     await world.env.clock.advance(7000);
