@@ -302,7 +302,8 @@ export class Supervisor implements Supervision {
       session.opened = { value };
       return value;
     } catch (failure) {
-      if (until.aborted) throw failure;
+      // A planned stop may have begun while the process started.
+      if (until.aborted || (calls.isClosed && !session.mayAct)) throw failure;
       session.mayAct &&= failure instanceof PluginFailure && failure.kind === 'unknown';
       const reason = messageOf(failure);
       restarts.failed(reason);
