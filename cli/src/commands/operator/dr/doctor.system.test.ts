@@ -10,7 +10,7 @@ import { pretendedHost } from '../../../testing/pretended-host.ts';
 import { selfSigned } from '../../../testing/self-signed.ts';
 
 const DOCTOR = 'PUT /v1/sys/replication/dr/doctor';
-const HEALTH = 'GET /v1/sys/health';
+const HEALTH = 'GET /v1/sys/health?faults=true';
 const json = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
 
 /** The active node of a primary, and a standby node that it names at `address`. */
@@ -45,7 +45,7 @@ async function cluster(t: TestContext, address?: string) {
   one.answer(DOCTOR, json({ errors: ['the doctor needs an activation token'] }, 400));
   one.answer(`${DOCTOR}/node`, report(0));
   two.answer(`${DOCTOR}/node`, report(1));
-  two.answer(HEALTH, json({ cluster_id: 'a' }, 429));
+  two.answer(HEALTH, json({ sealed: false, cluster_id: 'a' }, 429));
   const doctor = async (...args: string[]) => {
     const host = pretendedHost({ env: { VAULT_ADDR: one.address, VAULT_TOKEN: 'on-call' } });
     const code = await run(host, 'holdfast', ['operator', 'dr', 'doctor', ...args]);
@@ -109,7 +109,7 @@ test('the token goes to no other cluster, and follows no redirect', async (t) =>
   assert.match(await doctor(), /gave no report/);
   assert.deepEqual(third.takeAsked(), []);
   two.takeAsked();
-  two.answer(HEALTH, json({ cluster_id: 'other' }));
+  two.answer(HEALTH, json({ sealed: false, cluster_id: 'other' }));
   assert.match(await doctor(), /no cluster of this deployment/);
   assert.deepEqual(
     two.takeAsked().map(({ headers }) => headers['x-vault-token']),
@@ -153,7 +153,7 @@ test('a former primary that only this machine reaches is a split brain until it 
   former.answer(status, json({ data: { mode: 'primary', role: 'fenced' } }));
   assert.match(await doctor('-strict'), /^0 /);
   former.answer(status, json({ data: { mode: 'primary' } }));
-  former.answer(HEALTH, json({ cluster_id: 'b' }));
+  former.answer(HEALTH, json({ sealed: false, cluster_id: 'b' }));
   one.answer(`${DOCTOR}/node`, report(0, { public_addr: former.address }));
   const shown = await doctor();
   assert.match(
