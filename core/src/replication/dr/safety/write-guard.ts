@@ -121,24 +121,19 @@ export class WriteGuard {
         this.#expectedUntil - clock.monotonic(),
       );
     }
-    if (this.#shortage(demands) !== undefined) {
+    if (this.shortage(demands) !== undefined) {
       const since = this.#shortSince.get(wanted) ?? clock.monotonic();
       this.#shortSince.set(wanted, since);
       if (this.isRegaining()) await this.#untilWitnessed(() => this.mayWrite());
       const patienceMs = this.#isPrimary() ? since + PATIENCE_MS - clock.monotonic() : 0;
-      await this.#waiters.until(() => this.#shortage(demands) === undefined, patienceMs);
-      const shortage = this.#shortage(demands);
+      await this.#waiters.until(() => this.shortage(demands) === undefined, patienceMs);
+      const shortage = this.shortage(demands);
       if (shortage !== undefined) {
         metrics.increment('vault.replication.dr.writes_refused');
         throw new Uncovered(503, shortage);
       }
     }
     this.#shortSince.delete(wanted);
-  }
-
-  /** Whether `admit` would pass without waiting. */
-  admits(demands: readonly Demand[]): boolean {
-    return this.#shortage(demands) === undefined;
   }
 
   /** After a commit: how durable everything up to the head is, for the response header. Uncovered 504 otherwise. */
@@ -331,7 +326,7 @@ export class WriteGuard {
 
   /** Why this primary refuses writes now; undefined while it takes all. */
   async blockage(): Promise<string | undefined> {
-    if (this.#shortage(await this.strictest()) === undefined) return undefined;
+    if (this.shortage(await this.strictest()) === undefined) return undefined;
     if (this.isOnProbation())
       return 'The witness is renewing the write lease: this primary serves after one "ttl".';
     return this.mayWrite()
@@ -400,7 +395,7 @@ export class WriteGuard {
     return this.following().filter(({ phase }) => phase === 'stream').length;
   }
 
-  #shortage(demands: readonly Demand[]): string | undefined {
+  shortage(demands: readonly Demand[]): string | undefined {
     const wanted = this.#binding(demands);
     const lease = this.lease();
     if (lease?.state === 'lapsed' && this.#failover())

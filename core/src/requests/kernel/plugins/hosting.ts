@@ -29,7 +29,7 @@ export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
     apiAddress: core.config.apiAddress,
     admits: async (mount) =>
       (await core.barrier.ledger.hasRoom()) &&
-      guard.admits([demandOfMount(core, mount)]) &&
+      guard.shortage([demandOfMount(core, mount)]) === undefined &&
       !calls.isStopping,
     interrupted: (instance) => calls.interrupted(instance),
     async awaitKeys({ prefix }, names) {
