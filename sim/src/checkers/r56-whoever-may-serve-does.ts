@@ -44,12 +44,11 @@ async function watchOutage(world: World): Promise<void> {
   });
   const limitMs = Math.max(...failovers.possible('delayMs')) + BEYOND_DELAY_MS;
   for (; ; await scheduler.sleep(LOOK_MS)) {
-    // A fault may stop a site only later, as when a failed disk is first written to.
-    const { kind, begun = 0, served = begun } = failovers.episode ?? {};
+    const { kind, begun = 0 } = failovers.episode ?? {};
     if (kind !== 'outage' && kind !== 'aftermath') return;
     oracle.look();
     stepDowns.look();
-    if (kind === 'aftermath' && world.now - served > limitMs) return judge(world, oracle);
+    if (kind === 'aftermath' && world.now - begun > limitMs) return judge(world, oracle);
   }
 }
 

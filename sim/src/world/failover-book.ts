@@ -16,8 +16,6 @@ export type FailoverSettings = {
 export type Change = {
   readonly settings: Partial<FailoverSettings>;
   readonly begun: number;
-  /** The last acknowledged write of an aftermath that came too early to end it. */
-  served?: number;
   acknowledged: number | undefined;
 };
 
@@ -42,8 +40,6 @@ export type Episode = {
   readonly kind: 'one-loss' | 'maintenance' | 'site-loss' | 'outage' | 'aftermath' | 'recovery' | 'faults';
   readonly what: string;
   readonly begun: number;
-  /** The last acknowledged write of an aftermath that came too early to end it. */
-  served?: number;
   readonly primary: Machine;
 };
 

@@ -78,7 +78,10 @@ export class Candidacy {
     if (this.#hasSuccessor()) return true;
     // An unfit primary gives up its grants, which raises a query about routes. Waiting for that would restart the failover delay.
     const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < ANSWER_MS_MAX;
-    const own = this.#parts.fitness.causes().filter((cause) => LOCAL_CAUSES.includes(cause));
+    const shared = this.#sharedCauses();
+    const own = this.#parts.fitness
+      .causes()
+      .filter((cause) => LOCAL_CAUSES.includes(cause) && !shared.includes(cause));
     const mayBeFitter = ({ fitness }: Member) => own.some((cause) => !fitness?.causes.includes(cause));
     return isRecent && this.#isAwaitingAnswers() && this.#standbys().some(mayBeFitter);
   }
@@ -202,11 +205,7 @@ export class Candidacy {
     const { env, consensus, fitness } = this.#parts;
     const query = this.#currentQuery();
     if (query === undefined || env.clock.monotonic() < this.#notBefore) return false;
-    const own = fitness.causes();
-    const sharesStorage = consensus === undefined || consensus.room?.().whyQuorumFull !== undefined;
-    const shared: Cause[] = own.filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
-    // Commits that wait for no disk wait for overloaded voters, or behind other work.
-    if (consensus !== undefined && fitness.stall === 'elsewhere') shared.push('commits');
+    const [own, shared] = [fitness.causes(), this.#sharedCauses()];
     // Of an earlier version, only the disk is known.
     const assumed = own.filter((cause) => cause !== 'storage' && cause !== 'disk');
     return this.#standbys().some(
@@ -215,6 +214,17 @@ export class Candidacy {
         consensus?.canTakeOver?.(id) !== false &&
         isFitter([...(report?.causes ?? assumed), ...shared], own, this.#isSecondary()),
     );
+  }
+
+  /** The causes that any other node would have as the active one, whatever it reports. */
+  #sharedCauses(): readonly Cause[] {
+    const { consensus, fitness } = this.#parts;
+    const sharesStorage = consensus === undefined || consensus.room?.().whyQuorumFull !== undefined;
+    const shared = fitness
+      .causes()
+      .filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
+    // Commits that wait for no disk wait for overloaded voters, or behind other work.
+    return consensus !== undefined && fitness.stall === 'elsewhere' ? [...shared, 'commits'] : shared;
   }
 
   #standbys(): readonly Member[] {

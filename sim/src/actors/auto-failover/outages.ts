@@ -173,9 +173,8 @@ async function writeUntilServed(world: World): Promise<void> {
     if (counts && world.now - episode.begun > HEALTH_CHECK_MS)
       for (const site of world.several) site.skipsPaused = true;
     void acknowledges(world, primary).then((isAcknowledged) => {
-      if (!isAcknowledged || failovers.episode !== episode) return;
-      if (counts) failovers.begin('faults', 'clients write again');
-      else episode.served = world.now;
+      if (isAcknowledged && counts && failovers.episode === episode)
+        failovers.begin('faults', 'clients write again');
     });
   }
 }
