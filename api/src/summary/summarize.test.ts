@@ -476,3 +476,14 @@ test('the risk after a failover names both clusters', () => {
     /^b cannot take over, and a may/,
   );
 });
+
+test('the line of a demoted primary says that it follows no active primary', () => {
+  const linesOf = (...sites: Site[]) => summarize(of(...sites)).sites;
+  const demoted = site('b', 'standby', { role: 'idle' });
+  const line = 'b: DR secondary, 3 of 3 nodes up, follows no active primary';
+  assert.equal(linesOf(a(), demoted)[1], line);
+  assert.equal(linesOf(dead('a'), demoted)[1], line);
+  const unread = { ...site('b', 'standby'), epoch: 0 };
+  assert.equal(linesOf(a({ ...ALONE, ...PROMOTED }), unread)[1], line);
+  assert.equal(linesOf(a(ALONE), b(CUT))[1], 'b: DR secondary, 3 of 3 nodes up');
+});

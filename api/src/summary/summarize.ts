@@ -78,7 +78,9 @@ export function summarize(facts: Facts): Summary {
           api_address: addressOf(primary),
         }
       : null,
-    sites: sites.toSorted((one, other) => Number(other === primary) - Number(one === primary)).map(siteLine),
+    sites: sites
+      .toSorted((one, other) => Number(other === primary) - Number(one === primary))
+      .map((site) => siteLine(site, occurrences)),
     problems,
     unchecked: gaps.map(({ text }) => text),
     notes: [
@@ -93,13 +95,16 @@ export function servingLine({ serving }: Summary): string {
   return serving.cluster_name ? `${serving.cluster_name} (${serving.api_address})` : serving.api_address;
 }
 
-function siteLine(site: Site): string {
+function siteLine(site: Site, occurrences: readonly Occurrence[]): string {
   const { nodes, hasAllNodes } = site;
   const up = nodes.length - inState(site, 'down').length;
   const sealed = inState(site, 'sealed').length;
   const ofThem = sealed > 0 ? ` (${sealed} sealed)` : '';
   const count = hasAllNodes && nodes.length > 1 ? `, ${up} of ${nodes.length} nodes up${ofThem}` : '';
-  return `${nameOf(site)}: ${roleOf(site)}${count}`;
+  // The status of a site across a partition may be unread.
+  const mustRejoin = occurrences.some((one) => one.code === 'fenced' && one.site === site);
+  const isIdle = site.state === 'standby' && (mustRejoin || site.status?.role === 'idle');
+  return `${nameOf(site)}: ${roleOf(site)}${count}${isIdle ? ', follows no active primary' : ''}`;
 }
 
 function roleOf(site: Site): string {
