@@ -1,6 +1,8 @@
 /** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
+
 import { fill, stepOf } from '../conditions/condition.ts';
 import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
+import { counted } from '../counted.ts';
 import type { Sighting } from '../failover.ts';
 import { whoServes } from '../who-serves.ts';
 import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
@@ -145,10 +147,6 @@ export function assessDeployment(
       ...(generated ? [NEVER_COMPARED] : []),
     ],
   };
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 function worstOf(checks: readonly NodeCheck[]): DoctorState {

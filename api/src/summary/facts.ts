@@ -67,9 +67,8 @@ export function nameOf({ cluster_name, api_address }: Cluster): string {
 }
 
 /** A node of the site that takes commands now. */
-export function addressOf({ nodes, api_address }: Site): string {
-  const inState = (wanted: NodeHealth['state']) => nodes.find(({ state }) => state === wanted);
-  return (inState('active') ?? inState('standby'))?.api_address ?? api_address;
+export function addressOf(site: Site): string {
+  return (inState(site, 'active')[0] ?? inState(site, 'standby')[0] ?? site).api_address;
 }
 
 /** An earlier release has no verdict, and checks only its host. */

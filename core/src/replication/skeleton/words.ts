@@ -2,11 +2,8 @@
 import { messageOf } from '@holdfast/api/values';
 import { rfc3339 } from '../../base/time.ts';
 
+export { walEntries } from '@holdfast/api/counted';
 export { utc } from '@holdfast/api/time';
-
-export function walEntries(count: number): string {
-  return `${count} WAL ${count === 1 ? 'entry' : 'entries'}`;
-}
 
 export function timeOrNull(time: number | undefined): string | null {
   return time === undefined ? null : rfc3339(time);

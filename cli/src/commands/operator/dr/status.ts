@@ -1,5 +1,6 @@
 /** `operator dr status`: the state of this cluster, then the summary of the deployment, which so stays on the screen. */
 
+import { walEntries } from '@holdfast/api/counted';
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
 import { checksOf } from '@holdfast/api/summary/facts';
@@ -270,16 +271,12 @@ function costOf(promotion: Reported<PromotionStatus>): string {
     if (stranded === 0) return 'no data loss: the former primary is back and had no unreplicated writes';
     // Absent from an earlier release.
     return (promotion.stranded_records_kept ?? stranded) === 0
-      ? `the former primary is back; its stranded writes (${counted(stranded)}) have since been dropped`
-      : `the former primary is back and has stranded writes (${counted(stranded)})`;
+      ? `the former primary is back; its stranded writes (${walEntries(stranded)}) have since been dropped`
+      : `the former primary is back and has stranded writes (${walEntries(stranded)})`;
   }
   const unknown = 'data loss unknown until the former primary is back';
   const lost = promotion.known_lost_records ?? null;
-  return lost === null || lost === 0 ? unknown : `${unknown}, at least ${counted(lost)}`;
-}
-
-function counted(records: number): string {
-  return records === 1 ? '1 WAL entry' : `${String(records)} WAL entries`;
+  return lost === null || lost === 0 ? unknown : `${unknown}, at least ${walEntries(lost)}`;
 }
 
 /** Where secondaries keep writes that their primary lacks, as its status `data` knows. */
@@ -298,7 +295,7 @@ function keptOnSecondaries(data: ReportedStatus): readonly string[] {
     if (records === null || records === 0) return [];
     const at = textOf(row.api_address);
     const place = `${textOf(row.node_id)}${at === '' ? '' : ` at ${at}`}`;
-    return [`${counted(records)} kept on ${place}: run "${STRANDED_WITH_TOKEN}" there`];
+    return [`${walEntries(records)} kept on ${place}: run "${STRANDED_WITH_TOKEN}" there`];
   });
 }
 
@@ -407,7 +404,7 @@ function secondaryRow(row: Reported<SecondaryLink>): readonly string[] {
   const lag = row.lag_records ?? null;
   const lost = row.connection_status !== 'connected';
   const since = textOf(row.lag_unknown_since ?? (lost ? row.last_heartbeat : null));
-  const unconfirmed = lag === null || lag === 0 ? '' : `; ${counted(lag)} unconfirmed`;
+  const unconfirmed = lag === null || lag === 0 ? '' : `; ${walEntries(lag)} unconfirmed`;
   return [
     textOf(row.node_id),
     textOf(row.connection_status),

@@ -1,12 +1,13 @@
 /** The state of a warm standby in words, and as the API shows it. Only `sourceDetails` names paths. Pure. */
+
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
+import { counted } from '@holdfast/api/counted';
 import type { SourceDetails, SourceFinding, SourcePromotion, SourceStatus } from '@holdfast/api/warm-standby';
 import { rfc3339 } from '../../../base/time.ts';
 import type { SourceAccess, SourceView } from '../../dr/source/follower.ts';
 import type { SourceEnd } from '../../dr/source/rows.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull } from '../../skeleton/words.ts';
-import { counted } from './words.ts';
 
 const command = (words: string) => `"holdfast operator dr source ${words}"`;
 

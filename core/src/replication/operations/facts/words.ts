@@ -1,4 +1,5 @@
 /** How checks, plans and reports name clusters, counts and ages. */
+import { counted } from '@holdfast/api/counted';
 import type { Peer } from '../../dr/rows.ts';
 
 export function nameOf(cluster: Peer | undefined): string {
@@ -13,10 +14,6 @@ export function nameAndAddressOf(cluster: Peer): string {
 /** The name of a cluster, reduced to the characters that a secondary ID allows. */
 export function idFor({ clusterName = '', clusterId }: Peer): string {
   return (clusterName.slice(0, 100).match(/\w+(?:[.-]\w+)*/g) ?? [clusterId]).join('-');
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 const DAY_MS = 86_400_000;

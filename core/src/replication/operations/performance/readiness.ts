@@ -1,5 +1,6 @@
 /** The readiness of a performance secondary or primary, from its status. Pure. */
 
+import { counted } from '@holdfast/api/counted';
 import type { PerformanceCheck, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import { PERFORMANCE_CHECK_NAMES } from '@holdfast/api/performance-readiness';
 import {
@@ -15,7 +16,6 @@ import type { DeviceState } from '../../../model/audit/broker.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { durationText, timeOrNull } from '../../skeleton/words.ts';
-import { counted } from '../facts/words.ts';
 import { DAMAGE_REMEDY, go, stop, warn, worstOf } from '../readiness/check.ts';
 
 export type ReadinessFacts = {

@@ -8,23 +8,16 @@ export function go<Name extends string>(name: Name, subject: string, reason: str
   return { name, subject, state: 'go', reason, remedy: '' };
 }
 
-export function warn<Name extends string>(
-  name: Name,
-  subject: string,
-  reason: string,
-  remedy: string,
-): Check<Name> {
-  return { name, subject, state: 'warn', reason, remedy };
-}
-
-export function stop<Name extends string>(
-  name: Name,
-  subject: string,
-  reason: string,
-  remedy: string,
-): Check<Name> {
-  return { name, subject, state: 'stop', reason, remedy };
-}
+const finding =
+  (state: CheckState) =>
+  <Name extends string>(name: Name, subject: string, reason: string, remedy: string): Check<Name> => ({
+    name,
+    subject,
+    state,
+    reason,
+    remedy,
+  });
+export const [warn, stop] = [finding('warn'), finding('stop')];
 
 export function worstOf(checks: readonly Check<string>[]): CheckState {
   return CHECK_STATES.findLast((state) => checks.some((check) => check.state === state)) ?? 'go';

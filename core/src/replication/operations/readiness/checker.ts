@@ -2,6 +2,7 @@
 
 import type { Check, Readiness } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
+import { Jobs } from '../../../base/jobs.ts';
 import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -37,6 +38,7 @@ export class ReadinessChecker {
   readonly #backupChecks: OperationsDeps['backupChecks'];
   readonly #raftChecks: OperationsDeps['raftChecks'];
   readonly #plugins: OperationsDeps['pluginBinaries'];
+  readonly #jobs: Jobs;
   readonly #census: FormatCensus;
   readonly #rekeys: StrandedRekeySearch;
 
@@ -44,18 +46,21 @@ export class ReadinessChecker {
     this.#backupChecks = deps.backupChecks;
     this.#raftChecks = deps.raftChecks;
     this.#plugins = deps.pluginBinaries;
-    this.host = new HostProbe(dr, deps);
+    this.#jobs = new Jobs(dr.deps.env, 'replication');
+    this.host = new HostProbe(dr, deps, this.#jobs);
     this.#dr = dr;
-    this.#census = new FormatCensus(dr);
-    this.#rekeys = new StrandedRekeySearch(dr);
+    this.#census = new FormatCensus(dr, this.#jobs);
+    this.#rekeys = new StrandedRekeySearch(dr, this.#jobs);
   }
 
   start(sealed: Signal): void {
-    for (const probe of [this.host, this.#census, this.#rekeys]) probe.start(sealed);
+    this.#jobs.start(sealed);
+    for (const probe of [this.host, this.#census, this.#rekeys]) probe.start();
   }
 
   async stop(): Promise<void> {
-    for (const probe of [this.host, this.#census, this.#rekeys]) await probe.stop();
+    await this.#jobs.stop();
+    for (const probe of [this.host, this.#rekeys]) probe.reset();
   }
 
   roleStarting(): void {

@@ -4,7 +4,7 @@
  */
 
 import type { Signal } from '../../../base/env.ts';
-import { Jobs } from '../../../base/jobs.ts';
+import type { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { formatOfEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -37,22 +37,17 @@ export class FormatCensus {
   readonly #jobs: Jobs;
   #scan: Scan | undefined;
 
-  constructor(dr: DrContext) {
+  constructor(dr: DrContext, jobs: Jobs) {
     this.#dr = dr;
-    this.#jobs = new Jobs(dr.deps.env, 'replication');
+    this.#jobs = jobs;
   }
 
-  start(sealed: Signal): void {
-    this.#jobs.start(sealed);
+  start(): void {
     this.#jobs.every(HEARTBEAT_MS, {
       name: 'schedule the format scan',
       failure: ['debug', 'could not scan for entries in a newer format'],
       run: async () => this.scanIfNeeded(),
     });
-  }
-
-  stop(): Promise<void> {
-    return this.#jobs.stop();
   }
 
   /** A new role may have other data, so the running scan ends. */

@@ -117,41 +117,22 @@ function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
 
 function portCheck({ address, problem }: HostFacts['clusterPorts'][number]): Check {
   if (problem === undefined) return go('cluster-port', address, 'The cluster port is available.');
-  return {
-    name: 'cluster-port',
-    subject: address,
-    state: 'stop',
-    reason: `Secondaries could not connect to this cluster: ${problem}.`,
-    remedy: 'Free the port, or change cluster_address in the listener.',
-  };
+  const reason = `Secondaries could not connect to this cluster: ${problem}.`;
+  return stop('cluster-port', address, reason, 'Free the port, or change cluster_address in the listener.');
 }
 
 export function certificateCheck(certificate: HostFacts['certificates'][number], now: number): Check {
   const { listener, validFrom = 0, validUntil, problem } = certificate;
   const remedy = 'Install a valid certificate and send SIGHUP to the server.';
-  const base = { name: 'certificate', subject: listener, remedy } as const;
-  if (problem !== undefined || validUntil === undefined) {
-    return {
-      ...base,
-      state: 'stop',
-      code: 'drift',
-      reason: `The certificate cannot be read: ${problem ?? 'no date'}.`,
-    };
-  }
-  if (validFrom > now) {
-    return {
-      ...base,
-      state: 'stop',
-      reason: `The certificate becomes valid in ${durationText(validFrom - now)}.`,
-    };
-  }
+  const failed = (reason: string) => stop('certificate', listener, reason, remedy);
+  if (problem !== undefined || validUntil === undefined)
+    return { ...failed(`The certificate cannot be read: ${problem ?? 'no date'}.`), code: 'drift' };
+  if (validFrom > now) return failed(`The certificate becomes valid in ${durationText(validFrom - now)}.`);
   const leftMs = validUntil - now;
-  if (leftMs <= 0) {
-    return { ...base, state: 'stop', reason: `The certificate expired ${durationText(-leftMs)} ago.` };
-  }
+  if (leftMs <= 0) return failed(`The certificate expired ${durationText(-leftMs)} ago.`);
   const reason = `The certificate is valid for another ${durationText(leftMs)}.`;
   return leftMs < CERTIFICATE_MS_MIN
-    ? { ...base, state: 'warn', reason }
+    ? warn('certificate', listener, reason, remedy)
     : go('certificate', listener, reason);
 }
 
@@ -161,26 +142,16 @@ function clockCheck(skewMs: number): Check {
     return go('clock', '', `The clock differs from the primary's by ${durationText(apart)}.`);
   const way = skewMs > 0 ? 'behind' : 'ahead of';
   const effect = skewMs > 0 ? 'later' : 'earlier';
-  return {
-    name: 'clock',
-    subject: '',
-    state: apart < CLOCK_STOP_MS ? 'warn' : 'stop',
-    reason: `The clock is ${durationText(apart)} ${way} the primary's: after a promotion tokens and leases expire that much ${effect}.`,
-    remedy: 'Synchronize both hosts with the same NTP source.',
-  };
+  const reason = `The clock is ${durationText(apart)} ${way} the primary's: after a promotion tokens and leases expire that much ${effect}.`;
+  const finding = apart < CLOCK_STOP_MS ? warn : stop;
+  return finding('clock', '', reason, 'Synchronize both hosts with the same NTP source.');
 }
 
 function diskCheck({ freeBytes }: NonNullable<HostFacts['disk']>): Check {
   const mib = Math.floor(freeBytes / 1024 ** 2);
   const free = `${mib < 1024 ? `${mib} MiB` : `${(mib / 1024).toFixed(1)} GiB`} of disk space is free`;
   if (freeBytes >= DISK_WARN_BYTES) return go('disk', '', `${free}.`);
-  const state = freeBytes >= DISK_STOP_BYTES ? 'warn' : 'stop';
+  const finding = freeBytes >= DISK_STOP_BYTES ? warn : stop;
   const reason = `Only ${free}: writes fail when the disk is full.`;
-  return {
-    name: 'disk',
-    subject: '',
-    state,
-    reason,
-    remedy: 'Free disk space, or move the data to a larger disk.',
-  };
+  return finding('disk', '', reason, 'Free disk space, or move the data to a larger disk.');
 }

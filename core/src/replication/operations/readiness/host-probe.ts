@@ -4,11 +4,11 @@
  */
 
 import { wipe } from '../../../base/bytes.ts';
-import type { Env, Signal } from '../../../base/env.ts';
-import { Jobs } from '../../../base/jobs.ts';
+import type { Env } from '../../../base/env.ts';
+import type { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS, IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
-import { createScope, orAborted } from '../../../base/scope.ts';
+import { orAborted, withDeadline } from '../../../base/scope.ts';
 import { SingleFlight } from '../../../base/single-flight.ts';
 import { DeviceFull, probeDevice } from '../../../model/audit/probe.ts';
 import { listAuditEntries } from '../../../model/audit/table.ts';
@@ -50,14 +50,13 @@ export class HostProbe {
   /** When the next routine test write is due, monotonic ms. */
   #testWriteAt = 0;
 
-  constructor(dr: Source, host: OperationsDeps) {
+  constructor(dr: Source, host: OperationsDeps, jobs: Jobs) {
     this.#host = host;
     this.#dr = dr;
-    this.#jobs = new Jobs(dr.deps.env, 'replication');
+    this.#jobs = jobs;
   }
 
-  start(sealed: Signal): void {
-    this.#jobs.start(sealed);
+  start(): void {
     this.#jobs.every(HEARTBEAT_MS, {
       name: 'schedule the host probe',
       failure: ['debug', 'could not probe this host'],
@@ -65,8 +64,7 @@ export class HostProbe {
     });
   }
 
-  async stop(): Promise<void> {
-    await this.#jobs.stop();
+  reset(): void {
     this.#period = { mode: 'disabled' };
   }
 
@@ -216,15 +214,6 @@ function publicReasonOf(error: unknown): string {
   return error instanceof Refusal || error instanceof Fault ? error.message : 'it failed; see the server log';
 }
 
-async function withTimeout<T>(env: Env, work: Promise<T>, onTimeout: T, ms = PROBE_MS_MAX): Promise<T> {
-  const deadline = createScope();
-  const timeout = env.timers.sleep(ms, deadline.signal).then(
-    () => onTimeout,
-    () => onTimeout,
-  );
-  try {
-    return await Promise.race([work, timeout]);
-  } finally {
-    await deadline.end();
-  }
+function withTimeout<T>(env: Env, work: Promise<T>, onTimeout: T, ms = PROBE_MS_MAX): Promise<T> {
+  return withDeadline(env.timers, ms, 'timed out', () => work).catch(() => onTimeout);
 }

@@ -1,7 +1,8 @@
 /** Whether the key shares are still available. A server can only know when a quorum last used them. */
+import { counted } from '@holdfast/api/counted';
 import type { Check } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
-import { counted, daysAgo, daysSince } from '../facts/words.ts';
+import { daysAgo, daysSince } from '../facts/words.ts';
 import { go, warn } from './check.ts';
 
 /** Half a year: people leave, and their shares with them. */

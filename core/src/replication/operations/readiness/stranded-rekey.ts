@@ -3,8 +3,7 @@
  * stranded sets for a rekey. The search runs in the background: a readiness check never waits for the network.
  */
 import type { Check } from '@holdfast/api/failover';
-import type { Signal } from '../../../base/env.ts';
-import { Jobs } from '../../../base/jobs.ts';
+import type { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
@@ -32,13 +31,12 @@ export class StrandedRekeySearch {
   /** By secondary ID. A search is repeated when the size of the stranded sets changes. */
   readonly #searches = new Map<string, Search>();
 
-  constructor(dr: Pick<Dr, 'deps' | 'state' | 'roles'>) {
+  constructor(dr: Pick<Dr, 'deps' | 'state' | 'roles'>, jobs: Jobs) {
     this.#dr = dr;
-    this.#jobs = new Jobs(dr.deps.env, 'replication');
+    this.#jobs = jobs;
   }
 
-  start(sealed: Signal): void {
-    this.#jobs.start(sealed);
+  start(): void {
     this.#jobs.every(HEARTBEAT_MS, {
       name: 'schedule the search for a stranded rekey',
       failure: ['debug', 'could not search for a stranded rekey'],
@@ -46,11 +44,6 @@ export class StrandedRekeySearch {
         for (const session of this.#candidates()) this.#search(session);
       },
     });
-  }
-
-  async stop(): Promise<void> {
-    await this.#jobs.stop();
-    this.reset();
   }
 
   /** After a reconnection a secondary may keep other sets, and a failed search may succeed. */

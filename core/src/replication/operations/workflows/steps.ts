@@ -1,5 +1,6 @@
 /** The steps of each workflow. Every step checks the state of the cluster first, so it can safely run again. */
 
+import { counted } from '@holdfast/api/counted';
 import type { Workflow } from '@holdfast/api/failover';
 import { assert } from '../../../base/assert.ts';
 import type { Signal, Timers } from '../../../base/env.ts';
@@ -27,7 +28,7 @@ import { saveLastFailover } from '../auto-failover/records.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { type SnapshotSource, snapshotOf } from '../facts/snapshot.ts';
 import { sourceWords } from '../facts/source.ts';
-import { counted, nameOf } from '../facts/words.ts';
+import { nameOf } from '../facts/words.ts';
 import { failuresIn, preventsServing } from '../readiness/check.ts';
 import { enroll } from './join.ts';
 import { type Run, type StepName, saveRun } from './journal.ts';
