@@ -30,6 +30,12 @@ export function tokenCarriesAddress(token: string): boolean {
   return claims === undefined || claims.address !== '';
 }
 
+/** Why `token` cannot be sent with this API address of the primary, which may be empty. */
+export function whyNoAddress(token: string, address: string): string | undefined {
+  if (tokenCarriesAddress(token) || address !== '') return undefined;
+  return "The token does not contain the primary's address. Enter its API address.";
+}
+
 function fromBase64Url(text: string): string {
   const binary = atob(text.replace(/-/g, '+').replace(/_/g, '/'));
   return new TextDecoder().decode(Uint8Array.from(binary, (char) => char.charCodeAt(0)));

@@ -1,4 +1,5 @@
 /** What people call a cluster: the name that one of them chose, or else where it is. Pure. */
+import { authorityOf } from '@holdfast/api/doctor/report';
 import type { Cluster } from '@holdfast/api/failover';
 import type { DrStatus, Seal } from './facts.ts';
 import type { Serving } from './situation.ts';
@@ -19,7 +20,7 @@ export type ThisCluster = {
 /** @param origin of the page: where the browser reaches this cluster. */
 export function thisCluster(seal: Seal | undefined, origin: string): ThisCluster {
   const name = seal?.clusterName ?? '';
-  const host = hostOf(origin);
+  const host = authorityOf(origin);
   const isNamed = !GENERATED.test(name);
   const label = isNamed ? name : host;
   return {
@@ -41,7 +42,7 @@ export function servingLabel(serving: Serving | undefined, part: string): string
   if (serving === undefined) return part;
   if (!GENERATED.test(serving.name)) return serving.name;
   const address = serving.apiAddress || serving.clusterAddress;
-  if (address !== '') return `${part} ${hostOf(address)}`;
+  if (address !== '') return `${part} ${authorityOf(address)}`;
   return part;
 }
 
@@ -60,11 +61,7 @@ export function clusterLabel({
   cluster_name: name,
   api_address: address,
 }: Pick<Cluster, 'cluster_name' | 'api_address'>): string {
-  return (GENERATED.test(name) && hostOf(address)) || name || 'another cluster';
-}
-
-function hostOf(address: string): string {
-  return address.replace(/^\w+:\/\//, '').replace(/\/.*$/, '');
+  return (GENERATED.test(name) && authorityOf(address)) || name || 'another cluster';
 }
 
 export type OtherCluster = { readonly label: string; readonly apiAddress: string };

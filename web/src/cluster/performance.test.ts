@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { joinedAsSecondary, performanceIn, performanceWords, secondaryTrouble } from './performance.ts';
+import { joinedAsSecondary, performanceIn, performanceRole, secondaryTrouble } from './performance.ts';
 
 const status = (performance: object) => performanceIn({ performance });
 const secondary = (change: object = {}) =>
@@ -24,7 +24,7 @@ test('the header names the role, and the worst state of a secondary', () => {
     [secondary({ ...cutOff, partial: true }), 'Performance secondary, syncing'],
     [secondary({ connection_state: 'idle', fenced: { reason: 'replaced' } }), 'Fenced performance primary'],
   ] as const)
-    assert.equal(performanceWords(given)?.text, text);
+    assert.equal(performanceRole(given), text);
 });
 
 test('a secondary that is cut off tells the age of its data, or that it is unknown', () => {

@@ -21,19 +21,10 @@ export function joinedAsSecondary(
   return now?.mode === 'secondary' && (before?.mode === 'disabled' || before?.mode === 'bootstrapping');
 }
 
-export function performanceWords(status: PerformanceStatus | undefined): Words | undefined {
-  switch (status?.mode) {
-    case 'primary':
-      return status.state === 'running'
-        ? { text: 'Performance primary', tone: 'success' }
-        : { text: 'Performance primary, idle', tone: 'danger' };
-    case 'secondary':
-      return secondaryTrouble(status)?.role ?? { text: 'Performance secondary', tone: 'info' };
-    case 'bootstrapping':
-      return { text: 'Becoming a performance secondary', tone: 'warning' };
-    default:
-      return undefined;
-  }
+export function performanceRole(status: PerformanceStatus | undefined): string | undefined {
+  if (status?.mode === 'primary') return `Performance primary${status.state === 'running' ? '' : ', idle'}`;
+  if (status?.mode === 'secondary') return secondaryTrouble(status)?.role.text ?? 'Performance secondary';
+  return status?.mode === 'bootstrapping' ? 'Becoming a performance secondary' : undefined;
 }
 
 export type Trouble = { readonly role: Words; readonly title: string; readonly text: string };

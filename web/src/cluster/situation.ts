@@ -17,9 +17,6 @@ export type Serving = {
   readonly clusterAddress: string;
   /** RFC 3339: when it was promoted. */
   readonly since: string | undefined;
-  readonly lastHeard: string | undefined;
-  /** Counted by the server. */
-  readonly secondsSinceHeard: number | undefined;
   /** This cluster does not hear it now. */
   readonly isSilent: boolean;
 };
@@ -63,8 +60,6 @@ function parseServing(json: Unchecked<ServingStatus>): Serving {
     apiAddress: text(json.api_address),
     clusterAddress: text(json.cluster_address),
     since: text(json.since) || undefined,
-    lastHeard: text(json.last_heard) || undefined,
-    secondsSinceHeard: number(json.seconds_since_heard),
     isSilent: json.silent === true,
   };
 }

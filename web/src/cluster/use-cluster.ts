@@ -26,9 +26,8 @@ export function useAwaited(): Awaited | undefined {
 
 /** Why the server does not allow `command` now, in its words; undefined when it does. */
 export function useWhyNot(command: string): string | undefined {
-  const { dr } = useCluster();
-  const entry = dr?.commands.find((row) => row.command === command);
-  return entry === undefined || entry.allowed ? undefined : entry.reason;
+  const { whyNot, needsForce } = useOrder(command);
+  return whyNot ?? needsForce;
 }
 
 export type Order = {

@@ -1,7 +1,7 @@
 import { Link } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
 import { reaches } from '../api/reach.ts';
-import { performanceWords } from '../cluster/performance.ts';
+import { performanceRole } from '../cluster/performance.ts';
 import { HOME } from '../cluster/screen.ts';
 import { healthOf, summaryStore } from '../cluster/summary-store.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
@@ -22,7 +22,7 @@ export function RoleTag() {
   if (seal === undefined) return null;
   if (!reachable) return <Tag tone="danger">No response</Tag>;
   if (!isShown) return null;
-  const ofPerformance = performanceWords(performance)?.text;
+  const ofPerformance = performanceRole(performance);
   return (
     <>
       {ofPerformance && <Tag>{ofPerformance}</Tag>}

@@ -1,6 +1,5 @@
 /** The frame around every page: who this cluster is, where one can go, who is logged in, what is awaited. */
 
-import type { WhoServes } from '@holdfast/api/failover';
 import { BookOpen, Menu as MenuIcon, SunMoon } from 'lucide-react';
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
@@ -31,29 +30,22 @@ import { ThemeSwitch } from './theme-switch.tsx';
 import { useArrival } from './use-arrival.ts';
 import { useOffered } from './use-offered.ts';
 
+/** `standIn` takes the place of a part whose code cannot be fetched. */
+function part<P extends object>(
+  load: () => Promise<{ default: ComponentType<P> }>,
+  standIn: ComponentType<P> = () => null,
+) {
+  return lazy(() => patiently(load).catch(() => ({ default: standIn })));
+}
+
 /** Not needed before login; without it one can log out. */
-const SessionMenu = lazy<ComponentType>(() =>
-  patiently(() => import('./session-menu.tsx')).catch(() => ({ default: LogOut })),
-);
+const SessionMenu = part(() => import('./session-menu.tsx'), LogOut);
+const NamespaceSwitch = part(() => import('./namespace-switch.tsx'), NamespaceName);
+const PerformanceBanner = part(() => import('./performance-banner.tsx'));
+const SummaryWatch = part(() => import('../cluster/summary-watch.ts'));
 /** Fetched as soon as there is something to lose; without a server the browser asks. */
 const LeaveDialog = lazy<ComponentType>(() =>
   import('./leave-dialog.tsx').catch((): { readonly default: ComponentType } => ({ default: PlainQuestion })),
-);
-
-const NamespaceSwitch = lazy<ComponentType>(() =>
-  patiently(() => import('./namespace-switch.tsx')).catch(() => ({ default: NamespaceName })),
-);
-
-const AutoFailoverBanner = lazy<ComponentType>(() =>
-  patiently(() => import('./auto-failover-banner.tsx')).catch(() => ({ default: () => null })),
-);
-
-const PerformanceBanner = lazy<ComponentType>(() =>
-  patiently(() => import('./performance-banner.tsx')).catch(() => ({ default: () => null })),
-);
-
-const SummaryWatch = lazy<ComponentType<{ readonly seen: WhoServes | undefined }>>(() =>
-  patiently(() => import('../cluster/summary-watch.ts')).catch(() => ({ default: () => null })),
 );
 
 export function Shell({ children }: { readonly children: ReactNode }) {
@@ -161,7 +153,6 @@ function Banners() {
   const isSummaryShown = useStore(summaryShownStore);
   const problem = useStore(summaryStore)?.problems[0];
   const since = useUnknownSince();
-  const isOperator = useOffered()(REPLICATION);
   const isReturned = useStore(returnedStore) === currentPath();
   return (
     <div className="banners">
@@ -200,10 +191,7 @@ function Banners() {
           <Link href={HOME[screen]}>Show the next step</Link>
         </Notice>
       )}
-      <Suspense>
-        {!isSummaryShown && performance?.mode === 'secondary' && <PerformanceBanner />}
-        {!isSummaryShown && isOperator && dr?.autoFailover?.last_failover && <AutoFailoverBanner />}
-      </Suspense>
+      <Suspense>{!isSummaryShown && performance?.mode === 'secondary' && <PerformanceBanner />}</Suspense>
       {isReturned && (
         <Notice tone="info" live title="Your text from before the session expired was restored." />
       )}

@@ -46,41 +46,23 @@ export function doubtsAbout(who: WhoServes, now: number, isWarmStandby = false):
 
 function ofSecondary(cluster: Sighting, self: Sighting | undefined, now: number): readonly Doubt[] {
   const name = clusterLabel(cluster);
+  const doubt = (known: string, text: string, title = `${known}.`) => [{ cluster, title, text, known }];
   const heard = Date.parse(cluster.last_contact ?? '');
-  if (now - heard < CONTACT_LEAD_MS && heard - Date.parse(self?.last_contact ?? '') > CONTACT_LEAD_MS) {
-    const known = `${name} is still connected to the primary`;
-    return [
-      {
-        cluster,
-        title: `${known}.`,
-        text: 'This cluster may only be cut off by a network partition.',
-        known,
-      },
-    ];
-  }
+  if (now - heard < CONTACT_LEAD_MS && heard - Date.parse(self?.last_contact ?? '') > CONTACT_LEAD_MS)
+    return doubt(
+      `${name} is still connected to the primary`,
+      'This cluster may only be cut off by a network partition.',
+    );
   const epochs = (cluster.epoch ?? 0) - (self?.epoch ?? 0);
-  if (epochs === 0 && cluster.last_index === null) {
-    const known = `${name} may have newer data`;
-    return [
-      {
-        cluster,
-        title: `${known}.`,
-        text: 'It shows its last WAL entry only to a token. Compare it there.',
-        known,
-      },
-    ];
-  }
+  if (epochs === 0 && cluster.last_index === null)
+    return doubt(
+      `${name} may have newer data`,
+      'It shows its last WAL entry only to a token. Compare it there.',
+    );
   if (self !== undefined && bestFailoverTarget([self, cluster]) === self) return [];
   const ahead = (cluster.last_index ?? 0) - (self?.last_index ?? 0);
   const has = epochs > 0 ? 'data of a later epoch' : countedText(ahead, 'more WAL entry', 'more WAL entries');
-  return [
-    {
-      cluster,
-      title: `${name} is the better choice.`,
-      text: `It has ${has} than this cluster.`,
-      known: `${name} has newer data`,
-    },
-  ];
+  return doubt(`${name} has newer data`, `It has ${has} than this cluster.`, `${name} is the better choice.`);
 }
 
 /** Clusters whose state is unknown. Only the primary is expected to be unreachable. */

@@ -34,7 +34,7 @@ import { NotFound } from '../not-found.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
 import { useSuccessor } from '../replication/leave-primary.tsx';
 import { NotEnabled } from '../replication/not-enabled.tsx';
-import { RoleButton } from '../replication/role-button.tsx';
+import { Lines, RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
 import { promiseText } from './auto-failover/words.ts';
@@ -314,11 +314,7 @@ function Order({
   const agree = agreementTo(plan, doubts);
   const objections = force && (
     <Notice tone="danger" title="Force overrides these blockers:">
-      <ul>
-        {plan.obstacles.map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
+      <Lines lines={plan.obstacles} />
       <p>
         Writes that this cluster lacks can be lost. If another cluster still serves, both accept writes until
         they reach each other (split brain).

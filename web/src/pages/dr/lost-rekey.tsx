@@ -1,4 +1,5 @@
 /** A rejoin has stopped at a rekey that the new primary lacks: the operator chooses which key shares count. */
+
 import {
   sysReplicationDrLostRekey,
   sysReplicationDrLostRekeyCarryOver,
@@ -9,10 +10,9 @@ import { useState } from 'react';
 import { call } from '../../api/call.ts';
 import { useAnswer } from '../../api/use-answer.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { Button } from '../../components/button.tsx';
 import { TokenField } from '../../components/field.tsx';
-import { Card, ErrorNotice, Notice, Progress } from '../../components/page.tsx';
-import { useSending } from '../../components/use-sending.ts';
+import { Form } from '../../components/form.tsx';
+import { Card, Notice, Progress } from '../../components/page.tsx';
 
 export function LostRekeyCard() {
   const when = useCluster().dr?.role !== 'primary';
@@ -70,28 +70,15 @@ type SecretFormProps = {
 
 function SecretForm({ label, help, button, send }: SecretFormProps) {
   const [secret, setSecret] = useState('');
-  const sending = useSending();
   return (
-    <form
-      className="stack"
-      noValidate
-      onSubmit={(event) => {
-        event.preventDefault();
-        if (secret !== '') void sending.send(() => send(secret)).then(() => setSecret(''));
-      }}
+    <Form
+      submit={button}
+      secondary
+      why={secret === '' ? 'Fill in the field.' : undefined}
+      act={() => send(secret).finally(() => setSecret(''))}
+      failed="The server refused the request"
     >
       <TokenField label={label} value={secret} onChange={setSecret} help={help} />
-      <ErrorNotice error={sending.failure} title="The server refused the request" />
-      <div className="form-actions">
-        <Button
-          type="submit"
-          busy={sending.busy}
-          why={secret === '' ? 'Fill in the field.' : undefined}
-          whyHidden
-        >
-          {button}
-        </Button>
-      </div>
-    </form>
+    </Form>
   );
 }

@@ -1,5 +1,6 @@
 /** The write lease and synchronous mode, on a cluster that uses either. */
 
+import type { DurabilityStatus, StatusFields, WriteLeaseStatus } from '@holdfast/api/dr-status';
 import {
   sysReplicationDrSafetyResume,
   sysReplicationDrSafetySuspend,
@@ -16,31 +17,7 @@ import { countedText, listText, msText, utcText } from '../../components/time.ts
 import { RoleButton } from '../replication/role-button.tsx';
 import { type Finding, Findings } from './findings.tsx';
 
-type WriteLease = {
-  readonly state: 'held' | 'lapsed' | 'unneeded' | 'suspended';
-  readonly require_secondaries: number;
-  readonly ttl_ms: number;
-  readonly granted_by: readonly string[];
-};
-type Durability = {
-  readonly state: 'ok' | 'blocked' | 'suspended';
-  readonly default: string;
-  readonly required_secondaries: number;
-  readonly following: readonly string[];
-};
-type Safety = {
-  readonly write_lease?: WriteLease;
-  readonly durability?: Durability;
-  readonly safety_suspended?: {
-    readonly reason: 'operator' | 'promotion';
-    readonly time: string;
-    readonly partial: boolean;
-    readonly lease_only?: boolean;
-  };
-  readonly promotion_wait_ms?: number;
-};
-
-const STATES: Readonly<Record<WriteLease['state'] | Durability['state'], Words>> = {
+const STATES: Readonly<Record<WriteLeaseStatus['state'] | DurabilityStatus['state'], Words>> = {
   held: { text: 'Held', tone: 'success' },
   ok: { text: 'On', tone: 'success' },
   lapsed: { text: 'Expired', tone: 'danger' },
@@ -51,7 +28,11 @@ const STATES: Readonly<Record<WriteLease['state'] | Durability['state'], Words>>
 
 export function SafetyCard() {
   const { screen, dr } = useCluster();
-  const { data = {}, again } = useAnswer<Safety>(sysReplicationDrStatus, {}, { token: null, everyMs: 2_000 });
+  const { data = {}, again } = useAnswer<Partial<StatusFields>>(
+    sysReplicationDrStatus,
+    {},
+    { token: null, everyMs: 2_000 },
+  );
   const { write_lease: lease, durability, safety_suspended: suspended, promotion_wait_ms: waitMs } = data;
   const findings = [
     ...(lease ? [ofLease(lease, dr?.autoFailover?.mode === 'on')] : []),
@@ -102,7 +83,7 @@ function secondaries(count: number): string {
 }
 
 function ofLease(
-  { state, require_secondaries, ttl_ms, granted_by }: WriteLease,
+  { state, require_secondaries, ttl_ms, granted_by }: WriteLeaseStatus,
   hasWitness: boolean,
 ): Finding {
   const isRenewed = hasWitness && state === 'held' && granted_by.length < require_secondaries;
@@ -110,7 +91,7 @@ function ofLease(
   return { state: STATES[state], title: 'Write lease', reason };
 }
 
-function ofDurability({ state, default: level, required_secondaries, following }: Durability): Finding {
+function ofDurability({ state, default: level, required_secondaries, following }: DurabilityStatus): Finding {
   const reason = `${level === 'local' ? 'Writes to synchronous mounts' : 'Writes'} wait until ${secondaries(required_secondaries)} stored them on disk. In sync: ${listText(following) || 'none'}.`;
   return { state: STATES[state], title: 'Synchronous mode', reason };
 }

@@ -1,8 +1,9 @@
 import type { PerformanceSecondaryEntry } from '@holdfast/api/performance-status';
 import type { ReactNode } from 'react';
 import { Ago } from '../../components/ago.tsx';
-import { Empty, Table, Tag } from '../../components/page.tsx';
+import { Table, Tag } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
+import { LinkTag, NoSecondaries } from '../replication/link-state.tsx';
 import { lagText } from './lag-text.ts';
 
 type Column = { readonly title: string; readonly cell: (secondary: PerformanceSecondaryEntry) => ReactNode };
@@ -31,13 +32,7 @@ export function SecondariesTable({
   readonly secondaries: readonly PerformanceSecondaryEntry[];
   readonly columns?: readonly Column[];
 }) {
-  if (secondaries.length === 0) {
-    return (
-      <Empty title="No known performance secondary clusters associated with this cluster">
-        Add one to generate an activation token, with which another cluster can join as a secondary.
-      </Empty>
-    );
-  }
+  if (secondaries.length === 0) return <NoSecondaries type="performance" />;
   return (
     <Table
       label="Secondaries"
@@ -52,13 +47,7 @@ export function SecondariesTable({
               {row.cluster_name !== row.node_id && <span className="help block">{row.cluster_name}</span>}
             </td>
             <td>
-              {isConnected ? (
-                <Tag tone="success">Connected</Tag>
-              ) : row.cluster_name === null ? (
-                <Tag>Not seen since startup</Tag>
-              ) : (
-                <Tag tone="danger">Disconnected</Tag>
-              )}
+              <LinkTag connected={isConnected || (row.cluster_name === null ? undefined : false)} />
             </td>
             <td>{lagText(row.lag_seconds, isConnected)}</td>
             {columns.map(({ title, cell }) => (

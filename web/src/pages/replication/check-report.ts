@@ -1,7 +1,7 @@
 /** What a check of the sync index found, as the page shows it. Pure. */
 
-import { isObject } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
+import { list, object, text } from '../../cluster/members.ts';
 
 /** The first byte of a key's hash: the index of one kind of data has this many pages. */
 export const PAGES = 256;
@@ -29,20 +29,16 @@ export function parseCheckReport(data: Json): CheckReport | undefined {
   const trees = Object.values(object(report['corrupted_tree_map']) ?? {}).map((tree) =>
     parseTree(object(tree) ?? {}),
   );
-  const checked = report['last_corruption_check_epoch'];
   return {
     damaged: report['corrupted_root'] === true || trees.some((tree) => tree.damaged),
-    checked: typeof checked === 'string' ? checked : '',
+    checked: text(report['last_corruption_check_epoch']),
     trees,
   };
 }
 
 function parseTree(tree: Json): CheckedTree {
   const pages = Object.entries(object(tree['corrupted_index_tuples_map']) ?? {})
-    .map(([page, found]) => {
-      const parts = object(found)?.['subpages'];
-      return { page: Number(page), parts: Array.isArray(parts) ? parts.length : 0 };
-    })
+    .map(([page, found]) => ({ page: Number(page), parts: list(object(found)?.['subpages']).length }))
     .filter(({ page }) => Number.isInteger(page) && page >= 0 && page < PAGES)
     .sort((a, b) => a.page - b.page);
   return {
@@ -56,8 +52,4 @@ function parseTree(tree: Json): CheckedTree {
 function hexOf(base64: unknown): string {
   if (typeof base64 !== 'string' || !/^[A-Za-z0-9+/]+={0,2}$/.test(base64)) return '';
   return Array.from(atob(base64), (letter) => letter.charCodeAt(0).toString(16).padStart(2, '0')).join('');
-}
-
-function object(value: unknown): Json | undefined {
-  return isObject(value) ? { ...value } : undefined;
 }

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { useSearchParams } from 'wouter';
 import type { Answer } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
-import { readActivationToken, tokenCarriesAddress } from '../../cluster/activation-token.ts';
+import { readActivationToken, tokenCarriesAddress, whyNoAddress } from '../../cluster/activation-token.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
@@ -111,14 +111,10 @@ function AsSecondary({ type }: RoleProps) {
   });
   const token = String(form.typed['token'] ?? '');
   const primary = readActivationToken(token)?.address || 'the primary';
-  const needsAddress = token !== '' && !tokenCarriesAddress(token);
+  const needsAddress = !tokenCarriesAddress(token);
   const address = String(form.typed['primary_api_addr'] ?? '').trim();
   const missing =
-    token === ''
-      ? 'Paste the activation token from the primary.'
-      : needsAddress && address === ''
-        ? "The token does not contain the primary's address. Enter its API address."
-        : undefined;
+    token === '' ? 'Paste the activation token from the primary.' : whyNoAddress(token, address);
   const act = async (): Promise<void> => {
     const answer: Answer = await form.send();
     awaitChange(

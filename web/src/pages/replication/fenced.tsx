@@ -22,9 +22,7 @@ import { ReplicationFrame } from './frame.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { StatusRows } from './status-rows.tsx';
 
-const OperationToken = fetched(() =>
-  import('../secondary/operation-token.tsx').then((module) => ({ default: module.OperationToken })),
-);
+const OperationToken = fetched(() => import('../secondary/operation-token.tsx'));
 
 const PAGES: ReadonlyMap<string | undefined, ComponentType<Props>> = new Map([
   [undefined, Details],

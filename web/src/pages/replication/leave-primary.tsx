@@ -4,7 +4,6 @@ import {
   sysReplicationDrPrimaryDisable,
 } from '@holdfast/api/endpoints/sys-replication';
 import type { Cluster } from '@holdfast/api/failover';
-import type { ReactNode } from 'react';
 import { call } from '../../api/call.ts';
 import { clusterLabel, servingLabel } from '../../cluster/names.ts';
 import { summaryStore } from '../../cluster/summary-store.ts';
@@ -17,7 +16,7 @@ import { isBatchToken, keepSecret } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOperationToken } from '../secondary/operation-token-field.tsx';
 import { demotionWords, disablingWords } from './leaving-words.ts';
-import { RoleButton } from './role-button.tsx';
+import { awaitDisabled, Lines, RoleButton } from './role-button.tsx';
 
 type Props = {
   /** Why the session's token may not, by path. */
@@ -42,7 +41,7 @@ export function DemoteAction({
   const successor = useSuccessor();
   const { whyNot } = useOrder('demote');
   const here = useThisCluster().label;
-  const [token, setToken] = useOperationToken();
+  const { token, options, blocked, field } = useAskedToken(askToken);
   if (dr === undefined) return null;
   const words = demotionWords(dr, here, !askToken, successor && clusterLabel(successor));
   return (
@@ -56,17 +55,13 @@ export function DemoteAction({
         why={whyNot ?? mayNot?.('sys/replication/dr/primary/demote')}
         title={(name) => `Demote ${name} to a secondary?`}
         confirm={label}
-        blocked={
-          askToken && token === ''
-            ? 'A DR operation token or a token of this cluster is required.'
-            : undefined
-        }
+        blocked={blocked}
         act={async () => {
           // The rejoin needs it too, and the role may change before the response arrives.
           if (askToken && isBatchToken(token)) keepSecret('operation-token', token);
           // A load balancer may lead this address to another cluster by now: that one refuses the name.
           const body = { cluster: seal?.clusterName };
-          const answer = await call(sysReplicationDrPrimaryDemote, 'update', body, askToken ? { token } : {});
+          const answer = await call(sysReplicationDrPrimaryDemote, 'update', body, options);
           awaitChange(
             'This cluster is being demoted to a secondary.',
             ({ dr }) => dr?.mode === 'secondary',
@@ -77,7 +72,7 @@ export function DemoteAction({
       >
         {words.warning !== undefined && <Notice tone="danger" title={words.warning} />}
         <Lines lines={words.lines} />
-        <AskedToken ask={askToken} value={token} onChange={setToken} />
+        {field}
       </RoleButton>
     </ActionRow>
   );
@@ -87,7 +82,7 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
   const { dr } = useCluster();
   const { whyNot, needsForce } = useOrder('disable-primary');
   const here = useThisCluster().label;
-  const [token, setToken] = useOperationToken();
+  const { options, blocked, field } = useAskedToken(askToken);
   if (dr === undefined) return null;
   const words = disablingWords(dr, here);
   return (
@@ -100,24 +95,10 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
         }
         confirm="Disable replication"
         agree={words.agree}
-        blocked={
-          askToken && token === ''
-            ? 'A DR operation token or a token of this cluster is required.'
-            : undefined
-        }
+        blocked={blocked}
         act={async () => {
           const body = needsForce === undefined ? {} : { force: true };
-          const answer = await call(
-            sysReplicationDrPrimaryDisable,
-            'update',
-            body,
-            askToken ? { token } : {},
-          );
-          awaitChange(
-            'Replication is being disabled on this cluster.',
-            ({ dr }) => dr?.mode === 'disabled',
-            answer,
-          );
+          awaitDisabled(await call(sysReplicationDrPrimaryDisable, 'update', body, options));
         }}
       >
         {words.warning !== undefined && (
@@ -128,38 +109,23 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
           </Notice>
         )}
         <Lines lines={words.lines} />
-        <AskedToken ask={askToken} value={token} onChange={setToken} />
+        {field}
       </RoleButton>
     </ActionRow>
   );
 }
 
-function Lines({ lines }: { readonly lines: readonly string[] }): ReactNode {
-  return (
-    <ul>
-      {lines.map((line) => (
-        <li key={line}>{line}</li>
-      ))}
-    </ul>
-  );
-}
-
-function AskedToken({
-  ask,
-  value,
-  onChange,
-}: {
-  readonly ask: boolean;
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-}): ReactNode {
-  if (!ask) return null;
-  return (
+function useAskedToken(ask: boolean) {
+  const [token, setToken] = useOperationToken();
+  const field = ask && (
     <TokenField
       label="Token"
-      value={value}
-      onChange={onChange}
+      value={token}
+      onChange={setToken}
       help="The on-call token, or another token of this cluster with the required permission. A fenced primary also accepts a DR operation token."
     />
   );
+  const blocked =
+    ask && token === '' ? 'A DR operation token or a token of this cluster is required.' : undefined;
+  return { token, options: ask ? { token } : {}, blocked, field };
 }

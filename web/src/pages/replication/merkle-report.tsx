@@ -2,20 +2,29 @@
 import '../../components/daily.css';
 import { useId } from 'react';
 import type { Answer } from '../../api/call.ts';
-import { Card, Rows, Tag } from '../../components/page.tsx';
+import { Card, Rows, Tag, Warnings } from '../../components/page.tsx';
 import { agoText, numberText, utcText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
-import { type CheckedTree, PAGES, parseCheckReport } from './check-report.ts';
+import { type CheckedTree, type CheckReport, PAGES, parseCheckReport } from './check-report.ts';
 
 const KIND: Readonly<Record<CheckedTree['kind'], { readonly title: string; readonly help: string }>> = {
   replicated: { title: 'Shared data', help: 'Data that is replicated to all clusters of the set.' },
   local: { title: 'Local data', help: "Data that is replicated only to this cluster's DR secondaries." },
 };
 
-export function MerkleReport({ answer }: { readonly answer: Answer }) {
+/** The warnings of a repair, and the report if it was a check. */
+export function RepairOutcome({ answer }: { readonly answer: Answer | undefined }) {
+  const report = answer && parseCheckReport(answer.data);
+  return (
+    <>
+      <Warnings lines={answer?.warnings ?? []} done={answer !== undefined && report === undefined} />
+      {report && <MerkleReport report={report} />}
+    </>
+  );
+}
+
+function MerkleReport({ report }: { readonly report: CheckReport }) {
   const now = useNow();
-  const report = parseCheckReport(answer.data);
-  if (report === undefined) return null;
   const pages = report.trees.reduce((sum, tree) => sum + tree.pages.length, 0);
   return (
     <Card

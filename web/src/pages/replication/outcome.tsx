@@ -1,15 +1,39 @@
+/** What the lists of lost writes and of revived credentials share: a choice of rows, and the outcome of settling them. */
+import { useEffect, useState } from 'react';
+import { noteSettling, settlingStore } from '../../cluster/settling.ts';
 import { Notice } from '../../components/page.tsx';
 
 /** Of an order for many things: how many were done, and a line for each that was not. */
 export type Outcome = { readonly title: string; readonly failures: readonly string[] };
 
-export function OutcomeNotice({ outcome }: { readonly outcome: Outcome | undefined }) {
-  if (outcome === undefined) return null;
-  return (
-    <Notice tone={outcome.failures.length === 0 ? 'success' : 'warning'} live title={outcome.title}>
-      {outcome.failures.map((line) => (
-        <p key={line}>{line}</p>
-      ))}
-    </Notice>
+type List = { readonly complete: boolean; readonly reason: string };
+
+/** `again` reads `list` anew, whenever this page has put back or revoked something. */
+export function useSettling(list: List | undefined, again: () => void) {
+  useEffect(() => settlingStore.subscribe(again), [again]);
+  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
+  const [outcome, setOutcome] = useState<Outcome>();
+  const settle = async (order: () => Promise<Outcome>): Promise<void> => {
+    setOutcome(undefined);
+    setOutcome(await order());
+    setPicked(new Set());
+    noteSettling();
+  };
+  const notices = (
+    <>
+      {outcome && (
+        <Notice tone={outcome.failures.length === 0 ? 'success' : 'warning'} live title={outcome.title}>
+          {outcome.failures.map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+        </Notice>
+      )}
+      {list?.complete === false && (
+        <Notice tone="warning" title="This list may be incomplete.">
+          {list.reason}
+        </Notice>
+      )}
+    </>
   );
+  return { picked, setPicked, settle, notices };
 }

@@ -6,7 +6,7 @@ import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { stateWords } from '../../cluster/words.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Empty, Table, Tag } from '../../components/page.tsx';
+import { Card, Table, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -15,6 +15,7 @@ import { SafetyCard } from '../dr/safety.tsx';
 import { Deployment } from '../overview/deployment.tsx';
 import { Figures } from './figures.tsx';
 import { LagCharts } from './lag-chart.tsx';
+import { LinkTag, NoSecondaries } from './link-state.tsx';
 import { secondaryRows } from './secondary-rows.ts';
 import { Running, StatusRows } from './status-rows.tsx';
 
@@ -78,13 +79,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
 export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
   const now = useNow();
   const rows = secondaryRows(dr);
-  if (rows.length === 0) {
-    return (
-      <Empty title="No known dr secondary clusters associated with this cluster">
-        Add one to generate an activation token, with which another cluster can join as a secondary.
-      </Empty>
-    );
-  }
+  if (rows.length === 0) return <NoSecondaries type="dr" />;
   return (
     <Table
       label="Secondaries"
@@ -106,13 +101,7 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
             <span className="help block">{row?.version}</span>
           </td>
           <td>
-            {row === undefined ? (
-              <Tag>Not seen since startup</Tag>
-            ) : (
-              <Tag tone={row.connected ? 'success' : 'danger'}>
-                {row.connected ? 'Connected' : 'Disconnected'}
-              </Tag>
-            )}
+            <LinkTag connected={row?.connected} />
           </td>
           <td>{row === undefined || row.lagUnknownSince ? '–' : (PHASE.get(row.state) ?? row.state)}</td>
           <td>

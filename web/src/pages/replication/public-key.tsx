@@ -1,4 +1,5 @@
 /** For a primary whose API cannot be reached from here: a key pair, so that the token needs no call back. */
+
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
@@ -6,6 +7,7 @@ import { Button } from '../../components/button.tsx';
 import { CopyButton } from '../../components/copy.tsx';
 import { TextArea } from '../../components/field.tsx';
 import { ErrorNotice } from '../../components/page.tsx';
+import { useSending } from '../../components/use-sending.ts';
 import { type ReplicationType, TYPES } from './types.ts';
 
 /** @param operationToken on a DR secondary; elsewhere the session's token is sent. */
@@ -22,21 +24,12 @@ export function PublicKey({
   const whyNot = type === 'dr' ? whyNotDr : undefined;
   const endpoint = TYPES[type].generatePublicKey;
   const [key, setKey] = useState<string>();
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>();
+  const { busy, failure, send } = useSending();
   const generate = async (): Promise<void> => {
-    setBusy(true);
-    setError(undefined);
-    try {
-      const answer = await (operationToken === undefined
-        ? call(endpoint, 'update')
-        : call(endpoint, 'update', { dr_operation_token: operationToken }, { token: null }));
-      setKey(String(answer.data['secondary_public_key'] ?? ''));
-    } catch (failure) {
-      setError(failure);
-    } finally {
-      setBusy(false);
-    }
+    const answer = await (operationToken === undefined
+      ? call(endpoint, 'update')
+      : call(endpoint, 'update', { dr_operation_token: operationToken }, { token: null }));
+    setKey(String(answer.data['secondary_public_key'] ?? ''));
   };
   return (
     <details className="more">
@@ -48,11 +41,11 @@ export function PublicKey({
           new token then needs only the cluster address of the primary.
         </p>
         <div className="form-actions">
-          <Button busy={busy} why={whyNot ?? why} onClick={() => void generate()}>
+          <Button busy={busy} why={whyNot ?? why} onClick={() => void send(generate)}>
             {key === undefined ? 'Generate public key' : 'Generate another public key'}
           </Button>
         </div>
-        <ErrorNotice error={error} title="No key was generated" />
+        <ErrorNotice error={failure} title="No key was generated" />
         {key !== undefined && (
           <>
             <TextArea

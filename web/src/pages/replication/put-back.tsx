@@ -1,10 +1,8 @@
 /** Stranded writes, put back by choice. The server fetches them from the cluster that keeps them; values never come here. */
 
-import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { dataOf, useAnswer } from '../../api/use-answer.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
-import { noteSettling, settlingStore } from '../../cluster/settling.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import type { Words } from '../../cluster/words.ts';
@@ -14,7 +12,7 @@ import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
-import { type Outcome, OutcomeNotice } from './outcome.tsx';
+import { type Outcome, useSettling } from './outcome.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
 type KeptSet = { readonly id: string; readonly kept_by: string; readonly cause?: string };
@@ -97,9 +95,7 @@ function OneSet({
   }>(TYPES[type].putBackSet, { id });
   const request = `sys/replication/${type}/put-back/${id}`;
   const whyNot = useWhyNotMay([request]);
-  useEffect(() => settlingStore.subscribe(again), [again]);
-  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
-  const [outcome, setOutcome] = useState<Outcome>();
+  const { picked, setPicked, settle, notices } = useSettling(data, again);
   const keeper = keeperOf(useCluster(), type, kept_by);
   const writes = data?.writes ?? [];
   const chosen = writes.filter(({ path, state }) => picked.has(path) && state !== 'same');
@@ -107,22 +103,14 @@ function OneSet({
     writes.filter(({ state }) => state === 'conflict' || state === 'done').map(({ path }) => path),
   );
   const conflicts = chosen.filter(({ state }) => state !== 'ready').length;
-  const putBack = async (): Promise<void> => {
+  const putBack = async (): Promise<Outcome> => {
     // Of several writes at one path, only one that overwrites something needs the cas.
     const last = chosen.toSorted(
       (one, other) => Number(one.state !== 'ready') - Number(other.state !== 'ready'),
     );
     const cas = Object.fromEntries(last.map((write) => [write.path, write.cas]));
-    setOutcome(undefined);
-    setOutcome(
-      outcomeOf(
-        dataOf(
-          await call(TYPES[type].putBackSet, 'update', { id, paths: [...picked], cas }, { patient: true }),
-        ),
-      ),
-    );
-    setPicked(new Set());
-    noteSettling();
+    const fields = { id, paths: [...picked], cas };
+    return outcomeOf(dataOf(await call(TYPES[type].putBackSet, 'update', fields, { patient: true })));
   };
   return (
     <Card
@@ -133,12 +121,7 @@ function OneSet({
     >
       {loading && <Loading what="Comparing the writes" />}
       <ErrorNotice error={error} title="The writes cannot be read" />
-      <OutcomeNotice outcome={outcome} />
-      {data?.complete === false && (
-        <Notice tone="warning" title="This list may be incomplete.">
-          {data.reason}
-        </Notice>
-      )}
+      {notices}
       {writes.length > 0 && (
         <PickTable
           label={`Writes of ${id}`}
@@ -176,7 +159,7 @@ function OneSet({
                 ? undefined
                 : `Overwrite what this cluster has at ${countedText(conflicts, 'path')}`
             }
-            act={putBack}
+            act={() => settle(putBack)}
           >
             <p>
               The server reapplies each write with check-and-set. A path that has changed since this list was

@@ -1,6 +1,6 @@
-/** Restart and reindex, for a cluster with a login. The restart keeps Vault's labels, which are released. */
-import { sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
-import type { ReactNode } from 'react';
+/** Restart, reindex and check, in every role. The restart keeps Vault's labels, which are released. */
+import type { Endpoint } from '@holdfast/api';
+import { sysReplicationMerkleCheck, sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
 import { type Answer, call } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
@@ -10,71 +10,88 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card } from '../../components/page.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
-const RECOVER = 'sys/replication/recover';
+/** By the name of the command in the status. */
+const REPAIRS = {
+  recover: {
+    title: 'Recover',
+    label: 'Recover',
+    text: 'Restarts replication, and brings back no data. Closes all replication connections and opens them again. Use it when one hangs.',
+    question: 'Begin recovery?',
+    effect:
+      'Are you sure you want to initiate cluster recovery? This only restarts replication, and changes no data. Secondaries reconnect automatically.',
+  },
+  reindex: {
+    title: 'Reindex',
+    label: 'Reindex',
+    text: 'Rebuilds the Merkle tree from the stored data. A cluster that serves requests keeps doing so.',
+    question: 'Begin reindex?',
+    effect:
+      'Are you sure you want to initiate cluster reindex? It reads all stored data, which takes a while on a large cluster. Its progress shows under Details.',
+  },
+  'merkle-check': {
+    title: 'Check',
+    label: 'Check the index',
+    text: 'Compares the Merkle tree with the stored data and lists the differences.',
+    question: 'Check the index?',
+    effect: 'It reads all stored data and changes none.',
+  },
+};
 
-/** @param children further rows. */
+export function Repair({
+  type = 'dr',
+  command,
+  why,
+  act,
+}: {
+  readonly type?: ReplicationType;
+  readonly command: keyof typeof REPAIRS;
+  readonly why: string | undefined;
+  readonly act: () => Promise<void>;
+}) {
+  const { title, label, text, question, effect } = REPAIRS[command];
+  const inDrRole = useWhyNot(command);
+  const whyNot = (type === 'dr' ? inDrRole : undefined) ?? why;
+  return (
+    <ActionRow title={title} text={text}>
+      <ActionButton label={label} why={whyNot} title={question} confirm={title} act={act}>
+        <p>{effect}</p>
+      </ActionButton>
+    </ActionRow>
+  );
+}
+
+/** Why the session's token may not write to one of `paths`. */
+export function useMayNot(paths: readonly string[]): (path: string) => string | undefined {
+  const may = useCapabilities(paths);
+  return (path) => (may(path) ? undefined : `The token you are using is not allowed to write to ${path}.`);
+}
+
+/** For a cluster with a login. */
 export function RepairCard({
   type,
   onAnswer,
-  children,
 }: {
   readonly type: ReplicationType;
   readonly onAnswer: (answer: Answer | undefined) => void;
-  readonly children?: ReactNode;
 }) {
-  const reindex = `sys/replication/${type}/reindex`;
-  const may = useCapabilities([RECOVER, reindex]);
-  const whyNotReindex = useWhyNot('reindex');
-  const whyNotRecover = useWhyNot('recover');
-  const whyNot = (inDrRole: string | undefined, path: string): string | undefined =>
-    (type === 'dr' ? inDrRole : undefined) ??
-    (may(path) ? undefined : `The token you are using is not allowed to write to ${path}.`);
+  const { reindex } = TYPES[type];
+  const endpoints = [sysReplicationRecover, reindex, sysReplicationMerkleCheck];
+  const mayNot = useMayNot(endpoints.map(({ path }) => `sys/${path}`));
+  const through = (endpoint: Endpoint) => ({
+    type,
+    why: mayNot(`sys/${endpoint.path}`),
+    act: async () => {
+      onAnswer(undefined);
+      onAnswer(await call(endpoint, 'update'));
+      await refresh();
+    },
+  });
   return (
     <Card title="Repair">
       <div className="actions-list">
-        <ActionRow
-          title="Recover"
-          text="Restarts replication, and brings back no data. Closes all replication connections and opens them again. Use it when one hangs."
-        >
-          <ActionButton
-            label="Recover"
-            why={whyNot(whyNotRecover, RECOVER)}
-            title="Begin recovery?"
-            confirm="Recover"
-            act={async () => {
-              onAnswer(undefined);
-              onAnswer(await call(sysReplicationRecover, 'update'));
-              await refresh();
-            }}
-          >
-            <p>
-              Are you sure you want to initiate cluster recovery? This only restarts replication, and changes
-              no data. Secondaries reconnect automatically.
-            </p>
-          </ActionButton>
-        </ActionRow>
-        <ActionRow
-          title="Reindex"
-          text="Rebuilds the Merkle tree from the stored data. The cluster keeps serving requests."
-        >
-          <ActionButton
-            label="Reindex"
-            why={whyNot(whyNotReindex, reindex)}
-            title="Begin reindex?"
-            confirm="Reindex"
-            act={async () => {
-              onAnswer(undefined);
-              onAnswer(await call(TYPES[type].reindex, 'update'));
-              await refresh();
-            }}
-          >
-            <p>
-              Are you sure you want to initiate cluster reindex? It reads all stored data, which takes a while
-              on a large cluster. Its progress shows under Details.
-            </p>
-          </ActionButton>
-        </ActionRow>
-        {children}
+        <Repair command="recover" {...through(sysReplicationRecover)} />
+        <Repair command="reindex" {...through(reindex)} />
+        {type === 'dr' && <Repair command="merkle-check" {...through(sysReplicationMerkleCheck)} />}
       </div>
     </Card>
   );

@@ -1,15 +1,13 @@
 /** Revocations and restrictions that are among the lost writes: they do not hold until somebody applies them here. */
 
-import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { dataOf, useAnswer } from '../../api/use-answer.ts';
 import { useWhyNotMay } from '../../api/use-may.ts';
-import { noteSettling, settlingStore } from '../../cluster/settling.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
-import { type Outcome, OutcomeNotice } from './outcome.tsx';
+import { type Outcome, useSettling } from './outcome.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
 type Credential = {
@@ -38,40 +36,31 @@ export function RevivedCard({ type }: { readonly type: ReplicationType }) {
   const { data, error, loading, again } = useAnswer<Revived>(TYPES[type].revived);
   const request = `sys/replication/${type}/revived/revoke`;
   const whyNot = useWhyNotMay([request]);
-  useEffect(() => settlingStore.subscribe(again), [again]);
-  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
-  const [outcome, setOutcome] = useState<Outcome>();
+  const { picked, setPicked, settle, notices } = useSettling(data, again);
   const credentials = data?.credentials ?? [];
   const unchanged = credentials.filter(({ changed_since, needs_id }) => !changed_since && !needs_id);
   const ids = picked.size > 0 ? [...picked] : unchanged.map(({ id }) => id);
   const verb = credentials.every(({ action }) => action === 'revoke') ? 'Revoke' : 'Reapply';
-  const revoke = async (): Promise<void> => {
+  const revoke = async (): Promise<Outcome> => {
     const { revoked, results } = dataOf<Results>(
       await call(TYPES[type].revokeRevived, 'update', { ids }, { patient: true }),
     );
     const failures = results
       .filter(({ result }) => result === 'failed')
       .map(({ name, reason }) => `${name}: ${reason}`);
-    setOutcome({
+    return {
       title:
         verb === 'Revoke'
           ? `The server revoked ${countedText(revoked, 'credential')}.`
           : `The server reapplied ${countedText(revoked, 'lost write')}.`,
       failures,
-    });
-    setPicked(new Set());
-    noteSettling();
+    };
   };
   return (
     <Card title="Lost revocations and restrictions">
       {loading && <Loading what="Looking for revived credentials" />}
       <ErrorNotice error={error} title="The credentials cannot be read" />
-      <OutcomeNotice outcome={outcome} />
-      {data?.complete === false && (
-        <Notice tone="warning" title="This list may be incomplete.">
-          {data.reason}
-        </Notice>
-      )}
+      {notices}
       {data?.complete === true && credentials.length === 0 && (
         <p>No revocation or restriction is missing on this cluster.</p>
       )}
@@ -104,7 +93,7 @@ export function RevivedCard({ type }: { readonly type: ReplicationType }) {
               }
               title={`Apply ${countedText(ids.length, 'revocation or restriction', 'revocations and restrictions')} again?`}
               confirm={verb}
-              act={revoke}
+              act={() => settle(revoke)}
             >
               <p>They take effect immediately. Revoking a token also revokes its child tokens and leases.</p>
             </ActionButton>

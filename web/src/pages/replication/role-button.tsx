@@ -1,7 +1,10 @@
 /** Buttons that change the role of this cluster. Their dialog names it, and asks for its name. */
+
 import type { ReactNode } from 'react';
+import type { Answer } from '../../api/call.ts';
 import type { ThisCluster } from '../../cluster/names.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
+import { awaitChange } from '../../cluster/watch.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 
 type Props = Omit<Parameters<typeof ActionButton>[0], 'typed' | 'title' | 'danger'> & {
@@ -29,4 +32,19 @@ export function WhichCluster({ here }: { readonly here: ThisCluster }): ReactNod
       {!here.isNamed && here.id !== '' && <span>No cluster name is configured. ID {here.id}</span>}
     </p>
   );
+}
+
+/** The consequences of a change of role. */
+export function Lines({ lines }: { readonly lines: readonly string[] }): ReactNode {
+  return (
+    <ul>
+      {lines.map((line) => (
+        <li key={line}>{line}</li>
+      ))}
+    </ul>
+  );
+}
+
+export function awaitDisabled(answer: Answer): void {
+  awaitChange('Replication is being disabled on this cluster.', ({ dr }) => dr?.mode === 'disabled', answer);
 }

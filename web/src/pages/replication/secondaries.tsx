@@ -3,9 +3,10 @@
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Empty, Table, Tag } from '../../components/page.tsx';
+import { Card, Table } from '../../components/page.tsx';
 import { addSecondaryArea } from '../../replication-pages.ts';
 import { DrLayout } from './layout.tsx';
+import { LinkTag, NoSecondaries } from './link-state.tsx';
 import { RevokeButton } from './revoke-button.tsx';
 import { secondaryRows } from './secondary-rows.ts';
 
@@ -30,9 +31,7 @@ export default function Secondaries() {
             }
           >
             {rows.length === 0 ? (
-              <Empty title="No known dr secondary clusters associated with this cluster">
-                Add one to generate an activation token, with which another cluster can join as a secondary.
-              </Empty>
+              <NoSecondaries type="dr" />
             ) : (
               <Table
                 label="List of secondaries"
@@ -44,13 +43,7 @@ export default function Secondaries() {
                       <strong className="wide-name">{id}</strong>
                     </td>
                     <td>
-                      {row === undefined ? (
-                        <Tag>Not seen since startup</Tag>
-                      ) : (
-                        <Tag tone={row.connected ? 'success' : 'danger'}>
-                          {row.connected ? 'Connected' : 'Disconnected'}
-                        </Tag>
-                      )}
+                      <LinkTag connected={row?.connected} />
                     </td>
                     <td>{row?.clusterAddress || '–'}</td>
                     <td>

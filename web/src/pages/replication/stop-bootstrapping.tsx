@@ -1,9 +1,8 @@
 import { sysReplicationDrSecondaryDisable } from '@holdfast/api/endpoints/sys-replication';
 import { type CallOptions, call } from '../../api/call.ts';
 import { useCluster, useWhyNot } from '../../cluster/use-cluster.ts';
-import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
-import { RoleButton } from './role-button.tsx';
+import { awaitDisabled, RoleButton } from './role-button.tsx';
 
 /** While the first data is being fetched this cluster is what it was, and its tokens count. */
 export function StopBootstrapping({ options }: { readonly options?: CallOptions }) {
@@ -20,12 +19,7 @@ export function StopBootstrapping({ options }: { readonly options?: CallOptions 
         title={(name) => `Keep ${name} as it is?`}
         confirm="Disable replication"
         act={async () => {
-          const answer = await call(sysReplicationDrSecondaryDisable, 'update', {}, options);
-          awaitChange(
-            'Replication is being disabled on this cluster.',
-            ({ dr }) => dr?.mode === 'disabled',
-            answer,
-          );
+          awaitDisabled(await call(sysReplicationDrSecondaryDisable, 'update', {}, options));
         }}
       >
         <p>

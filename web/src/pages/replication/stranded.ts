@@ -1,5 +1,7 @@
 /** Writes that were kept when a former primary rejoined its set, as the pages show them. Pure. */
+
 import type { Json } from '../../api/call.ts';
+import { list, number, object, text } from '../../cluster/members.ts';
 
 export type StrandedSet = {
   readonly id: string;
@@ -82,14 +84,5 @@ export function mountsOf(changes: readonly StrandedChange[]): ReadonlyMap<string
 }
 
 function rows(value: unknown): readonly Json[] {
-  if (!Array.isArray(value)) return [];
-  return value.map((row: unknown) => (typeof row === 'object' && row !== null ? { ...row } : {}));
-}
-
-function text(value: unknown): string {
-  return typeof value === 'string' ? value : '';
-}
-
-function number(value: unknown): number | undefined {
-  return typeof value === 'number' ? value : undefined;
+  return list(value).map((row) => object(row) ?? {});
 }

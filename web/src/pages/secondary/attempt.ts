@@ -1,5 +1,7 @@
 /** An attempt to generate an operation token, and what this browser shows of it. Pure. */
+
 import type { Json } from '../../api/call.ts';
+import { number, object, text } from '../../cluster/members.ts';
 
 export type Attempt = {
   readonly nonce: string;
@@ -18,28 +20,22 @@ export type Attempt = {
 };
 
 export function parseAttempt(json: Json): Attempt {
-  const text = (name: string): string => (typeof json[name] === 'string' ? json[name] : '');
-  const last = json['last_attempt'];
-  const ended: Json | undefined = typeof last === 'object' && last !== null ? { ...last } : undefined;
-  const number = (name: string): number => (typeof json[name] === 'number' ? json[name] : 0);
+  const last = object(json['last_attempt']);
   return {
-    nonce: text('nonce'),
+    nonce: text(json['nonce']),
     started: json['started'] === true,
-    progress: number('progress'),
-    required: number('required'),
-    failedRounds: number('failed_rounds'),
+    progress: number(json['progress']) ?? 0,
+    required: number(json['required']) ?? 0,
+    failedRounds: number(json['failed_rounds']) ?? 0,
     complete: json['complete'] === true,
-    encodedToken: text('encoded_token') || text('encoded_root_token'),
-    pgpFingerprint: text('pgp_fingerprint'),
-    otpLength: number('otp_length'),
-    last:
-      ended === undefined
-        ? undefined
-        : {
-            nonce: String(ended['nonce'] ?? ''),
-            outcome: String(ended['outcome'] ?? ''),
-            encodedToken: String(ended['encoded_token'] ?? ''),
-          },
+    encodedToken: text(json['encoded_token']) || text(json['encoded_root_token']),
+    pgpFingerprint: text(json['pgp_fingerprint']),
+    otpLength: number(json['otp_length']) ?? 0,
+    last: last && {
+      nonce: text(last['nonce']),
+      outcome: text(last['outcome']),
+      encodedToken: text(last['encoded_token']),
+    },
   };
 }
 

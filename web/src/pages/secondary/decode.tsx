@@ -1,11 +1,11 @@
-/** Reading an encoded operation token: here in the browser, or with the copied command. */
+/** Reading an encoded operation token: here in the browser or with the copied command, or else where its PGP key is. */
 import { useState } from 'react';
 import { decodeToken } from '../../api/operation-token.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
 import { CommandBox, CopyButton, SecretValue } from '../../components/copy.tsx';
 import { TextField, TokenField } from '../../components/field.tsx';
-import { ErrorNotice } from '../../components/page.tsx';
+import { ErrorNotice, Rows } from '../../components/page.tsx';
 import { tokenText } from '../../components/pasted.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { useSecret } from '../../session/use-store.ts';
@@ -19,8 +19,6 @@ export function Decode({
   readonly encoded: string;
   readonly otp: string;
 }) {
-  const go = useGo();
-  const { uses } = tokenUses(useCluster());
   const [encoded, setEncoded] = useState(given);
   const [otp, setOtp] = useState(givenOtp);
   const [error, setError] = useState<unknown>();
@@ -39,19 +37,7 @@ export function Decode({
     `holdfast operator generate-root -dr-token -otp="${password}" -decode="${encoded}"`;
   return (
     <div className="stack">
-      <TextField
-        label="Encoded Operation Token"
-        value={encoded}
-        onChange={(text) => setEncoded(tokenText(text))}
-      />
-      {encoded !== '' && (
-        <CopyButton
-          text={encoded}
-          label="Copy Encoded Operation Token"
-          copied="Encoded operation token copied!"
-          secret
-        />
-      )}
+      <EncodedField value={encoded} onChange={setEncoded} />
       <TokenField label="One Time Password" value={otp} onChange={setOtp} />
       {missing === undefined && (
         <CommandBox
@@ -70,15 +56,88 @@ export function Decode({
       {token !== undefined && (
         <>
           <SecretValue label="DR Operation Token" value={token} copied="Operation token copied!" />
-          <div className="form-actions">
-            {uses.map(({ label, to }, at) => (
-              <Button key={to} kind={at === 0 ? 'primary' : 'secondary'} onClick={() => go(to)}>
-                {label}
-              </Button>
-            ))}
-          </div>
+          <Uses />
         </>
       )}
+    </div>
+  );
+}
+
+/** The token is decrypted on the machine that holds the key, never here. */
+export function Decrypt({
+  encoded: given,
+  fingerprint,
+}: {
+  readonly encoded: string;
+  readonly fingerprint: string;
+}) {
+  const [encoded, setEncoded] = useState(given);
+  const token = useSecret('attempt-token') ?? '';
+  const missing = token === '' ? 'Paste the decrypted token first.' : undefined;
+  return (
+    <div className="stack">
+      <Rows rows={[{ term: 'Encrypted for', value: <code>{fingerprint}</code> }]} />
+      <EncodedField value={encoded} onChange={setEncoded} />
+      {encoded !== '' && (
+        <CommandBox
+          label="Run where the private key is"
+          command={`echo "${encoded}" | base64 --decode | gpg --decrypt --quiet`}
+          copyLabel="Copy command"
+          copied="Command copied!"
+        />
+      )}
+      <TokenField
+        label="Decrypted operation token"
+        value={token}
+        onChange={keepAttemptToken}
+        help="The output of gpg. This browser discards it when the cluster changes its role."
+      />
+      <Uses why={missing} />
+    </div>
+  );
+}
+
+function EncodedField({
+  value,
+  onChange,
+}: {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}) {
+  return (
+    <>
+      <TextField
+        label="Encoded Operation Token"
+        value={value}
+        onChange={(text) => onChange(tokenText(text))}
+      />
+      {value !== '' && (
+        <CopyButton
+          text={value}
+          label="Copy Encoded Operation Token"
+          copied="Encoded operation token copied!"
+          secret
+        />
+      )}
+    </>
+  );
+}
+
+function Uses({ why }: { readonly why?: string | undefined }) {
+  const go = useGo();
+  return (
+    <div className="form-actions">
+      {tokenUses(useCluster()).uses.map(({ label, to }, at) => (
+        <Button
+          key={to}
+          kind={at === 0 ? 'primary' : 'secondary'}
+          why={why}
+          whyHidden={at > 0}
+          onClick={() => go(to)}
+        >
+          {label}
+        </Button>
+      ))}
     </div>
   );
 }

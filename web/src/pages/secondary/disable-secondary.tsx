@@ -1,14 +1,15 @@
 /** Making a secondary a cluster of its own: beside a primary that lives there are two afterwards. */
+
 import { sysReplicationDrSecondaryDisable } from '@holdfast/api/endpoints/sys-replication';
 import { call } from '../../api/call.ts';
 import { contactOf } from '../../cluster/contact.ts';
 import { atStart, servingLabel } from '../../cluster/names.ts';
 import { useCluster, useOrder, useThisCluster } from '../../cluster/use-cluster.ts';
-import { awaitChange } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { RoleButton } from '../replication/role-button.tsx';
+import { awaitDisabled, RoleButton } from '../replication/role-button.tsx';
+import { whyNoToken } from './operation-token-field.tsx';
 
 export function DisableSecondary({ token }: { readonly token: string }) {
   const { dr } = useCluster();
@@ -26,18 +27,13 @@ export function DisableSecondary({ token }: { readonly token: string }) {
     >
       <RoleButton
         label="Disable replication"
-        why={whyNot ?? (token === '' ? 'A DR operation token is required.' : undefined)}
+        why={whyNot ?? whyNoToken(token)}
         title={(name) => `Make ${name} a standalone cluster?`}
         confirm="Disable replication"
         agree={isServed ? `Run ${here} alongside ${there}, with different data` : undefined}
         act={async () => {
           const body = { dr_operation_token: token, ...(needsForce !== undefined && { force: true }) };
-          const answer = await call(sysReplicationDrSecondaryDisable, 'update', body, { token: null });
-          awaitChange(
-            'Replication is being disabled on this cluster.',
-            ({ dr }) => dr?.mode === 'disabled',
-            answer,
-          );
+          awaitDisabled(await call(sysReplicationDrSecondaryDisable, 'update', body, { token: null }));
         }}
       >
         {isServed && (

@@ -8,6 +8,11 @@ export function useOperationToken(): readonly [string, (value: string) => void] 
   return useState(() => secretsStore.get()['operation-token'] ?? '');
 }
 
+/** Why a button that needs `token` is off. */
+export function whyNoToken(token: string): string | undefined {
+  return token === '' ? 'A DR operation token is required.' : undefined;
+}
+
 export function OperationTokenField({
   value,
   onChange,

@@ -19,21 +19,21 @@ import { CheckboxField, TokenField } from '../../components/field.tsx';
 import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
 import { Card, ErrorNotice, Loading, Notice, Progress, Rows } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
+import { useSending } from '../../components/use-sending.ts';
 import { ask, type Loss } from '../../leaving/guards.ts';
 import { useTyped } from '../../leaving/use-typed.ts';
 import { copiedStore, dropSecrets, holdsTheOnly, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { useSecret, useStore } from '../../session/use-store.ts';
 import { type Attempt, attemptStage, parseAttempt } from './attempt.ts';
 import { dropAttempt } from './attempt-secrets.ts';
-import { Decode } from './decode.tsx';
-import { Decrypt } from './decrypt.tsx';
+import { Decode, Decrypt } from './decode.tsx';
 import { tokenUses } from './token-uses.ts';
 import { useShare } from './use-share.ts';
 
 /** Every browser sees the share of another within this time. */
 const POLL_MS = 1_000;
 
-export function OperationToken() {
+export default function OperationToken() {
   const whyNot = useWhyNot('generate-operation-token');
   const reading = useRead(sysGenerateOperationTokenAttempt, {}, { token: null, everyMs: POLL_MS });
   const otp = useSecret('otp');
@@ -66,19 +66,14 @@ export function OperationToken() {
     flushSync(() => setBegun({ attempt: its, over: read.current }));
     reading.again();
   };
-  switch (attemptStage(attempt, { otp, nonce, encoded })) {
+  const stage = attemptStage(attempt, { otp, nonce, encoded });
+  switch (stage) {
     case 'finished':
-      return (
-        <>
-          <Superseded attempt={attempt} />
-          <Finished />
-        </>
-      );
     case 'finished-elsewhere':
       return (
         <>
           <Superseded attempt={attempt} />
-          <FinishedElsewhere />
+          <Finished key={stage} encoded={encoded} />
         </>
       );
     case 'running':
@@ -153,30 +148,21 @@ function Start({
   const otp = useSecret('otp');
   const [pgp, setPgp] = useState(false);
   const pgpKey = useTyped('pgp-key', '');
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>();
+  const { busy, failure, send } = useSending();
   const ready = pgp ? pgpKey.value.trim() !== '' : otp !== undefined;
 
   const start = async (): Promise<void> => {
-    setBusy(true);
-    setError(undefined);
-    try {
-      const body = pgp ? { pgp_key: pgpKeyFromText(pgpKey.value) } : { otp };
-      const answer = await call(sysGenerateOperationTokenAttempt, 'update', body, { token: null });
-      const started = parseAttempt(answer.data);
-      onStarted(started);
-      // A hardened server takes the key shares only with the token that has started the attempt.
-      const held = secretsStore.get()['operation-token'];
-      if (held) keepSecret('status-token', held);
-      dropSecrets('operation-token', 'attempt-token');
-      keepSecret('otp-nonce', started.nonce);
-      keepSecret('pgp-fingerprint', started.pgpFingerprint);
-      if (pgp) dropSecrets('otp');
-    } catch (failure) {
-      setError(failure);
-    } finally {
-      setBusy(false);
-    }
+    const body = pgp ? { pgp_key: pgpKeyFromText(pgpKey.value) } : { otp };
+    const answer = await call(sysGenerateOperationTokenAttempt, 'update', body, { token: null });
+    const started = parseAttempt(answer.data);
+    onStarted(started);
+    // A hardened server takes the key shares only with the token that has started the attempt.
+    const held = secretsStore.get()['operation-token'];
+    if (held) keepSecret('status-token', held);
+    dropSecrets('operation-token', 'attempt-token');
+    keepSecret('otp-nonce', started.nonce);
+    keepSecret('pgp-fingerprint', started.pgpFingerprint);
+    if (pgp) dropSecrets('otp');
   };
 
   return (
@@ -210,13 +196,13 @@ function Start({
             <p>Save this value for later. You need it to read the operation token.</p>
           </>
         )}
-        <ErrorNotice error={error} title="The attempt was not started" />
+        <ErrorNotice error={failure} title="The attempt was not started" />
         <div className="form-actions">
           <Button
             kind={ready ? 'primary' : 'secondary'}
             busy={busy}
             why={why ?? (ready ? undefined : pgp ? 'Enter a PGP key first.' : 'Generate an OTP first.')}
-            onClick={() => void start()}
+            onClick={() => void send(start)}
           >
             Generate Operation Token
           </Button>
@@ -315,48 +301,34 @@ function Superseded({ attempt: { started, nonce, last } }: { readonly attempt: A
   );
 }
 
-function Finished() {
-  const encoded = useSecret('encoded-token') ?? '';
+/** Without `encoded`, this browser started, and the last key was entered in another one, which got the answer. */
+function Finished({ encoded }: { readonly encoded: string | undefined }) {
   const mine = useSecret('otp-nonce') !== undefined;
+  const otp = useSecret('otp') ?? '';
+  const fingerprint = useSecret('pgp-fingerprint') ?? '';
   return (
     <Card title="The operation token was generated">
       <div className="stack">
+        {encoded === undefined && (
+          <Notice tone="info">
+            The last key was entered in another browser, which shows the encoded token. Paste it here: only
+            this browser can read it.
+          </Notice>
+        )}
         {!mine && (
           <Notice tone="info">
             Yours was the last key. Give the encoded token to the person who started the attempt. Only their
             one-time password or PGP key can decode it.
           </Notice>
         )}
-        <Reader encoded={encoded} />
+        {fingerprint === '' ? (
+          <Decode encoded={encoded ?? ''} otp={otp} />
+        ) : (
+          <Decrypt encoded={encoded ?? ''} fingerprint={fingerprint} />
+        )}
         <ClearButton />
       </div>
     </Card>
-  );
-}
-
-/** This browser started; the last key was entered in another one, which got the answer. */
-function FinishedElsewhere() {
-  return (
-    <Card title="The operation token was generated">
-      <div className="stack">
-        <Notice tone="info">
-          The last key was entered in another browser, which shows the encoded token. Paste it here: only this
-          browser can read it.
-        </Notice>
-        <Reader encoded="" />
-        <ClearButton />
-      </div>
-    </Card>
-  );
-}
-
-function Reader({ encoded }: { readonly encoded: string }) {
-  const otp = useSecret('otp');
-  const fingerprint = useSecret('pgp-fingerprint') ?? '';
-  return fingerprint === '' ? (
-    <Decode encoded={encoded} otp={otp ?? ''} />
-  ) : (
-    <Decrypt encoded={encoded} fingerprint={fingerprint} />
   );
 }
 

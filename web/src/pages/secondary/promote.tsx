@@ -17,11 +17,11 @@ import { agreementTo, doubtsAbout } from '../dr/doubts.ts';
 import { CheckList } from '../dr/findings.tsx';
 import { Doubts } from '../dr/sightings.tsx';
 import { WithoutWitness, WitnessWarning } from '../dr/without-witness.tsx';
-import { RoleButton } from '../replication/role-button.tsx';
-import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
+import { Lines, RoleButton } from '../replication/role-button.tsx';
+import { OperationTokenField, useOperationToken, whyNoToken } from './operation-token-field.tsx';
 import { type PromotionWords, promotionWords } from './promotion-words.ts';
 
-export function Promote() {
+export default function Promote() {
   const { dr } = useCluster();
   const here = useThisCluster().label;
   const now = useNow();
@@ -87,7 +87,7 @@ export function Promote() {
           <RoleButton
             label={force ? 'Force promotion' : 'Promote cluster'}
             kind={force || withoutWitness ? 'danger' : 'primary'}
-            why={token === '' ? 'A DR operation token is required.' : whyNot}
+            why={whyNoToken(token) ?? whyNot}
             title={(name) => (force ? `Force the promotion of ${name}?` : `Promote ${name}?`)}
             confirm={force ? 'Force promotion' : 'Promote cluster'}
             agree={words.agree ?? agreementTo({ possible: 'yes' }, doubts)}
@@ -143,11 +143,7 @@ function Situation({
   return (
     <Notice tone={words.tone} title={words.title}>
       <p>{words.text}</p>
-      <ul>
-        {words.losses.map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
+      <Lines lines={words.losses} />
       {children}
     </Notice>
   );

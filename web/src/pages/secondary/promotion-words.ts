@@ -32,59 +32,30 @@ export function promotionWords(dr: DrStatus, contact: Contact, here: string): Pr
       agree: serves ? `Run ${here} alongside ${there}, with different data` : undefined,
     };
   }
-  const losses = lossLines(dr, contact, there);
-  const stop = `Stop ${there} and let ${here} take over`;
-  switch (contact.kind) {
-    case 'alive':
-      return {
-        tone: 'danger',
-        title,
-        text: `Promoting ${here} fences it. To swap roles without data loss, demote ${there} first, then promote ${here}.`,
-        losses,
-        agree: stop,
-      };
-    case 'silent':
-    case 'never':
-      return {
-        tone: 'warning',
-        title,
-        text: `This cluster cannot tell an outage from a network partition. Check from a third location that ${there} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`,
-        losses: [...losses, ...siblingLines(dr)],
-        agree: undefined,
-      };
-    case 'revoked':
-      return {
-        tone: 'danger',
-        title,
-        text: `Promoting ${here} creates a second active primary (split brain).`,
-        losses,
-        agree: stop,
-      };
-    case 'replaced':
-      return {
-        tone: 'danger',
-        title,
-        text: `Promoting ${here} fences it. To replicate from it instead, without data loss, use Update Primary.`,
-        losses,
-        agree: stop,
-      };
-    case 'demoted':
-      return {
-        tone: 'success',
-        title,
-        text: `${here} can take over.`,
-        losses,
-        agree: undefined,
-      };
-    case 'none':
-      return {
-        tone: 'warning',
-        title,
-        text: 'Check first that no other cluster of the set is serving clients: the writes of two primaries diverge and are never merged (split brain).',
-        losses,
-        agree: undefined,
-      };
-  }
+  const partition = `This cluster cannot tell an outage from a network partition. Check from a third location that ${there} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`;
+  const effects: Readonly<Record<Contact['kind'], readonly [Tone, string]>> = {
+    alive: [
+      'danger',
+      `Promoting ${here} fences it. To swap roles without data loss, demote ${there} first, then promote ${here}.`,
+    ],
+    silent: ['warning', partition],
+    never: ['warning', partition],
+    revoked: ['danger', `Promoting ${here} creates a second active primary (split brain).`],
+    replaced: [
+      'danger',
+      `Promoting ${here} fences it. To replicate from it instead, without data loss, use Update Primary.`,
+    ],
+    demoted: ['success', `${here} can take over.`],
+    none: [
+      'warning',
+      'Check first that no other cluster of the set is serving clients: the writes of two primaries diverge and are never merged (split brain).',
+    ],
+  };
+  const [tone, text] = effects[contact.kind];
+  const isUnheard = contact.kind === 'silent' || contact.kind === 'never';
+  const losses = [...lossLines(dr, contact, there), ...(isUnheard ? siblingLines(dr) : [])];
+  const agree = tone === 'danger' ? `Stop ${there} and let ${here} take over` : undefined;
+  return { tone, title, text, losses, agree };
 }
 
 /** The last contact with the primary, for those who authorize a promotion. `here` is how this cluster is called. */

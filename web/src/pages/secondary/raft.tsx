@@ -4,7 +4,7 @@ import { useSecret } from '../../session/use-store.ts';
 import { Authorise } from '../dr/authorise.tsx';
 import { RaftNodes } from '../raft/nodes.tsx';
 
-export function SecondaryRaft() {
+export default function SecondaryRaft() {
   const token = useSecret('operation-token');
   return (
     <>

@@ -14,21 +14,12 @@ import { usePagesOf } from '../replication/use-pages-of.ts';
 import type { SourceProps } from '../source/status.tsx';
 
 /** Not what one comes for in the first minute. */
-const OperationToken = fetched(() =>
-  import('./operation-token.tsx').then((module) => ({ default: module.OperationToken })),
-);
-const Promote = fetched(() => import('./promote.tsx').then((module) => ({ default: module.Promote })));
-const ManageSecondary = fetched(() =>
-  import('./manage-secondary.tsx').then((module) => ({ default: module.ManageSecondary })),
-);
-const Stranded = fetched(() => import('./stranded.tsx').then((module) => ({ default: module.Stranded })));
-const UpdatePrimary = fetched(() =>
-  import('./update-primary.tsx').then((module) => ({ default: module.UpdatePrimary })),
-);
-const SecondaryRaft = fetched(() =>
-  import('./raft.tsx').then((module) => ({ default: module.SecondaryRaft })),
-);
-
+const OperationToken = fetched(() => import('./operation-token.tsx'));
+const Promote = fetched(() => import('./promote.tsx'));
+const ManageSecondary = fetched(() => import('./manage-secondary.tsx'));
+const Stranded = fetched(() => import('./stranded.tsx'));
+const UpdatePrimary = fetched(() => import('./update-primary.tsx'));
+const SecondaryRaft = fetched(() => import('./raft.tsx'));
 const WarmStandbyDetails = fetched<SourceProps>(() => import('../source/status.tsx'));
 
 const LostRekeyCard = fetched(() =>

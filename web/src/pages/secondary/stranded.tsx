@@ -1,34 +1,26 @@
 import { useState } from 'react';
-import { Button } from '../../components/button.tsx';
+import { Form } from '../../components/form.tsx';
 import { Card } from '../../components/page.tsx';
 import { StrandedSets } from '../replication/stranded-sets.tsx';
-import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
+import { OperationTokenField, useOperationToken, whyNoToken } from './operation-token-field.tsx';
 
 const NO_MOUNTS: ReadonlyMap<string, string> = new Map();
 
 /** On a DR secondary nobody is logged in: the operation token shows what was kept. */
-export function Stranded() {
+export default function Stranded() {
   const [token, setToken] = useOperationToken();
   const [used, setUsed] = useState(token);
-  const why = token === '' ? 'A DR operation token is required.' : undefined;
   return (
     <>
       <Card title="Authorization">
-        <form
-          className="stack"
-          noValidate
-          onSubmit={(event) => {
-            event.preventDefault();
-            if (why === undefined) setUsed(token);
-          }}
+        <Form
+          submit="Show stranded writes"
+          secondary={used !== ''}
+          why={whyNoToken(token)}
+          act={async () => setUsed(token)}
         >
           <OperationTokenField value={token} onChange={setToken} />
-          <div className="form-actions">
-            <Button type="submit" kind={used === '' ? 'primary' : 'secondary'} why={why}>
-              Show stranded writes
-            </Button>
-          </div>
-        </form>
+        </Form>
       </Card>
       {used !== '' && <StrandedSets type="dr" key={used} operationToken={used} mounts={NO_MOUNTS} />}
     </>

@@ -1,7 +1,7 @@
 import { sysReplicationDrSecondaryUpdatePrimary } from '@holdfast/api/endpoints/sys-replication';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { readActivationToken, tokenCarriesAddress } from '../../cluster/activation-token.ts';
+import { readActivationToken, whyNoAddress } from '../../cluster/activation-token.ts';
 import { servingLabel } from '../../cluster/names.ts';
 import { useCluster, useThisCluster, useWhyNot } from '../../cluster/use-cluster.ts';
 import { awaitChange } from '../../cluster/watch.ts';
@@ -13,8 +13,8 @@ import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { ExpiredToken } from '../replication/expired-token.tsx';
 import { PublicKey } from '../replication/public-key.tsx';
-import { WhichCluster } from '../replication/role-button.tsx';
-import { OperationTokenField, useOperationToken } from './operation-token-field.tsx';
+import { RoleButton, WhichCluster } from '../replication/role-button.tsx';
+import { OperationTokenField, useOperationToken, whyNoToken } from './operation-token-field.tsx';
 
 const FIELDS = [
   'token',
@@ -28,7 +28,7 @@ const FIELDS = [
   'force',
 ];
 
-export function UpdatePrimary() {
+export default function UpdatePrimary() {
   const { dr } = useCluster();
   const whyNot = useWhyNot('update-primary');
   const [operationToken, setOperationToken] = useOperationToken();
@@ -46,17 +46,12 @@ export function UpdatePrimary() {
   const token = typed('token');
   const here = useThisCluster();
   const primary = readActivationToken(token)?.address || undefined;
-  const needsAddress =
-    token !== '' && readActivationToken(token) !== undefined && !tokenCarriesAddress(token);
   const why =
     whyNot ??
-    (operationToken === ''
-      ? 'A DR operation token is required.'
-      : token === '' && typed('update_primary_addrs') === ''
-        ? 'Paste the activation token of the new primary, or enter its addresses.'
-        : needsAddress && typed('primary_api_addr') === ''
-          ? "The token does not contain the primary's address. Enter its API address."
-          : undefined);
+    whyNoToken(operationToken) ??
+    (token === '' && typed('update_primary_addrs') === ''
+      ? 'Paste the activation token of the new primary, or enter its addresses.'
+      : whyNoAddress(token, typed('primary_api_addr')));
   return (
     <Card title="Update primary">
       <form
@@ -86,11 +81,7 @@ export function UpdatePrimary() {
           }}
           more={['update_primary_addrs', 'ca_path', 'client_cert_pem', 'client_key_pem', 'force']}
         />
-        <PublicKey
-          type="dr"
-          operationToken={operationToken}
-          why={operationToken === '' ? 'A DR operation token is required.' : undefined}
-        />
+        <PublicKey type="dr" operationToken={operationToken} why={whyNoToken(operationToken)} />
         <ExpiredToken token={token} />
         <div className="form-actions">
           <Button type="submit" kind="primary" why={why} aria-haspopup="dialog">
@@ -146,37 +137,24 @@ function ForgetPrimary({
 }) {
   const { dr } = useCluster();
   const here = useThisCluster();
-  const [open, setOpen] = useState(false);
-  const why =
-    dr?.role === 'idle' || dr?.role === 'replaced'
-      ? 'This secondary has no primary.'
-      : operationToken === ''
-        ? 'A DR operation token is required.'
-        : undefined;
+  const isIdle = dr?.role === 'idle' || dr?.role === 'replaced';
   return (
-    <>
-      <Button why={why} aria-haspopup="dialog" onClick={() => setOpen(true)}>
-        Leave the primary
-      </Button>
-      <ConfirmDialog
-        open={open}
-        onClose={() => setOpen(false)}
-        title={`Disconnect ${here.label} from its primary?`}
-        confirm="Leave"
-        danger
-        typed={here.word}
-        act={async () => {
-          const body = { dr_operation_token: operationToken, token: '' };
-          const answer = await call(sysReplicationDrSecondaryUpdatePrimary, 'update', body, { token: null });
-          onWarnings(answer.warnings);
-        }}
-      >
-        <WhichCluster here={here} />
-        <p>
-          {here.label} stops replicating from {servingLabel(dr?.serving, 'its primary')}. If that cluster is
-          lost later, those writes are lost. {here.label} keeps its data and can be reconnected.
-        </p>
-      </ConfirmDialog>
-    </>
+    <RoleButton
+      label="Leave the primary"
+      kind="secondary"
+      why={isIdle ? 'This secondary has no primary.' : whyNoToken(operationToken)}
+      title={(name) => `Disconnect ${name} from its primary?`}
+      confirm="Leave"
+      act={async () => {
+        const body = { dr_operation_token: operationToken, token: '' };
+        const answer = await call(sysReplicationDrSecondaryUpdatePrimary, 'update', body, { token: null });
+        onWarnings(answer.warnings);
+      }}
+    >
+      <p>
+        {here.label} stops replicating from {servingLabel(dr?.serving, 'its primary')}. If that cluster is
+        lost later, those writes are lost. {here.label} keeps its data and can be reconnected.
+      </p>
+    </RoleButton>
   );
 }

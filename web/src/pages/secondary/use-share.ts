@@ -1,7 +1,9 @@
 /** A key holder's form: hands in one share of an attempt. */
+
 import { sysGenerateOperationTokenUpdate } from '@holdfast/api/endpoints/sys-generate-root';
 import { type FormEvent, useRef, useState } from 'react';
 import { call } from '../../api/call.ts';
+import { useSending } from '../../components/use-sending.ts';
 import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { type Attempt, parseAttempt } from './attempt.ts';
 
@@ -9,19 +11,16 @@ import { type Attempt, parseAttempt } from './attempt.ts';
 export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
   const [key, setKey] = useState('');
   const field = useRef<HTMLInputElement>(null);
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>();
+  const { busy, failure: error, send } = useSending();
   const [taken, setTaken] = useState(false);
 
   const submit = async (event: FormEvent): Promise<void> => {
     event.preventDefault();
     if (busy || key === '') return;
-    setBusy(true);
-    setError(undefined);
     setTaken(false);
     // A key holder who types on while the answer is under way loses nothing.
     const clear = (): void => setKey((now) => (now === key ? '' : now));
-    try {
+    await send(async () => {
       const answer = await call(
         sysGenerateOperationTokenUpdate,
         'update',
@@ -38,14 +37,10 @@ export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
         keepSecret('pgp-fingerprint', now.pgpFingerprint);
         keepSecret('encoded-token', now.encodedToken);
       }
-    } catch (failure) {
-      setError(failure);
-    } finally {
-      setBusy(false);
-      again();
-      // For the next holder, who may have come by keyboard alone.
-      field.current?.focus();
-    }
+    });
+    again();
+    // For the next holder, who may have come by keyboard alone.
+    field.current?.focus();
   };
   return { key, setKey, field, busy, error, taken, submit };
 }
