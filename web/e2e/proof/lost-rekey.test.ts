@@ -16,6 +16,7 @@ test('a rekey that no secondary has shows on the overview, and is carried over o
     a.keys = (await a.must('PUT', 'sys/rekey/update', { key, nonce })).keys_base64 ?? a.keys;
   const operator = await pair.visit(a);
   await logIn(operator, a.rootToken);
+  await operator.page.getByText('Sites and other findings').click();
   await operator.see('The last rekey is not confirmed by dublin.');
 
   await a.node.stop('SIGKILL');
