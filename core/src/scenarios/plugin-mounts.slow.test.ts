@@ -4,6 +4,7 @@ import { EMPTY, text, utf8 } from '../base/bytes.ts';
 import type { PluginAuth, PluginHost, PluginReply, PluginRequest } from '../base/plugins.ts';
 import { nobodyOutside } from '../base/testing/outside.ts';
 import { MemoryPlugins } from '../base/testing/plugins.ts';
+import { certify } from '../base/x509/testing/authority.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
@@ -151,6 +152,23 @@ test('a plugin gets the path as typed, the query and the tuned headers, and neve
   await raw({ method: 'HEAD' });
   await raw({ operation: 'list' });
   assert.deepEqual([sent('header')[0]?.path, sent('list')[0]?.path], ['x', 'x/']);
+});
+
+test('a plugin gets no certificates when a proxy may have appended those of another client', async (t) => {
+  const { sent, raw } = await world(t);
+  const ca = await certify('CN=ca', { authority: {} });
+  const own = await certify('CN=own', { issuer: ca });
+  const namesake = await certify('CN=ca', { authority: {} });
+  const crossSigned = await certify('CN=ca', { keys: ca.keys, issuer: namesake, authority: {} });
+  for (const [shown, appendedCertificates, wanted] of [
+    [[own, ca, namesake], [], 3],
+    [[own, ca, namesake], [1], 3],
+    [[own, namesake], [1], 0],
+    [[own, crossSigned, namesake], [1, 2], 0],
+  ] as const) {
+    await raw({ clientCertificates: shown.map(({ der }) => der), appendedCertificates });
+    assert.equal(sent('read').at(-1)?.connection?.peerCertificates?.length, wanted);
+  }
 });
 
 test('replies get the statuses of Vault, and only allowed, well-formed headers', async (t) => {

@@ -51,6 +51,7 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
         remoteAddress: from?.remoteAddress ?? '127.0.0.1',
         remotePort: from?.remotePort ?? 0,
         clientCertificates: from?.clientCertificates,
+        appendedCertificates: from?.appendedCertificates,
         listener: from?.listener ?? { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
       };
       return inTurns(readRequest(incoming, env.entropy), paceOf(env));

@@ -12,10 +12,16 @@ import { SNAPSHOT_PATHS, Upload } from '../snapshot/upload.ts';
 import { readBody, release } from './body.ts';
 import type { Budget } from './budget.ts';
 import { proxiedCertificates } from './certificate-header.ts';
-import type { Shown } from './client-certificates.ts';
 import { COHORT_WORKER_WRITES_MAX, createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
-import { MISDIRECTED, ORIGIN_HEADER, type Rules, type Way, writeOrigin } from './forward-protocol.ts';
+import {
+  type Certificates,
+  MISDIRECTED,
+  ORIGIN_HEADER,
+  type Rules,
+  type Way,
+  writeOrigin,
+} from './forward-protocol.ts';
 import type { ClientAddress } from './forwarded-for.ts';
 import type { HttpRequest, HttpResponse } from './messages.ts';
 import type { RequestTarget } from './path.ts';
@@ -101,7 +107,7 @@ export function createApiCalls(deps: {
     };
     const outgoing = async (isCurrent: Outgoing['isCurrent']): Promise<Outgoing> => {
       const isHeld = !ofAnySize && hasSmallBody(request);
-      const way = { ...call.way, client: call.client, believed: call.client.forwarded, certificates };
+      const way = { ...call.way, client: call.client, believed: call.client.forwarded, ...certificates };
       const origin = writeOrigin({ method, way, rules });
       // The other node may answer before it has all of the body, and this one releases a large body then.
       const sent = isHeld ? await body() : held && (await inTurns(joined([held]), pace));
@@ -163,7 +169,7 @@ function orMisdirected(answer: HttpAnswer): HttpAnswer {
 function parse(
   { request, target, way, client, rules }: ApiCall,
   body: Uint8Array,
-  clientCertificates: Shown | undefined,
+  { certificates, appended }: Certificates,
   entropy: Entropy,
 ): Steps<Request> {
   const told = without(request.headersDistinct, ORIGIN_HEADER);
@@ -179,7 +185,8 @@ function parse(
       remotePort: client.port,
       connectedMs: way.connectedMs ?? 0,
       clientCertificateSerial: way.certificateSerial,
-      clientCertificates,
+      clientCertificates: certificates,
+      appendedCertificates: appended,
       listener: {
         statusEndpointsDisabled: rules.statusEndpointsDisabled,
         unauthenticatedMetrics: rules.unauthenticatedMetrics,
@@ -197,9 +204,11 @@ function without(headers: Incoming['headers'], name: string): Incoming['headers'
 }
 
 /** Behind a proxy that passes certificates on, its own says nothing of the client. Refusal 400 for what is none. */
-function certificatesOf({ request, way, client, rules }: ApiCall): Shown | undefined {
+function certificatesOf({ request, way, client, rules }: ApiCall): Certificates {
   const from = { sender: way.client.address, isForwarded: client.forwarded };
-  return proxiedCertificates(rules.forwardedFor, from, request.headersDistinct) ?? way.certificates;
+  const { certificates, appended } =
+    proxiedCertificates(rules.forwardedFor, from, request.headersDistinct) ?? way;
+  return { certificates, appended };
 }
 
 /** The work itself is not stopped: a commit that is under way must end. Only its client stops waiting. */

@@ -21,7 +21,7 @@ type Circumstances = {
   readonly headers?: Readonly<Record<string, readonly string[]>>;
 };
 
-/** The names of the certificates in these lines of the header, or the refusal. */
+/** The names of the certificates in these lines of the header, or the refusal. A `+` marks what may have been appended. */
 function read(lines: string | readonly string[], circumstances: Circumstances = {}): string {
   const { settings, sender = '10.0.0.1', isForwarded = true, headers } = circumstances;
   const { forwardedFor } = listenerConfig({
@@ -35,7 +35,10 @@ function read(lines: string | readonly string[], circumstances: Circumstances = 
       { sender, isForwarded },
       { 'x-cert': [lines].flat(), ...headers },
     );
-    const names = found?.map((der) => [ca, own, other].find((one) => sameValue(one.der, der))?.name ?? '?');
+    const names = found?.certificates?.map((der, at) => {
+      const name = [ca, own, other].find((one) => sameValue(one.der, der))?.name ?? '?';
+      return found.appended?.includes(at) ? `+${name}` : name;
+    });
     return names?.join(' ') ?? 'the handshake';
   } catch (error) {
     assert.ok(error instanceof Refusal);
@@ -62,12 +65,13 @@ test("each proxy's format gives the client's certificate, and its issuers", () =
     'HAProxy, quoted': [`"${base64(own)}"`, 'CN=own'],
     'HAProxy, ssl_c_chain_der': [toBase64(concat(own.der, ca.der)), 'CN=own CN=ca'],
     'HAProxy, no certificate': ['', ''],
-    Traefik: [`${base64(own)},${base64(ca)}`, 'CN=own CN=ca'],
+    'HAProxy, both': [`${base64(own)},${toBase64(concat(ca.der, ca.der))}`, 'CN=own +CN=ca CN=ca'],
+    Traefik: [`${base64(own)},${base64(ca)}`, 'CN=own +CN=ca'],
     'Traefik, escaped': [encodeURIComponent(`${base64(own)},${base64(ca)}`), 'CN=own CN=ca'],
     'AWS, verify': [ofAws(own), 'CN=own'],
     'AWS, passthrough': [ofAws(own, ca), 'CN=own CN=ca'],
     Google: [`:${base64(own)}:`, 'CN=own'],
-    'Google, with the chain': [`:${base64(own)}:, :${base64(ca)}:`, 'CN=own CN=ca'],
+    'Google, with the chain': [`:${base64(own)}:, :${base64(ca)}:`, 'CN=own +CN=ca'],
     'Google, no certificate': [',', ''],
     Envoy: [ofEnvoy(own), 'CN=own'],
     'Envoy, Chain': [`Hash=00;Chain="${escaped(own, ca)}"`, 'CN=own CN=ca'],
@@ -99,11 +103,15 @@ test("of Envoy's elements only the last counts, whatever a client has put before
   for (const [at, [value, wanted]] of rows.entries()) assert.equal(read(value), wanted, `row ${at}`);
 });
 
-test("a certificate that stands before the proxy's own value is refused", () => {
+test("a certificate that stands before the proxy's own value is refused, or that value is marked", () => {
   assert.equal(read([base64(other), base64(own)]), ADDED);
   assert.equal(read([base64(other), '']), ADDED);
   assert.equal(read(`${base64(other)}, ${base64(own)}`), ADDED);
   assert.equal(read(`${escaped(other, ca)},${escaped(own, ca)}`), ADDED);
+  assert.equal(
+    read(`${escaped(other, ca)},, ${escaped(ca, ca)},${base64(ca)}`),
+    'CN=other CN=ca +CN=ca CN=ca +CN=ca',
+  );
   assert.equal(read([base64(own), ...Array(32).fill(base64(ca))].join()), UNREADABLE);
 });
 

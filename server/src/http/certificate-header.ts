@@ -2,7 +2,8 @@
  * The certificate that a trusted proxy has received from its client, and passes on in a header.
  *
  * A certificate is public, so the header is all the proof that the client has its key. A client may send that header too. A
- * proxy then replaces it or adds its own value behind it, so nothing that stands before the proxy's value becomes the identity.
+ * proxy then replaces it or adds its own value behind it, so nothing that stands before the proxy's value may become the identity.
+ * Some proxies also part a chain by commas. A CA behind a comma is therefore marked, for those who know which CAs are trusted.
  */
 import { sameValue } from '@holdfast/core/base/bytes';
 import { elementsIn, SEQUENCE } from '@holdfast/core/base/der';
@@ -11,6 +12,7 @@ import { readCertificate } from '@holdfast/core/base/x509/certificate';
 import { addressIn } from '../config/address.ts';
 import type { ForwardedForConfig } from '../config/listener-stanza.ts';
 import type { Shown } from './client-certificates.ts';
+import type { Certificates } from './forward-protocol.ts';
 
 type Headers = Readonly<Record<string, readonly string[] | undefined>>;
 
@@ -34,7 +36,7 @@ export function proxiedCertificates(
   config: ForwardedForConfig | undefined,
   { sender, isForwarded }: { readonly sender: string; readonly isForwarded: boolean },
   headers: Headers,
-): Shown | undefined {
+): Certificates | undefined {
   const name = config?.certificateHeader;
   if (config === undefined || name === undefined) return undefined;
   const lines = headers[name] ?? [];
@@ -44,12 +46,15 @@ export function proxiedCertificates(
   const isEnvoys = value !== '' && (config.isEnvoy || BEGINS_WITH_PAIR.test(value));
   if (!isEnvoys && lines.length > 1) throw addedTo(name);
   const text = isEnvoys ? lastOfEnvoy(value) : value;
-  const found = text === undefined ? undefined : certificatesIn(text);
-  if (found === undefined) throw badRequest(`the header ${name} contains no certificate`);
-  if (!isOfOneClient(found)) throw addedTo(name);
-  if (name !== STANDARD_HEADER || found.length === 0) return found;
+  const values = text === undefined ? undefined : valuesIn(text);
+  if (values === undefined) throw badRequest(`the header ${name} contains no certificate`);
+  const certificates = values.flat();
+  if (!mayBeOfOneClient(certificates)) throw addedTo(name);
+  const appended = isEnvoys ? [] : values.slice(1).map((_, at) => values.slice(0, at + 1).flat().length);
+  if (name !== STANDARD_HEADER || certificates.length === 0) return { certificates, appended };
   // Issuers prove nothing by themselves, so it does not matter who wrote them.
-  return [...found, ...(certificatesIn(headers[STANDARD_CHAIN_HEADER]?.join() ?? '') ?? [])];
+  const issuers = valuesIn(headers[STANDARD_CHAIN_HEADER]?.join() ?? '') ?? [];
+  return { certificates: [...certificates, ...issuers.flat()], appended };
 }
 
 function addedTo(name: string): Error {
@@ -74,9 +79,17 @@ function lastOfEnvoy(value: string): string | undefined {
   return undefined;
 }
 
+/** The certificates between each two commas, which is how HTTP appends to a header. Undefined when any are unreadable. */
+function valuesIn(text: string): readonly Shown[] | undefined {
+  const values = (text.match(/[^,]+/g) ?? []).map(certificatesIn);
+  if (!values.every((value) => value !== undefined) || values.flat().length > CERTIFICATES_MAX)
+    return undefined;
+  return values.filter((value) => value.length > 0);
+}
+
 /**
  * PEM or base64, also percent-encoded, in quotes, between colons (RFC 9440), or without the lines that begin and end PEM.
- * Several certificates are PEM blocks, separated by commas, or concatenated DER. Undefined when it is none of this.
+ * Several certificates are PEM blocks, separated by escaped commas, or concatenated DER. Undefined when it is none of this.
  */
 function certificatesIn(value: string): Shown | undefined {
   const plain = value.includes('%') ? percentDecoded(value) : value;
@@ -86,8 +99,7 @@ function certificatesIn(value: string): Shown | undefined {
     .map((part) => part.replaceAll(/[\s:"]|\\n/g, ''))
     .filter((part) => part !== '');
   if (!parts.every((part) => /^[A-Za-z0-9+/_-]+={0,2}$/.test(part))) return undefined;
-  const found = parts.flatMap((part) => concatenatedIn(new Uint8Array(Buffer.from(part, 'base64'))));
-  return found.length <= CERTIFICATES_MAX ? found : undefined;
+  return parts.flatMap((part) => concatenatedIn(new Uint8Array(Buffer.from(part, 'base64'))));
 }
 
 function concatenatedIn(der: Uint8Array): Shown {
@@ -96,7 +108,7 @@ function concatenatedIn(der: Uint8Array): Shown {
 }
 
 /** Only CAs follow a client's certificate, or that certificate again: Envoy's chain begins with it. */
-function isOfOneClient([own, ...others]: Shown): boolean {
+function mayBeOfOneClient([own, ...others]: Shown): boolean {
   return others.every((der) => sameValue(der, own) || isAuthority(der));
 }
 

@@ -60,9 +60,13 @@ export type Way = {
   readonly handedOver?: HandedOver | undefined;
   /** What the client showed in the handshake; undefined without TLS. */
   readonly certificates: Shown | undefined;
+  /** As `appendedCertificates` of a request. */
+  readonly appended?: readonly number[] | undefined;
   /** Of the client's verified certificate, decimal. */
   readonly certificateSerial: string | undefined;
 };
+
+export type Certificates = Pick<Way, 'certificates' | 'appended'>;
 
 export type Origin = { readonly method: string; readonly way: Way; readonly rules: Rules };
 
@@ -75,6 +79,7 @@ type Written = {
   readonly connectedMs?: number;
   readonly webSocket?: boolean;
   readonly certificates?: readonly string[];
+  readonly appended?: readonly number[];
   readonly serial?: string;
   readonly bytesMax: number;
   readonly msMax?: number;
@@ -85,7 +90,7 @@ type Written = {
 };
 
 export function writeOrigin({ method, way, rules }: Origin): string {
-  const { client, certificates, certificateSerial } = way;
+  const { client, certificates, appended = [], certificateSerial } = way;
   const written: Written = {
     method,
     secure: way.secure,
@@ -97,6 +102,7 @@ export function writeOrigin({ method, way, rules }: Origin): string {
     ...(certificates !== undefined && {
       certificates: certificates.map((certificate) => Buffer.from(certificate).toString('base64')),
     }),
+    ...(appended.length > 0 && { appended }),
     ...(certificateSerial !== undefined && { serial: certificateSerial }),
     bytesMax: rules.requestBytesMax,
     ...(rules.requestMsMax !== undefined && { msMax: rules.requestMsMax }),
@@ -123,6 +129,7 @@ export function readOrigin(text: string | undefined): Origin | undefined {
       ...(written.connectedMs !== undefined && { connectedMs: written.connectedMs }),
       ...(written.webSocket && { webSocket: true }),
       certificates: written.certificates?.map((one) => new Uint8Array(Buffer.from(one, 'base64'))),
+      ...(written.appended && { appended: written.appended }),
       certificateSerial: written.serial,
     },
     rules: {
@@ -155,6 +162,7 @@ const KINDS: Readonly<Record<keyof Written, (value: unknown) => boolean>> = {
   connectedMs: (value) => value === undefined || typeof value === 'number',
   webSocket: (value) => value === undefined || typeof value === 'boolean',
   certificates: (value) => value === undefined || areTexts(value),
+  appended: (value) => value === undefined || (Array.isArray(value) && value.every(Number.isInteger)),
   serial: (value) => value === undefined || typeof value === 'string',
   bytesMax: (value) => typeof value === 'number',
   msMax: (value) => value === undefined || typeof value === 'number',

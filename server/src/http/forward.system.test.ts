@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { test } from 'node:test';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
+import { certify } from '@holdfast/core/base/x509/testing/authority';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer } from '@holdfast/core/requests/kernel/answer';
 import { skippedTime } from '../testing/system-env.ts';
@@ -120,6 +121,19 @@ test('address, certificates and rules are those of the listener that the client 
   assert.deepEqual(request.listener.redacted, ['leader_address', 'leader_cluster_address']);
   assert.match(request.clientCertificateSerial ?? '', /^\d+$/);
   assert.ok((request.clientCertificates?.length ?? 0) > 0);
+});
+
+test('the active node learns which certificates a proxy may have appended', async () => {
+  const lead: Lead = { active: undefined };
+  await using active = await openNode(lead, material);
+  await using standby = await openNode(lead, material, {
+    settings: { x_forwarded_for_authorized_addrs: '127.0.0.1', x_forwarded_for_client_cert_header: 'X-Cert' },
+  });
+  lead.active = active;
+  const value = encodeURIComponent((await certify('CN=ca', { authority: {} })).pem);
+  const headers = ['X-Forwarded-For: 10.1.2.3', `X-Cert: ${value}${value},${value}`];
+  await exchange(standby.edge.port, 'GET', '/v1/secret/a', { headers });
+  assert.deepEqual(active.edge.requests[0]?.appendedCertificates, [2]);
 });
 
 test('a client cannot say who it is by the header of standbys', async () => {

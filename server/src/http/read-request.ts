@@ -28,6 +28,7 @@ export type Incoming = {
   readonly connectedMs?: number | undefined;
   readonly clientCertificateSerial?: string | undefined;
   readonly clientCertificates?: readonly Uint8Array[] | undefined;
+  readonly appendedCertificates?: readonly number[] | undefined;
   readonly listener: Request['listener'];
 };
 
@@ -89,6 +90,7 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
     connectedMs: incoming.connectedMs,
     clientCertificateSerial: incoming.clientCertificateSerial,
     clientCertificates: incoming.clientCertificates,
+    appendedCertificates: incoming.appendedCertificates,
     headers: publicHeaders(incoming),
     secretHeaders: secretHeaders(incoming),
     listener: incoming.listener,

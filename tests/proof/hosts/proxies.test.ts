@@ -19,6 +19,8 @@ const issuing = await certify('CN=issuing', { issuer: root, authority: {} });
 const shop = await certify('CN=shop', { issuer: root });
 const branch = await certify('CN=branch', { issuer: issuing });
 const admin = await certify('CN=admin', { issuer: root });
+/** OpenSSL's `req -x509` makes such client certificates. */
+const signsToo = await certify('CN=signs too', { issuer: root, authority: { logsIn: true } });
 
 /** `write` puts a file into the test's folder, and gives its path. */
 type Place = {
@@ -197,6 +199,15 @@ test("where HAProxy adds to the client's header, a client cannot choose its iden
   const headers = { 'client-cert': `:${Buffer.from(admin.der).toString('base64')}:` };
   for (const shows of [[shop], []])
     assert.match(await login({ shows, headers }), /^400 .*the proxy must replace this header/);
+});
+
+test("where HAProxy appends to the client's line, a CA cannot choose its identity", async (t) => {
+  const rule = 'set-header X-Client-Cert %[req.fhdr(X-Client-Cert)],%[ssl_c_der,base64]';
+  const login = await behind(t, 'X-Client-Cert', haproxy(rule));
+  assert.equal(await login({ shows: [shop] }), 'shop');
+  const headers = { 'x-client-cert': Buffer.from(admin.der).toString('base64') };
+  for (const shows of [[shop], [signsToo]])
+    assert.match(await login({ shows, headers }), /^400 .*the proxy must replace this header/s);
 });
 
 test('Traefik passes on the address, the certificate and its issuers', async (t) => {

@@ -61,12 +61,13 @@ export const delegate: Delegate = {
     const session = runningSession(instance);
     if (session === undefined || session.roleCalls >= ROLE_CALLS_MAX) return undefined;
     if (accessAt(session.backend.paths, mount, pathBelow(mount, request)) !== 'login') return '';
-    const asked = pluginRequest({ request, mount, caller: undefined, env: hostingOf(instance).env }, 'login');
+    const { env } = hostingOf(instance);
     session.roleCalls += 1;
     // Nobody has looked yet whether a header holds a token.
-    const role = await briefly(instance, ({ backend }, _mount, signal) =>
-      resolveRole(backend, { ...asked, headers: {} }, signal),
-    );
+    const role = await briefly(instance, async ({ backend }, _mount, signal) => {
+      const asked = await pluginRequest({ request, mount, caller: undefined, env }, 'login');
+      return resolveRole(backend, { ...asked, headers: {} }, signal);
+    });
     session.roleCalls -= 1;
     return role;
   },
@@ -94,7 +95,7 @@ export const delegate: Delegate = {
 
 function served(access: PluginAccess): Route {
   const handler = reaching<Endpoint, Question, Finding>({
-    ask: async (context) => ({ mount: context.mount, access, request: pluginRequest(context, access) }),
+    ask: async (context) => ({ mount: context.mount, access, request: await pluginRequest(context, access) }),
     reach: call,
     handle: async (context, finding) => responseOf(context, finding),
   });
@@ -122,7 +123,6 @@ function catchAll(access: PluginAccess, handler: Handler<Endpoint>): Route {
       operations,
     },
     handlers: each(handler),
-    serving: { usesNoThreads: true },
   };
 }
 

@@ -81,7 +81,7 @@ function renew(
   token: TokenEntry,
   present: readonly string[],
   { request, incrementMs }: RenewalCall,
-  { instance, signal }: World,
+  { env, instance, signal }: World,
 ): Promise<RenewedTimes> {
   return inSession(instance, signal, async ({ backend }, mount) => {
     const fields = mountFields(mount);
@@ -97,7 +97,7 @@ function renew(
         operation: 'renew',
         path: token.path.slice(mountRequestPath(mount).length),
         auth: { ...before, groupAliases: sent, lease: { ...before.lease, incrementMs } },
-        connection: connectionOf(request),
+        connection: await connectionOf(env, request),
       },
       signal,
     );

@@ -1,6 +1,9 @@
 /** A client's request as a plugin gets it. The policies were asked about all of its data. */
-import { fromBase64, toBase64, toHex, utf8 } from '../../base/bytes.ts';
+import { type Bytes, fromBase64, toBase64, toHex, utf8 } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
 import type { PluginRequest } from '../../base/plugins.ts';
+import { strangerAmong } from '../../base/x509/appended.ts';
+import { readCertificate } from '../../base/x509/certificate.ts';
 import type { Context } from '../../model/logical/context.ts';
 import type { ForwardedClient } from '../../model/logical/forwarded.ts';
 import { isScan, type Json, type Request } from '../../model/logical/request.ts';
@@ -10,7 +13,7 @@ import { type PluginAccess, pathBelow } from './special-paths.ts';
 
 type Call = Pick<Context, 'request' | 'mount' | 'caller' | 'env' | 'creates'>;
 
-export function pluginRequest(call: Call, access: PluginAccess): PluginRequest {
+export async function pluginRequest(call: Call, access: PluginAccess): Promise<PluginRequest> {
   const { request, mount, env } = call;
   const unauthenticated = access === 'login' || access === 'unauthenticated';
   const caller = unauthenticated ? undefined : call.caller;
@@ -18,6 +21,7 @@ export function pluginRequest(call: Call, access: PluginAccess): PluginRequest {
   // The ID of a service token is a keyed hash, so not even a token that a person chose can be guessed from this.
   const identifier = token?.id || caller?.tokenText;
   const client = request.forwarded?.kind === 'request' ? request.forwarded.client : undefined;
+  const connection = await connectionOf(env, request);
   return {
     id: request.id,
     operation: operationOf(call),
@@ -32,30 +36,41 @@ export function pluginRequest(call: Call, access: PluginAccess): PluginRequest {
       ? { ttlMs: request.wrapTtlMs, format: request.wrapFormat === 'jwt' ? 'jwt' : '' }
       : undefined,
     unauthenticated,
-    connection: connectionOf(request),
+    connection,
     ...mountFields(mount),
     ...(client && {
       headers: client.headers,
       clientToken: caller && client.tokenHash,
       connection: {
-        ...connectionOf(request),
+        ...connection,
         peerCertificates: client.certificates?.flatMap((one) => fromBase64(one) ?? []),
       },
     }),
   };
 }
 
-export function describeClient(call: Call): ForwardedClient {
-  const { headers = {}, clientToken: tokenHash } = pluginRequest(call, 'token');
-  return { headers, tokenHash, certificates: call.request.clientCertificates?.map((one) => toBase64(one)) };
+export async function describeClient(call: Call): Promise<ForwardedClient> {
+  const { headers = {}, clientToken: tokenHash, connection } = await pluginRequest(call, 'token');
+  return { headers, tokenHash, certificates: connection?.peerCertificates?.map((one) => toBase64(one)) };
 }
 
-export function connectionOf({
-  remoteAddress,
-  remotePort,
-  clientCertificates,
-}: Request): PluginRequest['connection'] {
-  return { remoteAddress, remotePort, peerCertificates: clientCertificates };
+export async function connectionOf(env: Env, request: Request): Promise<PluginRequest['connection']> {
+  const { remoteAddress, remotePort } = request;
+  return { remoteAddress, remotePort, peerCertificates: await certificatesOf(env, request) };
+}
+
+/**
+ * A plugin takes the first certificate for the client's, so it gets none when another could be. It verifies that first one, but
+ * only it knows its CAs.
+ */
+async function certificatesOf(
+  env: Env,
+  { clientCertificates: shown, appendedCertificates = [] }: Request,
+): Promise<readonly Bytes[] | undefined> {
+  if (shown === undefined || appendedCertificates.length === 0) return shown;
+  const read = [0, ...appendedCertificates].map((at) => shown[at] && readCertificate(shown[at]));
+  if (!read.every((one) => one !== undefined)) return [];
+  return (await strangerAmong(env, read.slice(1), read.slice(0, 1))) === undefined ? shown : [];
 }
 
 function operationOf({ request, creates }: Call): string {

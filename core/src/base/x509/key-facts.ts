@@ -22,6 +22,9 @@ const CURVE_BITS: Readonly<Record<string, number>> = {
   '1.3.132.0.35': 521,
 };
 
+/** As in Go. */
+const RSA_EXPONENT_MAX = 2n ** 31n - 1n;
+
 /** Undefined for a key that cannot stand in a certificate here. */
 export function keyFactsOf(publicKey: Bytes): KeyFacts | undefined {
   return wellFormed((): KeyFacts | undefined => {
@@ -35,6 +38,16 @@ export function keyFactsOf(publicKey: Bytes): KeyFacts | undefined {
     const size = name === EC ? CURVE_BITS[objectId(parameters)] : undefined;
     return size === undefined ? undefined : { type: 'ec', bits: size };
   });
+}
+
+/** With a curve or a long RSA exponent of their choice, an attacker can construct a key that fits another key's signature. */
+export function isUsualKey(publicKey: Bytes): boolean {
+  const type = keyFactsOf(publicKey)?.type;
+  if (type !== 'rsa') return type !== undefined;
+  const exponent = wellFormed(() =>
+    wholeNumber(sequenceOf(bits(sequenceOf(publicKey)[1]))[1]?.content ?? EMPTY),
+  );
+  return exponent !== undefined && exponent <= RSA_EXPONENT_MAX;
 }
 
 /** RFC 5280, 4.2.1.2, the first method. */

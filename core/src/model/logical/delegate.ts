@@ -39,7 +39,7 @@ export type Delegate = {
   /** As in a route. It waits briefly, and starts no process. */
   roleOf(instance: MountInstance, mount: MountEntry, request: Request): Promise<string | undefined>;
   /** For a request that a performance secondary forwards. */
-  describeClient(context: Context): ForwardedClient;
+  describeClient(context: Context): Promise<ForwardedClient>;
   /** A call that comes from no client. */
   send(instance: MountInstance, signal: Signal, request: PluginRequest): Promise<PluginReply>;
   help(world: World, mount: MountEntry, request: Request): Promise<Json>;

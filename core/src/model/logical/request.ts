@@ -68,6 +68,11 @@ export type Request = {
    * be trusted. Empty when it showed none, absent without TLS.
    */
   readonly clientCertificates?: readonly Bytes[] | undefined;
+  /**
+   * The positions in `clientCertificates` that follow a comma in a proxy's header. If the proxy appends to the header, the
+   * client has the key of one of these instead: see `strangerAmong`.
+   */
+  readonly appendedCertificates?: readonly number[] | undefined;
   /** Headers in lower case, for audited headers and CORS. Without the token. */
   readonly headers: Readonly<Record<string, string>>;
   /** Those with credentials for others, which a mount may pass through to its plugin. Secret. */

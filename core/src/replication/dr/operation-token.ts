@@ -109,7 +109,7 @@ export async function authorizeDrOperation(
     const entry = await lookupToken(tx, deps, token);
     if (entry === undefined) throw invalidToken();
     const { boundCidrs } = entry;
-    // Whoever has stolen the token does not learn that it is valid.
+    // An attacker who has stolen the token does not learn that it is valid.
     if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw invalidToken();
     // A parent may have been revoked on the primary after the last record that came here.
     const hasParent = !request.serviceTokens && batch && entry.parent !== '';

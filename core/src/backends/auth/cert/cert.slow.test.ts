@@ -117,6 +117,69 @@ test('a certificate below a trusted authority logs in, and its token says whose 
   assert.deepEqual((await login([])).errors, ['client certificate must be supplied']);
 });
 
+/** A header with a comma before each certificate but the first. */
+function withCommas(...shown: readonly Holder[]): Asked {
+  return {
+    clientCertificates: shown.map(({ der }) => der),
+    appendedCertificates: [...shown.keys()].slice(1),
+  };
+}
+
+test("a CA that a proxy may have appended logs nobody in as the first certificate's owner", async () => {
+  const { ask, write, login } = await certWorld();
+  const namesake = await certify(middle.name, { authority: {} });
+  const ofOtherRole = await certify('CN=neighbor', { authority: {} });
+  const crossSigned = (holder: Holder) =>
+    certify(holder.name, { keys: holder.keys, issuer: ofOtherRole, authority: {} });
+  await write('certs/zz', { certificate: ofOtherRole.pem, allowed_common_names: 'neighbor' });
+  await write('certs/pinned', { certificate: other.pem });
+  const token = (await login([web, middle])).auth.client_token;
+  const rows = [
+    [web, middle, namesake],
+    [other, namesake],
+    [web, middle, await certify(root.name, { authority: {} })],
+    [web, middle, await certify('CN=sibling', { issuer: root, authority: {} })],
+    [web, middle, ofOtherRole],
+    [web, middle, await crossSigned(middle), ofOtherRole],
+    [web, middle, root, await crossSigned(root), ofOtherRole],
+    [other, await crossSigned(middle), ofOtherRole],
+  ];
+  for (const [at, shown] of rows.entries()) {
+    const { status, errors } = await ask('update', `${PATH}/login`, { token: '', ...withCommas(...shown) });
+    assert.equal(status, 400, `row ${at}`);
+    assert.match(String(errors), /may be another client/, `row ${at}`);
+  }
+  const renew = (...shown: readonly Holder[]) =>
+    ask('update', 'auth/token/renew-self', { token, ...withCommas(...shown) });
+  assert.match(String((await renew(web, middle, namesake)).errors), /may be another client/);
+  assert.equal((await renew(web, middle, root)).status, 200);
+});
+
+test("behind commas, a client may send its chain, its role's CAs, and the issuer of what the role trusts", async () => {
+  const { ask, write, login } = await certWorld();
+  const next = await certify('CN=Next', { authority: {} });
+  const crossSigned = await certify(middle.name, { keys: middle.keys, issuer: next, authority: {} });
+  const rows: readonly (readonly [trusted: readonly Holder[], shown: readonly Holder[]])[] = [
+    [[root], [web, web, root, middle, crossSigned]],
+    [
+      [root, next],
+      [web, middle, root, next],
+    ],
+    [[middle], [web, middle, root]],
+    [[web], [web, middle]],
+    [
+      [web, middle],
+      [web, middle, root],
+    ],
+  ];
+  for (const [at, [trusted, shown]] of rows.entries()) {
+    await write('certs/web', { certificate: chainPem(...trusted) });
+    const { status } = await ask('update', `${PATH}/login`, { token: '', ...withCommas(...shown) });
+    assert.equal(status, 200, `row ${at}`);
+  }
+  assert.equal((await login([web, middle, root, next])).status, 200);
+});
+
 test('a connection without TLS logs nobody in', async () => {
   const { ask } = await certWorld();
   const { status, errors } = await ask('update', `${PATH}/login`, { token: '' });

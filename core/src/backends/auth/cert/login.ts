@@ -42,14 +42,14 @@ export const loginRoute = withRole(route(certLogin, { update: reaching({ ask, re
 /** For quotas. It asks no responder, so a revoked certificate has a role too. */
 async function roleOf({ view, fields, request, instance, env }: RoleCall<typeof certLogin>): Promise<string> {
   if (fields.name) return fields.name;
-  const shown = presented(request.clientCertificates);
+  const shown = presented(request);
   const [roles, config] = [await rolesOf(view, ''), await getConfig(view)];
   const judge = { reasonOf, isRevoked: async () => false };
   return (await matchingRole(env, shown, roles, judge, memoryOf(instance), config)).name;
 }
 
 async function ask({ view, fields, request }: Call): Promise<Question> {
-  const shown = presented(request.clientCertificates);
+  const shown = presented(request);
   const config = await getConfig(view);
   return { shown, roles: await rolesOf(view, fields.name ?? ''), config };
 }

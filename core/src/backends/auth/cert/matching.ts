@@ -5,16 +5,23 @@ import { equalConstantTime, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { statusAfter } from '../../../base/outage.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
+import { strangerAmong } from '../../../base/x509/appended.ts';
 import { type Certificate, extensionText, readCertificate } from '../../../base/x509/certificate.ts';
 import { type Chain, clientChains, isSame, type Pool } from '../../../base/x509/chain.ts';
 import { isSignedAnyhowBy } from '../../../base/x509/signature.ts';
+import type { Request } from '../../../model/logical/request.ts';
 import type { Config } from './config.ts';
 import { type Memory, rememberedCertificates } from './memory.ts';
 import { certificatesIn, type Role } from './role.ts';
 
 export type NamedRole = { readonly name: string; readonly role: Role };
 
-export type Presented = { readonly certificate: Certificate; readonly others: readonly Certificate[] };
+export type Presented = {
+  readonly certificate: Certificate;
+  readonly others: readonly Certificate[];
+  /** Those of `others` that a proxy may have appended. */
+  readonly appended: readonly Certificate[];
+};
 
 /** A role, and the chain that it let in. */
 export type Match = NamedRole & { readonly chain: Chain };
@@ -26,13 +33,17 @@ export type Judge = {
   readonly reasonOf: (failure: unknown) => string | undefined;
 };
 
-/** What a client showed in the handshake. Refusal 400 when it showed nothing. */
-export function presented(certificates: readonly Uint8Array[] | undefined): Presented {
+/** What a client showed in the handshake, or to a proxy. Refusal 400 when it showed nothing. */
+export function presented({
+  clientCertificates: certificates,
+  appendedCertificates = [],
+}: Request): Presented {
   if (certificates === undefined) throw badRequest('tls connection required');
   const [first, ...others] = certificates.map(readCertificate);
   if (certificates.length === 0) throw badRequest('client certificate must be supplied');
-  if (first === undefined) throw noMatch();
-  return { certificate: first, others: others.filter((one) => one !== undefined) };
+  const appended = appendedCertificates.map((at) => others[at - 1]);
+  if (first === undefined || !appended.every((one) => one !== undefined)) throw noMatch();
+  return { certificate: first, others: others.filter((one) => one !== undefined), appended };
 }
 
 function noMatch(): Refusal {
@@ -42,7 +53,7 @@ function noMatch(): Refusal {
 /** The first role that fits. Refusal 400 with Vault's texts when there is none, or 500 when an outage leaves that open. */
 export async function matchingRole(
   env: Env,
-  { certificate, others }: Presented,
+  { certificate, others, appended }: Presented,
   roles: readonly NamedRole[],
   judge: Judge,
   memory: Memory,
@@ -66,8 +77,15 @@ export async function matchingRole(
 
   const reasons = new Set<string>();
   let status = 400;
-  async function lets(role: Role, chain: Chain): Promise<boolean> {
+  async function lets(role: Role, chain: Chain, named: readonly Certificate[]): Promise<boolean> {
     if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
+    // What only another role trusts does not count: the self-signed certificate of that role's client is often a CA too.
+    const end = chain.findLastIndex((one) => named.some((trust) => isSame(trust, one)));
+    const stranger = await strangerAmong(env, appended, chain.slice(0, end + 1), named);
+    if (stranger !== undefined) {
+      reasons.add(ofAnotherClient(stranger));
+      return false;
+    }
     try {
       return !(await judge.isRevoked(chain, role));
     } catch (failure) {
@@ -85,12 +103,12 @@ export async function matchingRole(
     // Its issuer is known when the role names it: that one signs what responders say.
     const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
     const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
-    if (await lets(role, chain)) return { name, role, chain };
+    if (await lets(role, chain, certificates)) return { name, role, chain };
   }
   for (const { name, role, certificates } of authorities) {
     for (const chain of chains) {
       if (!chain.some((one) => certificates.some((trust) => isSame(trust, one)))) continue;
-      if (await lets(role, chain)) return { name, role, chain };
+      if (await lets(role, chain, certificates)) return { name, role, chain };
     }
   }
   const refused =
@@ -103,6 +121,10 @@ export async function matchingRole(
       ? refused
       : `${refused}; additionally got errors during verification: ${errorList([...reasons])}`,
   );
+}
+
+function ofAnotherClient({ subjectNames: { commonName } }: Certificate): string {
+  return `${JSON.stringify(commonName)} in the client certificate header may be another client, for it is no CA of the role: the proxy must replace this header, and the client must omit other CAs`;
 }
 
 async function issuerAmong(

@@ -30,7 +30,7 @@ export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
       reasonOf,
       isRevoked: (chain) => isRevoked(world, chain, role.ocsp, memory, verdictsMax(config)),
     };
-    await matchingRole(env, presented(request.clientCertificates), [{ name, role }], judge, memory, config);
+    await matchingRole(env, presented(request), [{ name, role }], judge, memory, config);
   };
 };
 
@@ -56,7 +56,7 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
           chain.map(({ serial }) => serial),
         ),
     };
-    const shown = presented(request.clientCertificates);
+    const shown = presented(request);
     await matchingRole(env, shown, [{ name, role }], judge, memory, config);
     const now = metadataOf(name, role, shown.certificate);
     if (IDENTITY.some((part) => now[part] !== token.metadata[part])) {

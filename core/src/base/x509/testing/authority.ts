@@ -30,7 +30,7 @@ export type Wish = {
   /** Itself when absent. */
   readonly issuer?: Holder;
   /** Makes an authority; how many may stand below it before the leaf. */
-  readonly authority?: { readonly pathLength?: number; readonly mayNotSign?: true };
+  readonly authority?: { readonly pathLength?: number; readonly mayNotSign?: true; readonly logsIn?: true };
   readonly dns?: readonly string[];
   readonly emails?: readonly string[];
   readonly uris?: readonly string[];
@@ -71,6 +71,7 @@ export async function certify(name: string, wish: Wish = {}): Promise<Holder> {
   ];
   const flags = x509.KeyUsageFlags;
   const signs = authority !== undefined && authority.mayNotSign === undefined;
+  const ofAuthority = flags.keyCertSign | flags.cRLSign | (authority?.logsIn ? flags.digitalSignature : 0);
   const usages = wish.usages ?? (authority === undefined ? [CLIENT] : []);
   const made = await x509.X509CertificateGenerator.create(
     {
@@ -84,7 +85,7 @@ export async function certify(name: string, wish: Wish = {}): Promise<Holder> {
       signingKey: (issuer?.keys ?? keys).privateKey,
       extensions: [
         new x509.BasicConstraintsExtension(authority !== undefined, authority?.pathLength, true),
-        new x509.KeyUsagesExtension(signs ? flags.keyCertSign | flags.cRLSign : flags.digitalSignature, true),
+        new x509.KeyUsagesExtension(signs ? ofAuthority : flags.digitalSignature, true),
         ...(usages.length > 0 ? [new x509.ExtendedKeyUsageExtension([...usages])] : []),
         ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
         await x509.SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),

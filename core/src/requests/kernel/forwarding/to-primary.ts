@@ -40,7 +40,7 @@ export async function describe(pass: Pass): Promise<void> {
       ? undefined
       : pass.caller && (await describeCaller(tx, pass.caller));
   const asked = { operation, path, body, query: forwardedQuery(request), wrapTtlMs };
-  const client = target.delegate?.describeClient(contextOf(pass));
+  const client = await target.delegate?.describeClient(contextOf(pass));
   const message: RequestMessage = {
     ...originOf(request),
     ...asked,

@@ -53,6 +53,7 @@ export type Asked = {
   readonly redacted?: readonly string[];
   readonly remoteAddress?: string;
   readonly clientCertificates?: readonly Uint8Array[];
+  readonly appendedCertificates?: readonly number[];
   readonly wrapTtlMs?: number;
   readonly wrapFormat?: 'token' | 'jwt';
 };
@@ -254,6 +255,7 @@ export async function systemNode(
       wrapFormat: asked.wrapFormat ?? 'token',
       remoteAddress: asked.remoteAddress ?? '192.0.2.1',
       remotePort: 50_000,
+      appendedCertificates: asked.appendedCertificates,
       ...(asked.clientCertificates !== undefined && { clientCertificates: asked.clientCertificates }),
       headers: asked.headers ?? {},
       listener: {

@@ -1,0 +1,37 @@
+/**
+ * Whether a proxy's header shows one client with its CAs, or two clients.
+ *
+ * A proxy that appends to the header puts the certificate of its client behind whatever that client has sent, and such a
+ * certificate may call itself a CA. It is harmless only if its key could issue the first certificate anyway.
+ *
+ * A chain of valid signatures does not show that: an attacker can certify a real CA's key with a key of their own. So a signature
+ * counts only on a certificate that an attacker cannot have made.
+ */
+import { equalConstantTime } from '../bytes.ts';
+import type { Env } from '../env.ts';
+import type { Certificate } from './certificate.ts';
+import type { Chain } from './chain.ts';
+import { isUsualKey } from './key-facts.ts';
+import { isSignedAnyhowBy } from './signature.ts';
+
+/**
+ * The first of `appended` that could be another client's. The caller answers for every certificate of `chain` and `named`.
+ * At most one signature is verified for each key that has really signed, and one that fails.
+ */
+export async function strangerAmong(
+  env: Pick<Env, 'crypto'>,
+  appended: readonly Certificate[],
+  chain: Chain,
+  named: readonly Certificate[] = [],
+): Promise<Certificate | undefined> {
+  const known = [...chain, ...named];
+  const top = chain.at(-1);
+  for (const one of appended) {
+    if (known.some(({ publicKey }) => equalConstantTime(publicKey, one.publicKey))) continue;
+    const mayHaveSigned =
+      top !== undefined && equalConstantTime(one.subject, top.issuer) && isUsualKey(one.publicKey);
+    if (!mayHaveSigned || !(await isSignedAnyhowBy(env, top, one.publicKey))) return one;
+    known.push(one);
+  }
+  return undefined;
+}
