@@ -180,6 +180,7 @@ function coreConfig(
     performanceStandby: start.performanceStandby,
     forwardsViaHeader: start.replication.forwardsViaHeader === true,
     strictParsing: start.strictParsing,
+    passesEmptySegments: start.passesEmptySegments,
     sharesCredentials: start.sharesCredentials,
     requestMsMax: start.defaultMaxRequestMs,
     ...capacitiesFor(start),

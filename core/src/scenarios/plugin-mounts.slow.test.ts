@@ -32,8 +32,9 @@ const AUTH: PluginAuth = {
 const PATHS = { root: ['admin', 'open/admin'], unauthenticated: ['login', 'open/*', 'by/+/public'] };
 
 /** One plugin at `p/` and at `auth/p/`, behind request workers. With `safety` the cluster has a DR secondary. */
-async function world(t: TestContext, safety?: Partial<SafetySettings>) {
+async function world(t: TestContext, safety?: Partial<SafetySettings>, config: Sites['config'] = {}) {
   const sites = new Sites();
+  sites.config = config;
   const plugins = new MemoryPlugins();
   sites.outside = { ...sites.outside, plugins };
   sites.workers = { count: 1 };
@@ -75,7 +76,7 @@ async function world(t: TestContext, safety?: Partial<SafetySettings>) {
   }
   calls.length = 0;
   return {
-    ...{ sites, a, b, plugins, replies, lines, clock: sites.env.clock },
+    ...{ sites, a, b, plugins, replies, calls, lines, clock: sites.env.clock },
     sent: (operation: string) => calls.filter((call) => call.operation === operation),
     raw: (request: Partial<Request>) =>
       a.vault.handle(testRequest({ operation: 'read', path: 'p/x', token: a.keys.root, ...request })),
@@ -152,6 +153,34 @@ test('a plugin gets the path as typed, the query and the tuned headers, and neve
   await raw({ method: 'HEAD' });
   await raw({ operation: 'list' });
   assert.deepEqual([sent('header')[0]?.path, sent('list')[0]?.path], ['x', 'x/']);
+});
+
+test('no call to a plugin has a path with an empty segment', async (t) => {
+  const { sites, a, calls, sent, raw } = await world(t);
+  await a.write('sys/quotas/rate-limit/a', { path: 'auth/p/', role: 'a', rate: 100 });
+  for (const path of ['p/a//b', 'p//a', 'auth/p/open//a'])
+    for (const more of [
+      ...(['read', 'list', 'update', 'patch', 'delete'] as const).map((operation) => ({ operation })),
+      { query: { help: ['1'] } },
+    ]) {
+      const { status, body } = await sites.settle(raw({ path, ...more }));
+      assert.equal(status, 400, path);
+      assert.match(text(body), /must be canonical/);
+    }
+  assert.deepEqual(
+    calls.filter(({ path }) => path.includes('a')),
+    [],
+  );
+  await raw({ operation: 'list', path: 'p/a//' });
+  assert.equal(sent('list')[0]?.path, 'a/');
+});
+
+test('with strict_parsing = false, what a plugin has stored under an empty segment can be read and deleted', async (t) => {
+  const { sent, raw } = await world(t, undefined, { passesEmptySegments: true });
+  for (const operation of ['read', 'delete'] as const) {
+    await raw({ operation, path: 'p/a//b' });
+    assert.equal(sent(operation)[0]?.path, 'a//b');
+  }
 });
 
 test('a plugin gets no certificates when a proxy may have appended those of another client', async (t) => {

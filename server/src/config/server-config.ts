@@ -66,6 +66,8 @@ export type ServerConfig = {
   /** Standby nodes serve reads. */
   readonly performanceStandby: boolean;
   readonly strictParsing: boolean;
+  /** `strict_parsing = false` is set explicitly. */
+  readonly passesEmptySegments: boolean;
   readonly sharesCredentials: boolean;
   readonly responseHeaderHostname: boolean;
   readonly responseHeaderRaftNodeId: boolean;

@@ -67,6 +67,8 @@ export type CoreConfig = {
   readonly rawStorageEndpoint: boolean;
   /** `strict_parsing`: ambiguous paths, JSON and policies are refused, as in Vault 2.0. */
   readonly strictParsing?: boolean;
+  /** `strict_parsing = false` is set explicitly. Only then does a plugin get a path with an empty segment. */
+  readonly passesEmptySegments?: boolean;
   /** `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean;
   /** `default_max_request_duration`, ms. */

@@ -3,7 +3,7 @@
  * it tells what exists in this program, and of mounts no more than that there is one.
  */
 
-import { notFound } from '../../../base/refusal.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { reaching } from '../../../model/logical/reach.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
@@ -13,6 +13,7 @@ import { backendOf, findMount } from '../../../model/mounts/table.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Core } from '../core.ts';
 import type { Router } from '../routing/path-router.ts';
+import { isWithheldFromPlugin, NOT_CANONICAL } from '../validation/strict-parsing.ts';
 import { type Target, undeclared } from './pass.ts';
 
 export type HelpDeps = {
@@ -34,7 +35,10 @@ export async function helpTarget({ core, router, help }: HelpDeps, request: Requ
   const delegate = found && !found.mount.closed && backendAt(core.backends, found.mount)?.delegate;
   if (delegate) {
     const ofPlugin = reaching({
-      ask: async ({ mount }) => mount,
+      async ask({ mount }) {
+        if (isWithheldFromPlugin(core.config, mount, request)) throw badRequest(NOT_CANONICAL);
+        return mount;
+      },
       reach: (mount: MountEntry, world) => delegate.help(world, mount, request),
       handle: async (_context, bare: Json) => ({ bare }),
     });

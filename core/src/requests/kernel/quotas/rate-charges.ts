@@ -21,6 +21,7 @@ import { tokenDeps } from '../matrix/steps.ts';
 import { enterNamed, enterNamespace } from '../namespaces/enter.ts';
 import type { Match, Router } from '../routing/path-router.ts';
 import { validateFields } from '../validation/fields.ts';
+import { isWithheldFromPlugin } from '../validation/strict-parsing.ts';
 import { mayHaveQuotas } from './in-use.ts';
 import { quotaLabels } from './labels.ts';
 import type { Charge } from './rate-counts.ts';
@@ -152,7 +153,8 @@ async function roleOf({ core, read }: ChargeDeps, { request, found }: Place, { r
 
 async function delegatedRole({ core }: ChargeDeps, { request, found }: Place): Promise<string | undefined> {
   const delegate = found && backendAt(core.backends, found.mount)?.delegate;
-  return delegate ? delegate.roleOf(core.mounts.of(found.mount), found.mount, request) : '';
+  if (!delegate || isWithheldFromPlugin(core.config, found.mount, request)) return '';
+  return delegate.roleOf(core.mounts.of(found.mount), found.mount, request);
 }
 
 async function unlessRefused<T>(work: () => Promise<T> | T): Promise<T | undefined> {

@@ -18,6 +18,7 @@ import { asksForHelp, type HelpDeps, helpTarget } from '../matrix/help.ts';
 import { delegated, type Pass, type Target, undeclared } from '../matrix/pass.ts';
 import { confirmNamespace, type Entered, enterNamespace, enterWithoutStorage } from '../namespaces/enter.ts';
 import { snapshotTarget } from '../snapshots/target.ts';
+import { isWithheldFromPlugin, NOT_CANONICAL } from '../validation/strict-parsing.ts';
 import { admit } from './admission.ts';
 import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './path-router.ts';
 import type { RoutingFacts } from './route-request.ts';
@@ -122,6 +123,8 @@ async function targetOf(
     // Only the main thread of the active node runs plugins.
     if (facts.isWorker) needsWriter();
     admit(core, { path, declaration: undefined, needsActiveNode: true }, facts);
+    if (isWithheldFromPlugin(core.config, mount, request))
+      return missing(operation, mount, 400, NOT_CANONICAL);
     const route = delegate.routeOf(core.mounts.of(mount), mount, request) ?? delegate.unresolved;
     return delegated(operation, mount, delegate, route);
   }

@@ -1,7 +1,11 @@
 /** Input that two readers could understand differently gets a warning, or with `strict_parsing` a refusal. */
+import { pathBelow } from '../../../backends/plugins/special-paths.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
+import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { CoreConfig } from '../core.ts';
+
+export const NOT_CANONICAL = 'vault request paths must be canonical and not relative';
 
 /** Refusal 400 with `strict_parsing` when a parser has `warnings`. */
 export function refuseAmbiguous({ strictParsing }: CoreConfig, warnings: readonly string[]): void {
@@ -12,7 +16,18 @@ export function refuseAmbiguous({ strictParsing }: CoreConfig, warnings: readonl
 /** The same for the body of a request, and for its path. The listener has redirected all but escaped slashes. */
 export function checkRequestSyntax(config: CoreConfig, { path, warnings = [] }: Request): void {
   if (!config.strictParsing) return;
-  if (path.startsWith('/') || path.includes('//'))
-    throw badRequest('vault request paths must be canonical and not relative');
+  if (hasEmptySegment(path)) throw badRequest(NOT_CANONICAL);
   refuseAmbiguous(config, warnings);
+}
+
+/**
+ * Vault sends a plugin no empty segment. A plugin that cleans `a//b` would serve `a/b`, past the policies and the `sudo` of that
+ * path. The setting is for items that a plugin has already stored under such a name.
+ */
+export function isWithheldFromPlugin(config: CoreConfig, mount: MountEntry, request: Request): boolean {
+  return !config.passesEmptySegments && hasEmptySegment(pathBelow(mount, request));
+}
+
+function hasEmptySegment(path: string): boolean {
+  return path.startsWith('/') || path.includes('//');
 }
