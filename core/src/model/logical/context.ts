@@ -69,6 +69,8 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly apiLevel?: string;
   /** Config `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean | undefined;
+  /** The write stores an item of Vault or OpenBao during a conversion. */
+  readonly isConversion?: boolean | undefined;
   /** Whether the token is of the root namespace, whose policies alone allow the request. Those that a tenant's group gives do not count. */
   readonly isGrantedByRoot: () => Promise<boolean>;
   /** Names this node among all that may ever serve this data, those of other clusters included: `<cluster ID>/<node ID>`. */

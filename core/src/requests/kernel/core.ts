@@ -69,6 +69,8 @@ export type CoreConfig = {
   readonly strictParsing?: boolean;
   /** `strict_parsing = false` is set explicitly. Only then does a plugin get a path with an empty segment. */
   readonly passesEmptySegments?: boolean;
+  /** The handlers run for a conversion, and for no client. */
+  readonly isConversion?: boolean;
   /** `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean;
   /** `default_max_request_duration`, ms. */

@@ -1,10 +1,12 @@
 /** auth/<mount>/users and groups: the policies for names in the directory. */
+
 import {
   ldapAuthGroup,
   ldapAuthGroups,
   ldapAuthUser,
   ldapAuthUsers,
 } from '@holdfast/api/endpoints/ldap-auth';
+import { PATH_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
@@ -39,17 +41,22 @@ export async function rightsOf(view: ReadTx, config: Config, person: Person): Pr
   return { policies: [...new Set(policies.flat())], groups };
 }
 
-async function namer(view: ReadTx): Promise<(name: string) => string> {
+/** A migrated entry may have a name that a new one cannot. `held` are such names in the entry that is being changed. */
+async function namer(view: ReadTx, prefix: string, held: readonly string[] = []) {
   const config = await getConnection<Config>(view);
-  return (name) => {
-    if (!isUsableName(name))
-      throw badRequest(`a name has 1 to ${NAME_LENGTH_MAX} characters, and no control characters`);
-    return storedName(config, name);
+  const exists = async (name: string) =>
+    held.includes(name) ||
+    (name.length <= PATH_BYTES_MAX && name.isWellFormed() && (await view.get(prefix + name)) !== undefined);
+  return async (given: string): Promise<string> => {
+    const name = storedName(config, given);
+    if (isUsableName(given) || (await exists(name))) return name;
+    throw badRequest(`a name has 1 to ${NAME_LENGTH_MAX} characters, and no control characters`);
   };
 }
 
 async function keyOf({ view, fields }: Call, prefix: string): Promise<string> {
-  return prefix + (await namer(view))(fields.name);
+  const nameOf = await namer(view, prefix);
+  return prefix + (await nameOf(fields.name));
 }
 
 /** Names with slashes are listed whole, as in Vault. */
@@ -88,9 +95,12 @@ export const mappingRoutes = [
     },
     async update(call) {
       const { policies = [], groups = [] } = call.fields;
-      const names = groups.filter((name) => name !== '').map(await namer(call.view));
+      const key = await keyOf(call, USERS);
+      const nameOf = await namer(call.view, GROUPS, (await getJson<User>(call.view, key))?.groups);
+      const names: string[] = [];
+      for (const name of groups) if (name !== '') names.push(await nameOf(name));
       const user: User = { policies: sanitizePolicies(policies, false), groups: [...new Set(names)].sort() };
-      putJson(call.view, await keyOf(call, USERS), user);
+      putJson(call.view, key, user);
       return NO_CONTENT;
     },
     delete: (call) => remove(call, USERS),

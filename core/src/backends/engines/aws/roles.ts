@@ -32,14 +32,15 @@ const QUOTED_LENGTH_MAX = 200;
 async function update(call: Call): Promise<Response> {
   const { view, fields, env, defaultLeaseTtlMs, maxLeaseTtlMs } = call;
   const { name, credential_type, policy: _policy, arn: _arn, ...settings } = fields;
-  checkName(name);
+  const old = await getRole(view, name);
+  checkName(call, name, old);
   checkSize(fields);
   checkDuration('default_sts_ttl', fields.default_sts_ttl ?? 0);
   checkDuration('max_sts_ttl', fields.max_sts_ttl ?? 0);
   const legacy = legacyRole(fields);
   const { hasOnePath: _ended, ...role }: Role = {
     types: [],
-    ...(legacy ?? (await getRole(view, name))),
+    ...(legacy ?? old),
     ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),
     ...(credential_type !== undefined && { types: [credential_type] }),
     ...(fields.policy_document && {

@@ -47,7 +47,7 @@ function changed(fields: Fields, old: StaticRole | undefined): ManagedUser & { r
     externalId: fields.external_id ?? old?.externalId ?? '',
   };
   const { periodMs } = role;
-  checkName(fields.name);
+  checkName({}, fields.name, old);
   checkSize(fields);
   if (role.username === '') throw badRequest('missing "username" parameter');
   if (periodMs === undefined) throw badRequest('missing "rotation_period" parameter');

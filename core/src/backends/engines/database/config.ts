@@ -90,7 +90,7 @@ async function changed(call: Call, ofPlugin: Json = {}) {
   const stored = old && (await getPassword(view, `root/${name}`));
   // Typed clients send an empty text for a field that they leave out, and a rotated password has no other copy.
   const password = fields.password || stored?.current || '';
-  checkEntry(connection);
+  checkEntry(call, connection, old);
   if (!connection.external) {
     checkDetails(connection, password);
     checkPlaceholders('root_rotation_statements', fields.root_rotation_statements, PLACEHOLDERS.rotation);

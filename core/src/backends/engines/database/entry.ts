@@ -1,12 +1,18 @@
 /** What holds for every connection and role. */
+
 import { badRequest } from '../../../base/refusal.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 
 const NAME_LENGTH_MAX = 256;
 /** Room for a bundle of authorities, or for thousands of grants. */
 const ENTRY_LENGTH_MAX = 512 * 1024;
 
-export function checkEntry(entry: { readonly name: string }): void {
-  if (entry.name.length > NAME_LENGTH_MAX) throw badRequest(`a name has up to ${NAME_LENGTH_MAX} characters`);
+type Entry = { readonly name: string };
+
+export function checkEntry(call: Pick<Context, 'isConversion'>, entry: Entry, old: Entry | undefined): void {
+  if (isNewNameTooLong(call, entry.name, old, NAME_LENGTH_MAX))
+    throw badRequest(`a name has up to ${NAME_LENGTH_MAX} characters`);
   if (JSON.stringify(entry).length > ENTRY_LENGTH_MAX) {
     throw badRequest(`the settings and statements are longer than ${ENTRY_LENGTH_MAX / 1024} KiB`);
   }

@@ -17,7 +17,8 @@ import { getRole, getStaticRole, ROLES, type Role, refuseNamesake } from './role
 
 type Call = Context<typeof databaseRole>;
 
-async function update({ view, fields, env }: Call): Promise<Response> {
+async function update(call: Call): Promise<Response> {
+  const { view, fields, env } = call;
   const { name } = fields;
   refuseNamesake(await getStaticRole(view, name));
   const old = await getRole(view, name);
@@ -36,7 +37,7 @@ async function update({ view, fields, env }: Call): Promise<Response> {
   if (role.connection === '') throw badRequest('database name is required');
   checkDuration('default_ttl', role.ttlMs);
   checkDuration('max_ttl', role.maxTtlMs);
-  checkEntry(role);
+  checkEntry(call, role, old);
   // An external plugin has placeholders of its own.
   if (role.credential.type !== 'rsa_private_key' && !(await getConnection(view, role.connection))?.external) {
     checkPlaceholders('creation_statements', fields.creation_statements, PLACEHOLDERS.creation);

@@ -51,10 +51,8 @@ const FOLLOW_UP_MS = 5000;
 const SETS_NO_PASSWORD =
   'rotation_statements have no {{password}}, so the database never gets the password that this role hands out.';
 
-async function changed(
-  { view, fields, env, instance }: Call,
-  old: StaticRole | undefined,
-): Promise<StaticRole> {
+async function changed(call: Call, old: StaticRole | undefined): Promise<StaticRole> {
+  const { view, fields, env, instance } = call;
   const { name, db_name: connection = old?.connection ?? '' } = fields;
   const username = fields.username || old?.username;
   refuseNamesake(await getRole(view, name));
@@ -81,7 +79,7 @@ async function changed(
   }
   const found = await getConnection(view, connection);
   checkStaticCredential(role, found);
-  checkEntry(role);
+  checkEntry(call, role, old);
   if (!found?.external)
     checkPlaceholders('rotation_statements', fields.rotation_statements, PLACEHOLDERS.rotation);
   return role;

@@ -1,6 +1,8 @@
 /** Names of roles and library sets, which form folders. */
 
 import { Refusal } from '../../../base/refusal.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -11,11 +13,17 @@ type ListCall = Call & { readonly view: ReadTx; readonly fields: Parameters<type
 
 /** In lower case. Refusal 404, as for any path that leads nowhere, when it cannot be a name. */
 export function nameIn({ fields: { name } }: Call): string {
-  if (name.length <= NAME_LENGTH_MAX && /^\w(?:[\w./-]*\w)?$/.test(name)) return name.toLowerCase();
+  if (/^\w(?:[\w./-]*\w)?$/.test(name)) return name.toLowerCase();
   throw new Refusal(
     404,
     'unsupported path; a name has letters, digits and "_", and inside also ".", "-" and "/"',
   );
+}
+
+/** For a write. `old` is what is stored under the name. */
+export function checkNewName(call: Call & Pick<Context, 'isConversion'>, old: object | undefined): void {
+  if (isNewNameTooLong(call, call.fields.name, old, NAME_LENGTH_MAX))
+    throw new Refusal(404, `unsupported path; a name has up to ${NAME_LENGTH_MAX} characters`);
 }
 
 /** For the existence check, which runs before the caller is authorized and so refuses nothing. */

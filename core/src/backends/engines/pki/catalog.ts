@@ -7,6 +7,7 @@ import type { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
 import type { Migrated } from '../../../base/as-migrated.ts';
 import { type Bytes, EMPTY, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
+import { isIdentifier } from '../../../base/identifier.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import type { KeyPair, Sign } from '../../../base/keys.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
@@ -14,11 +15,12 @@ import { type Certificate, readCertificate } from '../../../base/x509/certificat
 import type { KeyFacts } from '../../../base/x509/key-facts.ts';
 import { partsOf } from '../../../base/x509/values.ts';
 import type { Context } from '../../../model/logical/context.ts';
+import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 import type { Page } from '../../../model/logical/page.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { isPlainName, type Settings } from './settings.ts';
+import { NAME_LENGTH_MAX, type Settings } from './settings.ts';
 
 export type Issuer = Migrated & {
   readonly id: string;
@@ -139,11 +141,18 @@ export function shortHash({ crypto }: Env, der: Bytes): string {
 }
 
 /** The name, when an issuer or a key may have it. */
-export function freeName(catalog: Catalog, kind: 'issuer' | 'key', name = '', ownId = ''): string {
+export function freeName(
+  catalog: Catalog,
+  kind: 'issuer' | 'key',
+  name = '',
+  ownId = '',
+  call: Pick<Context, 'isConversion'> = {},
+): string {
   if (name === '') return name;
   if (isDefault(name)) throw badRequest(`reserved keyword 'default' can not be used as ${kind} name`);
-  if (!isPlainName(name)) throw badRequest(`${kind} name contained invalid characters`);
   const holder = (kind === 'key' ? findKey : findIssuer)(catalog, name);
+  if (!isIdentifier(name) || isNewNameTooLong(call, name, holder, NAME_LENGTH_MAX))
+    throw badRequest(`${kind} name contained invalid characters`);
   if (holder !== undefined && holder.id !== ownId) throw badRequest(`${kind} name already in use`);
   return name;
 }

@@ -9,14 +9,16 @@ import {
   type KeyUsage,
   type Profile,
 } from '../../../base/certificate-profile.ts';
+import { isIdentifier } from '../../../base/identifier.ts';
 import { jsonIn } from '../../../base/json.ts';
+import { PATH_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { KeyFacts } from '../../../base/x509/key-facts.ts';
 import { isObjectId } from '../../../base/x509/write-values.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { defaultsOf, isPlainName, type Settings } from './settings.ts';
+import { defaultsOf, type Settings } from './settings.ts';
 
 export type Role = Settings<typeof ROLE_SETTINGS>;
 
@@ -54,7 +56,10 @@ export function openRole(): Role {
 }
 
 export async function getRole(view: ReadTx, name = ''): Promise<Role | undefined> {
-  const stored = isPlainName(name) ? await getFrozenJson<Role>(view, ROLE_PREFIX + name) : undefined;
+  const stored =
+    name.length <= PATH_BYTES_MAX && isIdentifier(name)
+      ? await getFrozenJson<Role>(view, ROLE_PREFIX + name)
+      : undefined;
   // An entry may be older than these bounds.
   return stored === undefined || stored.not_after_bound ? stored : { ...defaultRole(), ...stored };
 }

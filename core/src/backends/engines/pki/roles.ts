@@ -2,9 +2,11 @@
 
 import { pkiRole, pkiRoles, ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { isCidr } from '../../../base/cidr.ts';
+import { isIdentifier } from '../../../base/identifier.ts';
 import { jsonIn } from '../../../base/json.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
+import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -23,7 +25,7 @@ import {
   type Role,
   unknownUsages,
 } from './role.ts';
-import { type Call, isPlainName, shownSettings, warningsOf, withGiven } from './settings.ts';
+import { type Call, NAME_LENGTH_MAX, shownSettings, warningsOf, withGiven } from './settings.ts';
 
 export const roleRoutes: readonly Route[] = [
   ...routes(pkiRoles, () => ({ list: namesIn(ROLE_PREFIX) })),
@@ -56,7 +58,12 @@ async function patch(call: RoleCall): Promise<Response> {
 
 async function write(call: RoleCall, before: Role): Promise<Response> {
   const { view, fields, request } = call;
-  if (!isPlainName(fields.name ?? '')) throw badRequest('the name of a role has up to 512 characters');
+  const { name = '' } = fields;
+  if (
+    !isIdentifier(name) ||
+    isNewNameTooLong(call, name, await view.get(ROLE_PREFIX + name), NAME_LENGTH_MAX)
+  )
+    throw badRequest(`the name of a role has up to ${NAME_LENGTH_MAX} characters`);
   const asked = withGiven(ROLE_SETTINGS, before, call);
   const role = completed({
     ...asked,

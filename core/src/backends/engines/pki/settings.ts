@@ -113,7 +113,7 @@ export function warningsOf(...texts: readonly (string | false | undefined)[]): r
   return texts.filter((one): one is string => typeof one === 'string' && one !== '');
 }
 
-const NAME_LENGTH_MAX = 512;
+export const NAME_LENGTH_MAX = 512;
 
 export function isPlainName(name: string): boolean {
   return name.length <= NAME_LENGTH_MAX && isIdentifier(name);

@@ -1,7 +1,10 @@
 /** The keys that sign, all in the entry `issuers`. Vault's one authority is the default issuer. */
 
+import { isIdentifier } from '../../../base/identifier.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import type { Context } from '../../../model/logical/context.ts';
+import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenKeys, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -24,6 +27,7 @@ export const NO_ISSUERS: Issuers = { all: [], defaultId: '' };
 export const KEY = 'issuers';
 /** With RSA keys of 4096 bits the entry has 400 KB then. */
 const ISSUERS_MAX = 100;
+const NAME_LENGTH_MAX = 256;
 
 export async function getIssuers(view: ReadTx): Promise<Issuers> {
   return (await getFrozenKeys<Issuers>(view, KEY)) ?? NO_ISSUERS;
@@ -55,12 +59,19 @@ export function issuerOf(issuers: Issuers, ref: string): Issuer {
 }
 
 /** `issuers` with a new or a changed one. Refusal 400 for a name that it cannot have. */
-export function withIssuer(issuers: Issuers, issuer: Issuer): Issuers {
+export function withIssuer(
+  issuers: Issuers,
+  issuer: Issuer,
+  call: Pick<Context, 'isConversion'> = {},
+): Issuers {
   const { id, name } = issuer;
   const others = issuers.all.filter((other) => other.id !== id);
   if (name.toLowerCase() === DEFAULT_REF)
     throw badRequest("reserved keyword 'default' can not be used as issuer name");
-  if (!/^(?:\w(?:[\w.-]{0,254}\w)?)?$/.test(name))
+  if (
+    name !== '' &&
+    (!isIdentifier(name) || isNewNameTooLong(call, name, findIssuer(issuers, name), NAME_LENGTH_MAX))
+  )
     throw badRequest('issuer name contained invalid characters');
   if (name !== '' && findIssuer({ ...issuers, all: others }, name))
     throw badRequest('issuer name already in use');

@@ -48,7 +48,11 @@ async function convertIssuer(item: Item): Promise<void> {
   const stored = item.stored().ignore('id', 'version');
   const halves = submittedHalves(item.env, stored.text('public_key'), stored.text('private_key'));
   putIssuers(item.view, {
-    ...withIssuer(await getIssuers(item.view), { ...halves, id: item.name, name: stored.text('name') }),
+    ...withIssuer(
+      await getIssuers(item.view),
+      { ...halves, id: item.name, name: stored.text('name') },
+      { isConversion: true },
+    ),
     defaultId: (await storedAt(item, 'config/issuers'))?.text('default') ?? '',
   });
 }

@@ -59,7 +59,7 @@ export class Writer {
     this.#featureEnv = { ...env, clock: { now: () => now, monotonic: () => env.clock.monotonic() } };
     this.#core = only<Core>({
       // The source has accepted these documents.
-      config: { ...config, strictParsing: false },
+      config: { ...config, strictParsing: false, isConversion: true },
       backends: BACKENDS,
       routes: this.#routes,
       epochs: () => [],

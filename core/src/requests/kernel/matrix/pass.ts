@@ -361,6 +361,7 @@ export function contextOf(
     apiAddress: core.config.apiAddress,
     apiLevel: core.config.apiLevel,
     sharesCredentials: core.config.sharesCredentials,
+    isConversion: core.config.isConversion,
     async isGrantedByRoot() {
       const { caller, asked } = pass;
       if (caller === undefined || asked === undefined || caller.token.namespace !== undefined) return false;

@@ -23,7 +23,7 @@ import { idOf, placeAt } from './given.ts';
 
 export const pkiKeyRoute = withSubject(
   systemRoute(sysImportPkiKey, {
-    async update({ tx, env, fields }) {
+    async update({ tx, env, fields, isConversion }) {
       const { view } = await placeAt(tx, fields.mount, 'pki');
       const place = { view, env };
       const id = idOf(fields.id);
@@ -33,7 +33,7 @@ export const pkiKeyRoute = withSubject(
         ? await privateKey(place, id, fields.private_key, held)
         : (held ?? awaitedKey(fields));
       const catalog = await getCatalog(view);
-      const name = freeName(catalog, 'key', fields.name, id);
+      const name = freeName(catalog, 'key', fields.name, id, { isConversion });
       await changeCatalog(place, { keys: withKey(catalog, { ...key, name }) });
       return NO_CONTENT;
     },

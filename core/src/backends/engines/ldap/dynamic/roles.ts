@@ -10,7 +10,7 @@ import { NO_CONTENT, type Response, warnedWith200 } from '../../../../model/logi
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
-import { existsBelow, listBelow, nameIn } from '../names.ts';
+import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
 import { getRole, homeOf, ROLES, type Role, sampleValues, templateOf } from './role.ts';
 import { changesOf } from './templates.ts';
 import { checkUsername } from './user.ts';
@@ -19,6 +19,8 @@ type Call = Context<typeof ldapRole>;
 
 const NO_HOME =
   'creation_ldif adds no entry whose RDN holds {{.Username}}. The engine cannot find such users after a failover that loses their leases.';
+/** Leaves room for the rest of a user's name. */
+const SAMPLE_NAME_LENGTH_MAX = 64;
 
 /** LDIF has a colon, so it is never base64 itself. */
 function decoded(ldif: string | undefined): string | undefined {
@@ -26,8 +28,8 @@ function decoded(ldif: string | undefined): string | undefined {
   return (bytes && textIn(bytes)) ?? ldif;
 }
 
-/** Refusal 400 for a role that cannot work. */
-function warningsOf(env: Env, role: Role): readonly string[] {
+/** Refusal 400 for a role that cannot work. Only a new role's name can be at fault, for no write changes it. */
+function warningsOf(env: Env, role: Role, isNew: boolean): readonly string[] {
   if (role.creation === '') throw badRequest('missing creation_ldif');
   if (role.deletion === '') throw badRequest('missing deletion_ldif');
   checkDuration('default_ttl', role.ttlMs);
@@ -36,9 +38,8 @@ function warningsOf(env: Env, role: Role): readonly string[] {
   changesOf(env, 'deletion_ldif', role.deletion, sampleValues(env, role));
   if (role.rollback !== '') changesOf(env, 'rollback_ldif', role.rollback, sampleValues(env, role));
   const template = templateOf(role);
-  checkUsername(
-    nameOf(env, { template, hash: env.crypto.sha256(utf8('sample')), roleName: role.name }, 'token'),
-  );
+  const roleName = isNew ? role.name : role.name.slice(0, SAMPLE_NAME_LENGTH_MAX);
+  checkUsername(nameOf(env, { template, hash: env.crypto.sha256(utf8('sample')), roleName }, 'token'));
   return home === undefined ? [NO_HOME] : templateWarnings(env, template);
 }
 
@@ -46,6 +47,7 @@ async function update(call: Call): Promise<Response> {
   const { view, fields, env } = call;
   const name = nameIn(call);
   const old = await getRole(view, name);
+  checkNewName(call, old);
   const role: Role = {
     name,
     creation: decoded(fields.creation_ldif) ?? old?.creation ?? '',
@@ -55,7 +57,7 @@ async function update(call: Call): Promise<Response> {
     ttlMs: fields.default_ttl ?? old?.ttlMs ?? 0,
     maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
   };
-  const warnings = warningsOf(env, role);
+  const warnings = warningsOf(env, role, old === undefined && !call.isConversion);
   putJson(view, ROLES + name, role);
   return warnedWith200(warnings);
 }

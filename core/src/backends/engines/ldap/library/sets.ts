@@ -18,7 +18,7 @@ import { asRoot } from '../../../directory/root.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { needRoot } from '../config.ts';
 import { accountId, checkAccountName, manage, refuseManaged } from '../managed.ts';
-import { existsBelow, listBelow, nameIn } from '../names.ts';
+import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
 import { getAccount, makeReady, placeOf, storeAccount } from './accounts.ts';
 
 export type LibrarySet = {
@@ -71,8 +71,9 @@ async function ask(call: Call) {
   const name = nameIn(call);
   // Its check-in would have the path of a forced one.
   if (name.startsWith('manage/')) throw badRequest('the name of a library set cannot begin with "manage/"');
-  const root = await needRoot(view);
   const old = await getSet(view, name);
+  checkNewName(call, old);
+  const root = await needRoot(view);
   const chosen = <T>(field: string, value: T, stored: T | undefined) =>
     given.has(field) ? value : (stored ?? value);
   const set: LibrarySet = {
@@ -86,7 +87,7 @@ async function ask(call: Call) {
       old?.isCheckInOpen,
     ),
   };
-  checkSet(set);
+  checkSet(set, old);
   const ids = set.accounts.map((account) => accountId(env, account));
   if (new Set(ids).size < ids.length) throw badRequest('service_account_names has an account twice');
   await refuseManaged(call, SETS + name, set.accounts);
@@ -100,10 +101,11 @@ async function ask(call: Call) {
   return { root, old, set, added, state } as const;
 }
 
-function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet): void {
+function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet, old: LibrarySet | undefined): void {
   if (accounts.length === 0) throw badRequest('"service_account_names" must be provided');
   if (accounts.length > ACCOUNTS_MAX) throw badRequest(`a library set has up to ${ACCOUNTS_MAX} accounts`);
-  for (const account of accounts) checkAccountName('a service account name', account);
+  for (const account of accounts)
+    if (!old?.accounts.includes(account)) checkAccountName('a service account name', account);
   checkDuration('ttl', ttlMs);
   checkDuration('max_ttl', maxTtlMs);
   if (maxTtlMs > 0 && maxTtlMs < ttlMs)

@@ -17,7 +17,7 @@ import { FOLLOW_UP_MS, rotate } from '../../../directory/rotation.ts';
 import { refuseWith } from '../../../directory/session.ts';
 import { needRoot } from '../config.ts';
 import { checkAccountName } from '../managed.ts';
-import { existsBelow, listBelow, nameIn } from '../names.ts';
+import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
 import {
   accountOf,
   getStaticRole,
@@ -45,6 +45,7 @@ async function scheduleOf(call: Call, old?: StaticRole): Promise<StaticRole['sch
 async function updateExisting(call: Call): Promise<Response | undefined> {
   const { view, fields } = call;
   const old = await getStaticRole(view, nameIn(call));
+  checkNewName(call, old);
   if (old === undefined) return undefined;
   if ((fields.username ?? old.username) !== old.username)
     throw badRequest('cannot update static account username');

@@ -4,7 +4,7 @@ import { ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { NO_CEL } from '@holdfast/api/import-rule';
 import { checkEndBound } from '../../../../backends/engines/pki/lifetime.ts';
 import { ROLE_PREFIX, type Role } from '../../../../backends/engines/pki/role.ts';
-import { isPlainName } from '../../../../backends/engines/pki/settings.ts';
+import { isIdentifier } from '../../../../base/identifier.ts';
 import { parseDuration } from '../../../../base/time.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { Item, Section } from '../../../contract/converter.ts';
@@ -30,7 +30,7 @@ export const roleSections: readonly Section[] = [
 async function convertRole(item: Item): Promise<void> {
   // No request chooses a not_before here. Vault Community sets no_store_metadata in every role.
   const stored = item.stored().ignore('not_before_bound', 'no_store_metadata');
-  if (!isPlainName(item.name)) throw new Unconvertible('a role cannot have this name');
+  if (!isIdentifier(item.name)) throw new Unconvertible('a role cannot have this name');
   dropSwitches(
     item,
     stored,

@@ -1,0 +1,12 @@
+/** Vault limits the length of few names. So a limit applies to a new item, and never to one that exists or is being converted. */
+import type { Context } from './context.ts';
+
+/** `old` is what is stored under the name. */
+export function isNewNameTooLong(
+  { isConversion }: Pick<Context, 'isConversion'>,
+  name: string,
+  old: unknown,
+  lengthMax: number,
+): boolean {
+  return name.length > lengthMax && old === undefined && !isConversion;
+}
