@@ -38,6 +38,16 @@ export const OTHER_ADDRESS: Difference = {
   ...both(DENIED),
 };
 export const ALREADY_GONE: Difference = { listed: 'A lease is revoked whose', Holdfast: '204', Vault: '400' };
+export const NO_USER_CHECK: Difference = {
+  listed: 'Only the period of an AWS static role',
+  Holdfast: '200',
+  Vault: '500',
+};
+export const KEY_LEFT: Difference = {
+  listed: 'An AWS static role is deleted',
+  Holdfast: '200',
+  Vault: '500',
+};
 export const NO_ISSUER: Difference = { listed: 'A PKI mount has no issuer', Holdfast: '400', ...both('500') };
 export const STILL_REVOKING: Difference = {
   listed: 'A lease whose revocation has failed',

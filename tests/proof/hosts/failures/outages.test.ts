@@ -1,11 +1,18 @@
 /** Every engine and login beside Vault and OpenBao, while its outside service is slow, down or silent, or has lost the item. */
 import { test } from 'node:test';
+import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer';
 import { ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
 import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import type { HttpQuestion, HttpReply } from '@holdfast/core/base/outside';
 import { certify, chainPem } from '@holdfast/core/base/x509/testing/authority';
-import { arnOf, sessionReply, signedFields, xmlReply } from '@holdfast/core/testing/backends/aws-auth';
+import {
+  arnOf,
+  DOCUMENT,
+  sessionReply,
+  signedFields,
+  xmlReply,
+} from '@holdfast/core/testing/backends/aws-auth';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { Client } from 'ldapts';
 import { until } from '../../../../tools/cluster/node.ts';
@@ -18,9 +25,11 @@ import { type Server, send } from '../openbao/beside.ts';
 import {
   ALREADY_GONE,
   CERT_ROLE_DELETED,
+  KEY_LEFT,
   KUBERNETES_OUTAGE,
   NO_ISSUER,
   NO_REVIEW,
+  NO_USER_CHECK,
   NOT_RENEWED,
   OUTAGE,
   PAST_MAXIMUM,
@@ -150,6 +159,21 @@ async function standIn<T extends { answer(question: HttpQuestion): Promise<HttpR
     scheme,
   );
   return { ...server, caPem };
+}
+
+/** moto behind a route. `config` has the settings that lead an engine or a login there. */
+async function awsAccount(t: Cleanup) {
+  const moto = await startMoto(t);
+  const { accessKeyId: access_key, secretAccessKey: secret_key } = await moto.addUser('engine');
+  const route = await routeTo(t, moto.endpoint);
+  const endpoints = { iam_endpoint: route.address, sts_endpoint: route.address, sts_region: 'us-east-1' };
+  /** Gives the name of its user. */
+  async function deleteKey(AccessKeyId: string): Promise<string> {
+    const { UserName } = await moto.call('iam', 'GetAccessKeyLastUsed', { AccessKeyId });
+    await moto.call('iam', 'DeleteAccessKey', { UserName, AccessKeyId });
+    return UserName;
+  }
+  return { moto, route, deleteKey, config: { access_key, secret_key, max_retries: 0, ...endpoints } };
 }
 
 function database(name: keyof typeof DATABASES, drop: (user: string) => string): Case {
@@ -313,16 +337,13 @@ const CASES: Readonly<Record<string, Case>> = {
   },
 
   async 'aws engine'(t, peers) {
-    const moto = await startMoto(t);
-    const { accessKeyId: access_key, secretAccessKey: secret_key } = await moto.addUser('engine');
-    const route = await routeTo(t, moto.endpoint);
+    const { moto, route, config, deleteKey } = await awsAccount(t);
     const comparison = peers(['Vault']);
     const { prepare, compare } = comparison;
-    const endpoints = { iam_endpoint: route.address, sts_endpoint: route.address, sts_region: 'us-east-1' };
     const [issue, assume] = ['GET aws/creds/app', post('aws/sts/session', { ttl: '1h' })];
     await prepare(
       post('sys/mounts/aws', { type: 'aws' }),
-      post('aws/config/root', { access_key, secret_key, region: 'us-east-1', max_retries: 0, ...endpoints }),
+      post('aws/config/root', { ...config, region: 'us-east-1' }),
       post('aws/config/lease', { lease: '1h', lease_max: '2h' }),
       post('aws/roles/app', { credential_type: 'iam_user', policy_document: ALLOW_ALL }),
       post('aws/roles/session', { credential_type: 'assumed_role', role_arns: arnOf('role/web') }),
@@ -334,10 +355,8 @@ const CASES: Readonly<Record<string, Case>> = {
       async (one) => {
         const { json } = await send(one, issue);
         one.kept.set('lease', json.lease_id);
-        const AccessKeyId = json.data.access_key;
-        const { UserName } = await moto.call('iam', 'GetAccessKeyLastUsed', { AccessKeyId });
+        const UserName = await deleteKey(json.data.access_key);
         const { PolicyNames } = await moto.call('iam', 'ListUserPolicies', { UserName });
-        await moto.call('iam', 'DeleteAccessKey', { UserName, AccessKeyId });
         for (const PolicyName of [PolicyNames.member].flat())
           await moto.call('iam', 'DeleteUserPolicy', { UserName, PolicyName });
         await moto.call('iam', 'DeleteUser', { UserName });
@@ -351,6 +370,68 @@ const CASES: Readonly<Record<string, Case>> = {
     await route.set('down');
     await compare([issue, OUTAGE], [assume, OUTAGE], RENEW, REVOKE, post('aws/config/rotate-root'));
     return { ...comparison, route, silent: [issue, [assume, OUTAGE]] };
+  },
+
+  async 'aws static roles'(t, peers) {
+    const { moto, route, config, deleteKey } = await awsAccount(t);
+    const comparison = peers(['Vault']);
+    const { prepare, compare } = comparison;
+    const path = (name: string) => `aws-static/static-roles/${name}`;
+    const write = (name: string, rotation_period = '24h') =>
+      post(path(name), { username: `${name}-$server`, rotation_period });
+    const creds = (name: string) => `key=data.access_key GET aws-static/static-creds/${name}`;
+    const remove = (name: string) => `DELETE ${path(name)}`;
+    const loseKey = ({ kept }: Server) => deleteKey(kept.get('key') ?? '');
+    let servers = 0;
+    await compare(async ({ kept }) => {
+      kept.set('server', String(++servers));
+      for (const name of ['keyless', 'gone', 'slow', 'kept', 'dropped', 'late', 'silent'])
+        await moto.call('iam', 'CreateUser', { UserName: `${name}-${servers}` });
+    });
+    await prepare(
+      post('sys/mounts/aws-static', { type: 'aws' }),
+      post('aws-static/config/root', { ...config, region: 'us-east-1' }),
+      ...['keyless', 'gone', 'kept', 'dropped'].map((name) => write(name)),
+    );
+    await compare(
+      ...[write('none'), `GET ${path('none')}`, creds('none'), remove('none')],
+      ...[
+        creds('keyless'),
+        loseKey,
+        creds('keyless'),
+        write('keyless', '25h'),
+        [remove('keyless'), KEY_LEFT] as const,
+      ],
+      creds('gone'),
+      async (one) => moto.call('iam', 'DeleteUser', { UserName: await loseKey(one) }),
+      ...[
+        creds('gone'),
+        [write('gone', '25h'), NO_USER_CHECK] as const,
+        [remove('gone'), KEY_LEFT] as const,
+        creds('gone'),
+      ],
+    );
+    await route.set('slow');
+    await compare(write('slow'), creds('slow'), remove('slow'));
+    await route.set('down');
+    await compare(
+      write('late'),
+      creds('late'),
+      `GET ${path('kept')}`,
+      creds('kept'),
+      [write('kept', '25h'), NO_USER_CHECK],
+      [remove('dropped'), KEY_LEFT],
+      creds('dropped'),
+    );
+    await route.set('up');
+    await compare(
+      write('late'),
+      creds('late'),
+      ...move('aws-static', 'aws-moved'),
+      creds('kept'),
+      ...move('aws-moved', 'aws-static'),
+    );
+    return { ...comparison, route, silent: [[write('silent'), UNANSWERED], creds('kept')] };
   },
 
   async 'pki and ssh'(_t, peers) {
@@ -644,6 +725,52 @@ const CASES: Readonly<Record<string, Case>> = {
     reply = xmlReply('<ErrorResponse><Error><Code>InvalidClientTokenId</Code></Error></ErrorResponse>', 403);
     await comparison.compare(login, RENEW_SELF);
     return { ...comparison, route, silent: [[login, OUTAGE]] };
+  },
+
+  async 'aws ec2 login'(t, peers) {
+    const { moto, route, config } = await awsAccount(t);
+    const comparison = peers(['Vault']);
+    const { prepare, compare } = comparison;
+    const signer = new DocumentSigner('rsa');
+    const { instancesSet } = await moto.call('ec2', 'RunInstances', {
+      ImageId: DOCUMENT.imageId,
+      MinCount: 1,
+      MaxCount: 1,
+    });
+    const { instanceId } = instancesSet.item;
+    const change = (action: string) => moto.call('ec2', action, { 'InstanceId.1': instanceId });
+    const loginOf = (document: object, nonce = 'first') =>
+      loginAt('ec2/login', {
+        role: 'app',
+        nonce,
+        ...signer.identity({ ...DOCUMENT, region: 'us-east-1', ...document }),
+      });
+    const login = loginOf({ instanceId });
+    const role = { auth_type: 'ec2', bound_ami_id: DOCUMENT.imageId };
+    await prepare(
+      post('sys/auth/ec2', { type: 'aws' }),
+      post('auth/ec2/config/client', { ...config, endpoint: route.address }),
+      post('auth/ec2/config/certificate/own', { aws_public_cert: signer.certificate, type: 'identity' }),
+      post('auth/ec2/role/app', { ...role, ...TIMES }),
+    );
+    await compare(
+      ...lifeOfLogin({ mount: 'ec2', login, role: ['role/app', role] }),
+      loginOf({ instanceId: DOCUMENT.instanceId }),
+      loginOf({ instanceId }, 'other'),
+      `DELETE auth/ec2/identity-accesslist/${instanceId}`,
+      [RENEW_SELF, NOT_RENEWED],
+      keep(login),
+    );
+    await route.set('down');
+    await compare([login, OUTAGE], RENEW_SELF);
+    await route.set('slow');
+    await compare(login, RENEW_SELF);
+    await route.set('up');
+    for (const action of ['StopInstances', 'StartInstances', 'TerminateInstances']) {
+      await change(action);
+      await compare(login, action === 'StartInstances' ? RENEW_SELF : [RENEW_SELF, NOT_RENEWED]);
+    }
+    return { ...comparison, route, silent: [[login, OUTAGE], RENEW_SELF] };
   },
 };
 
