@@ -16,32 +16,36 @@ export type DrainDeps = {
 
 /** Clients wait so long for the calls that began during a stop. After that they are served again, until those calls have ended. */
 const HOLD_MS = 2000;
+/** Between two checks of whether a refusal is due. */
+const REFUSAL_POLL_MS = 100;
 
 export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options: Drain): Promise<T> {
-  const { env, role } = deps;
-  const { holdsAtOnce, announce, waitsForRequests, isBrief } = options;
+  const { env, gate, role } = deps;
+  const { closesAtOnce, refusal, announce, waitsForRequests, isBrief } = options;
   const held = <R>(work: () => Promise<R>) =>
     holding(deps, waitsForRequests ? REQUESTS_DRAIN_MS_MAX : 0, work);
   const limit = env.clock.monotonic() + CALLS_DRAIN_MS_MAX;
   const undo = [role?.calls.pause()];
   try {
-    // Clients are served while a slow call ends.
-    if (role && !holdsAtOnce && !role.calls.isIdle && !role.calls.isClosed) await role.calls.finish(limit);
+    if (role && !role.calls.isIdle) {
+      if (refusal) undo.push(refuseWhenDue(deps, refusal));
+      // Clients are served while a slow call ends.
+      if (!closesAtOnce && gate.refusesAs === undefined && !role.calls.isClosed)
+        await role.calls.finish(limit);
+    }
     if (announce) await announce();
     if (role === undefined || role.calls.isClosed || (role.calls.isIdle && !waitsForRequests)) {
       undo.push(role?.calls.close());
       const { settling } = role?.calls ?? {};
-      if (settling) return await held(() => settling.then(stop));
-      return await (waitsForRequests ? held(stop) : stop());
+      if (settling) await settling;
+      return await (waitsForRequests || settling ? held(stop) : stop());
     }
     const { calls, serving } = role;
     const end = Math.max(isBrief ? 0 : limit, env.clock.monotonic() + REQUESTS_DRAIN_MS_MAX);
     const stopped = await held(async () => {
       undo.push(calls.close());
       const settled = calls.settle(end, () => serving.mounts.plugins.closeSessions(end));
-      await (holdsAtOnce
-        ? settled
-        : withDeadline(env.timers, HOLD_MS, '', () => settled).catch(() => undefined));
+      await withDeadline(env.timers, HOLD_MS, '', () => settled).catch(() => undefined);
       return calls.settling ? undefined : { value: await stop() };
     });
     if (stopped) return stopped.value;
@@ -50,6 +54,21 @@ export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options:
   } finally {
     for (const step of undo) step?.();
   }
+}
+
+/** Until the returned function is called. */
+function refuseWhenDue({ env, gate }: DrainDeps, { as, isDue }: NonNullable<Drain['refusal']>): () => void {
+  if (isDue === undefined || isDue()) return gate.refuse(as);
+  const watch = createScope();
+  watch.run(
+    async (signal) => {
+      while (!isDue()) await env.timers.sleep(REFUSAL_POLL_MS, signal);
+      if (!signal.aborted) signal.addEventListener('abort', gate.refuse(as));
+    },
+    (failure) =>
+      env.log.named('core').write('error', 'failed to refuse requests', { reason: String(failure) }),
+  );
+  return () => void watch.end();
 }
 
 /** Holds new requests, and waits up to `ms` for those that have begun. */

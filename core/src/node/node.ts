@@ -81,11 +81,11 @@ export class Node {
   // Role changes.
 
   /**
-   * Every role change runs through here: close the gate, stop the old role, commit, start the new role. If `commit` fails,
-   * the role that the cluster has then is started.
+   * Every role change runs through here: drain, close the gate, stop the old role, commit, start the new role. Clients are served
+   * during the drain, so `commit` checks whatever they can change. If it fails, the role that the cluster has then is started.
    */
   changeRole<T>(reason: string, commit: () => Promise<T>): Promise<T> {
-    return this.drain(() => this.#changeRole(reason, commit), { holdsAtOnce: true });
+    return this.drain(() => this.#changeRole(reason, commit));
   }
 
   #changeRole<T>(reason: string, commit: () => Promise<T>): Promise<T> {

@@ -295,6 +295,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     sealedFor: () => deps.standIn?.()?.reason() ?? deps.joinProblem?.() ?? node.sealReason(),
     stepDown: () => node.stepDown(),
     drain: (stop, options) => node.drain(stop, options),
+    stoppingAs: () => gate.refusesAs,
   };
 
   const position = () => node.position();

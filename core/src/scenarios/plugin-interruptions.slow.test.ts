@@ -7,8 +7,10 @@ import { CALLS_DRAIN_MS_MAX } from '../base/limits.ts';
 import { MEMORY_SHA256, MemoryPlugins } from '../base/testing/plugins.ts';
 import type { Json } from '../model/logical/request.ts';
 import { INTERRUPTION_MS } from '../model/mounts/interruptions.ts';
+import { readRole } from '../replication/dr/role-store.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
+import { Regions } from '../testing/regions.ts';
 import { DR, OPERATION_TOKEN, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
 
 /** `p/` has a plugin whose calls take `outside.ms` between the change and the write. */
@@ -44,7 +46,8 @@ async function pair(safety: Partial<SafetySettings> = {}) {
         async handle({ operation, path, data }) {
           outside.calls.push(operation);
           if (path === 'echo') return { response: { data } };
-          if (path === 'creds') return { response: { secret: { internal: { user: 'u' } } } };
+          if (path === 'slow-creds') await timers.sleep(outside.ms);
+          if (path.endsWith('creds')) return { response: { secret: { internal: { user: 'u' } } } };
           if (operation === 'read')
             return {
               response: { data: { password: new TextDecoder().decode(await storage.get('password')) } },
@@ -85,6 +88,15 @@ async function findings(site: Site): Promise<string> {
       name === 'plugins' && state !== 'go' && !reason.includes('unknown') ? [reason] : [],
     )
     .join();
+}
+
+/** The statuses that another client gets while the clock stands still. */
+async function seenAt(site: Site) {
+  return {
+    write: (await site.send('update', 'kv/data/meanwhile', { data: { a: 'b' } })).status,
+    read: (await site.send('read', 'kv/data/meanwhile')).status,
+    health: (await site.send('read', 'sys/health')).status,
+  };
 }
 
 for (const stop of ['step-down', 'seal'])
@@ -197,6 +209,99 @@ test('clients are served while a step-down waits for a call that began during it
   await a.write('kv/data/meanwhile', { data: { a: 'b' } });
   await sites.settle(stepDown);
   assert.deepEqual([await knows(a), await findings(a)], [true, '']);
+});
+
+for (const command of [`${PERFORMANCE}/primary/enable`, `${DR}/primary/demote`, `${DR}/primary/disable`])
+  test(`clients are served while ${command} waits for a call`, async () => {
+    const { sites, a, clock, outside, rotate } = await pair();
+    outside.ms = 25_000;
+    const { answer } = await rotate();
+    const change = a.write(command);
+    await clock.advance(15_000);
+    assert.deepEqual(await seenAt(a), { write: 200, read: 200, health: 200 });
+    await sites.settle(change);
+    assert.equal((await answer).status, 204);
+  });
+
+test('a seal refuses clients at once, while a call finishes and its lease is stored', async () => {
+  const { sites, a, clock, outside, rotate, knows } = await pair();
+  outside.ms = 25_000;
+  const { answer } = await rotate();
+  const issued = a.send('read', 'p/slow-creds');
+  await clock.advance(100);
+  const sealing = a.write('sys/seal');
+  await clock.advance(100);
+  assert.deepEqual(await seenAt(a), { write: 503, read: 503, health: 503 });
+  assert.deepEqual((await a.send('read', 'kv/data/meanwhile')).at('errors'), ['Vault is sealed']);
+  assert.equal((await a.read('sys/seal-status')).at('sealed'), true);
+  assert.equal((await a.send('update', 'sys/unseal', { key: a.keys.unseal })).status, 503);
+  await sites.settle(sealing);
+  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  await a.write('sys/leases/lookup', { lease_id: (await issued).text('lease_id') });
+  assert.deepEqual([(await answer).status, await knows(a), await findings(a)], [204, true, '']);
+});
+
+for (const when of ['before', 'during'])
+  test(`a demotion refuses clients when it has lost a secondary ${when} its wait`, async () => {
+    const { sites, a, b, clock, outside, rotate } = await pair();
+    outside.ms = 28_000;
+    if (when === 'before') await sites.part(a, b);
+    const { answer } = await rotate();
+    const demotion = a.write(`${DR}/primary/demote`);
+    await clock.advance(100);
+    if (when === 'during') await sites.part(a, b).then(() => clock.advance(1000));
+    assert.deepEqual(await seenAt(a), { write: 400, read: 400, health: 472 });
+    await sites.settle(demotion);
+    assert.equal((await answer).status, 204);
+  });
+
+test('a primary that is fenced while a command waits takes no write, and the command sees the fence', async () => {
+  const fenceDuring = async (command: string) => {
+    const { sites, a, b, clock, outside, rotate } = await pair();
+    outside.ms = 25_000;
+    await rotate();
+    const change = a.send('update', `${DR}/primary/${command}`);
+    await clock.advance(100);
+    await b.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
+    await sites.settle(b.write(`${DR}/secondary/promote`, { dr_operation_token: OPERATION_TOKEN }));
+    const { status } = await sites.settle(change);
+    assert.ok((await seenAt(a)).write >= 400);
+    assert.match(await findings(b), /: p\/\./);
+    return { status, row: await a.vault.core.barrier.read(readRole) };
+  };
+  const { row } = await fenceDuring('demote');
+  assert.equal(row.mode === 'secondary' && row.formerPrimary?.wasFenced, true);
+  const disabled = await fenceDuring('disable');
+  assert.deepEqual([disabled.status, disabled.row.mode], [400, 'primary']);
+});
+
+test('a fenced performance primary begins no call and stores no shared write, and serves reads while it waits', async () => {
+  const regions = new Regions();
+  const plugins = new MemoryPlugins();
+  let calls = 0;
+  const handle = async () => {
+    calls += 1;
+    await regions.env.timers.sleep(25_000);
+    return {};
+  };
+  plugins.install('p', { type: 'secret', setup: () => ({ handle }) });
+  regions.pluginsOf = () => plugins;
+  const [a, b] = [await regions.add('a'), await regions.add('b')];
+  await a.write('sys/mounts/kv', { type: 'kv-v2' });
+  await seenAt(a);
+  await regions.settle(a.write('sys/plugins/catalog/secret/p', { command: 'p', sha256: MEMORY_SHA256 }));
+  await regions.settle(a.write('sys/mounts/p', { type: 'p' }));
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  await regions.join(a, b);
+  const running = a.send('read', 'p/slow');
+  await regions.env.clock.advance(100);
+  await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
+  await regions.env.clock.advance(5000);
+  const before = calls;
+  assert.deepEqual([(await a.send('read', 'p/slow')).status, calls], [503, before]);
+  assert.equal((await a.send('read', 'kv/data/meanwhile')).status, 200);
+  assert.ok((await regions.settle(a.send('update', 'kv/data/late', { data: {} }))).status >= 400);
+  assert.ok((await regions.settle(running)).status < 500);
 });
 
 test('a crash of the plugin in its initialization names its mount', async () => {

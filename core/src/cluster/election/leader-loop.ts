@@ -236,7 +236,7 @@ export class LeaderLoop {
     const retire = () => vault.core.seal.retire();
     const rootKey = await (this.#reopening === undefined
       ? retire()
-      : vault.node.drain(retire, { holdsAtOnce: true, waitsForRequests: true }));
+      : vault.node.drain(retire, { closesAtOnce: true, waitsForRequests: true }));
     try {
       this.#deps.storage.retreat();
       await ledger.close();

@@ -12,7 +12,7 @@ import type { Env, LogLevel } from '../../base/env.ts';
 import type { Memory } from '../../base/memory.ts';
 import type { AuditBroker } from '../../model/audit/broker.ts';
 import type { AutopilotControl, AutopilotIntervals } from '../../model/ha/autopilot.ts';
-import type { Drained } from '../../model/ha/drain.ts';
+import type { Drained, StoppedState } from '../../model/ha/drain.ts';
 import type { Fitness } from '../../model/ha/fitness.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
@@ -168,6 +168,8 @@ export interface Core {
   /** Leaves the active role to another node; a single node takes it again (sys/step-down). */
   stepDown(): Promise<void>;
   readonly drain: Drained;
+  /** While a stop waits for calls to external systems: the state that clients see already. */
+  stoppingAs?(): StoppedState | undefined;
 }
 
 /** What the active node of this cluster is: on a standby as far as it knows. */

@@ -126,8 +126,9 @@ class Call {
         return overLimit;
       }
 
+      this.#admitDuringStop();
       const gate = this.#gate();
-      leave = gate && (await gate.enter());
+      leave = gate && (await gate.enter(this.#admitDuringStop));
       // A standby read has caught up, and the node reports its own status at any time.
       const isStatus = bypassesGate(this.#head) && this.#head.operation === 'read';
       if (standby === undefined && !isStatus) {
@@ -317,6 +318,13 @@ class Call {
     } finally {
       await settled(this.#deps.core);
     }
+  };
+
+  /** Only new requests get the answer of the coming state. Those that have begun must still store their results. */
+  readonly #admitDuringStop = (): void => {
+    const { core, thread } = this.#deps;
+    const state = thread.kind === 'main' ? thread.gate.refusesAs : undefined;
+    if (state !== undefined) admit(core, this.#head, { node: state, cluster: state });
   };
 
   #gate(): Gate | undefined {

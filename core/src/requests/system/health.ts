@@ -69,6 +69,7 @@ function check(fields: HealthFields): void {
  */
 function passesFor(core: Core, standing: Standing, fields: HealthFields): HealthState {
   const { state, performanceStandby, servesReads } = standing;
+  if (core.stoppingAs?.() !== undefined) return state;
   if (core.raftLifecycle === undefined) {
     if (state !== 'uninitialized' && core.ha.database.isUnreachable()) return 'sealed';
   } else {

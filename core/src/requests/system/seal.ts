@@ -4,7 +4,7 @@ import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
   const seal = () => core.replication.witness.sealing(() => core.seal.sealByOperator());
-  await core.drain(seal, { holdsAtOnce: true });
+  await core.drain(seal, { refusal: { as: 'sealed' } });
   return NO_CONTENT;
 };
 

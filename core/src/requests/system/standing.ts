@@ -29,7 +29,7 @@ export type Standing = {
 };
 
 export function standingOf(core: Core): Standing {
-  const state = core.nodeState();
+  const state = core.stoppingAs?.() ?? core.nodeState();
   const sealed = state === 'uninitialized' || state === 'sealed';
   const servesReads = state === 'standby' && core.servesReads?.() === true;
   return {

@@ -1,6 +1,7 @@
 /** demote: writes stop, connected secondaries get the remaining WAL entries, then the role changes (R11). */
 import { assert } from '../../../base/assert.ts';
-import { SECONDARIES_MAX } from '../../../base/limits.ts';
+import type { Env } from '../../../base/env.ts';
+import { HEARTBEAT_MS, SECONDARIES_MAX } from '../../../base/limits.ts';
 import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { certificatesIn } from '../../link/enroll/certificates.ts';
@@ -16,6 +17,7 @@ import {
   SECONDARIES_PREFIX,
 } from '../known-secondaries.ts';
 import type { Plan } from '../plan.ts';
+import type { DrPrimaryRole } from '../primary/primary-role.ts';
 import { mustAllow } from '../role.ts';
 import { readRole } from '../role-store.ts';
 import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
@@ -31,12 +33,14 @@ export type Onward = {
   readonly overlapMs?: number;
 };
 
+/** A partition leaves a connection open for longer than this. */
+const SILENCE_MS_MAX = 3 * HEARTBEAT_MS;
+
 export function demote(dr: Dr, onward?: Onward): Promise<Response> {
   const { barrier, env } = dr.deps;
   return dr.roles.command(async (change) => {
     mustAllow(dr.state.role(), 'demote');
-    const was = dr.state.row();
-    assert(was.mode === 'primary', 'only a primary is demoted');
+    let was = rowOfPrimary(dr);
     const primary = dr.roles.primary();
     if (primary === undefined) throw sealedRefusal();
     await checkOnward(dr, onward);
@@ -48,6 +52,8 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
       stopsAfterCommit: true,
       async prepare() {
         await primary.freeze();
+        // It may have been fenced while it waited for calls to external systems.
+        was = rowOfPrimary(dr);
         // Nobody follows a fenced cluster. Its last writes become a stranded set when it rejoins.
         if (was.fence !== undefined) return;
         behind = await primary.drain();
@@ -66,12 +72,41 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
           await deleteAll(tx, SECONDARIES_PREFIX);
         }),
     };
-    await dr.witness.whileDisarmed('the primary is being demoted', () => change(plan));
+    const demotion = () => change(plan);
+    // A switchover has drained already, and forwards the requests that it holds.
+    const drain = onward === undefined ? dr.deps.drain : undefined;
+    const isDue = mayBeReplaced(env, primary, drain ? await barrier.read(listSecondaries) : []);
+    await dr.witness.whileDisarmed(
+      'the primary is being demoted',
+      () => drain?.(demotion, { refusal: { as: 'dr-secondary', isDue } }) ?? demotion(),
+    );
     const { index, hash } = barrier.ledger.head();
     const late = behind.length > 0 && { behind: behind.join(',') };
     dr.log.write('info', 'this cluster was demoted to a secondary', { index, hash, ...late });
     return accepted(WARNING.demote, behind.length === 0 ? undefined : TEXT.demotedBehind(index, behind));
   });
+}
+
+function rowOfPrimary(dr: Dr): PrimaryRow {
+  const row = dr.state.row();
+  assert(row.mode === 'primary', 'only a primary is demoted');
+  return row;
+}
+
+/** A demotion may be meant to stop a former primary. Only secondaries that still follow it show that none was promoted. */
+function mayBeReplaced(
+  { clock }: Env,
+  primary: DrPrimaryRole,
+  enrolled: readonly KnownSecondary[],
+): () => boolean {
+  const activated = enrolled.filter(({ usedBy }) => usedBy !== undefined);
+  return () => {
+    const following = primary
+      .sessions()
+      .filter((one) => one.connected && clock.monotonic() - one.lastHeardMonotonic < SILENCE_MS_MAX)
+      .map(({ id }) => id);
+    return following.length === 0 || activated.some(({ id }) => !following.includes(id));
+  };
 }
 
 /** Another command, or a fence, may have come between the request and now. */

@@ -25,7 +25,8 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     const role = dr.state.role();
     const { mode } = dr.state.row();
     const command = mode === 'primary' || mode === 'disabled' ? 'disable-primary' : 'disable-secondary';
-    const decision = mustAllow(role, command, options.force, detailOf(dr, command));
+    const decide = () => mustAllow(dr.state.role(), command, options.force, detailOf(dr, command));
+    let decision = decide();
     const checksSource = role === 'warm-standby' && !options.force;
     if (checksSource) await mustHaveStoppedSource(dr);
     const beside = role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
@@ -34,6 +35,8 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
       transition: command,
       reason: 'replication disabled',
       async prepare() {
+        // A primary may have been fenced while it waited for calls to external systems.
+        if (role === 'primary') decision = decide();
         if (checksSource) mustEnforceRestrictions(dr);
         if (mode === 'secondary') await endSync(dr);
       },

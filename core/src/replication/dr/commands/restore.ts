@@ -288,7 +288,8 @@ async function restoreInPlace(
     transition: 'restore',
     reason: 'restoring a snapshot',
     async prepare() {
-      // Requests have drained only now, and one of them may have been a rekey.
+      // Requests have drained only now. Meanwhile the cluster may have been fenced, or rekeyed.
+      mustAllow(dr.state.role(), 'restore');
       shares = await sharesAfter(barrier, staged.ledger, options);
       const isRekeyed = await wasRekeyed(ledger, staged.ledger);
       const missing = await keepWhatIsMissing(dr, staged, setId);

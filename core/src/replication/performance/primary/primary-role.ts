@@ -177,11 +177,14 @@ export class PerformancePrimaryRole {
     this.#check.endRound();
     const isDue = () => !this.#scope.signal.aborted;
     this.retire()
-      .then((write) =>
-        this.#parts.changeRole('fenced by a newer performance primary', isDue, () =>
-          this.#deps.barrier.transact(write),
-        ),
-      )
+      .then((write) => {
+        const change = () =>
+          this.#parts.changeRole('fenced by a newer performance primary', isDue, () =>
+            this.#deps.barrier.transact(write),
+          );
+        // Shared data is read-only already, so a new call could not store what it changes in an external system.
+        return isDue() ? (this.#deps.drain?.(change, { closesAtOnce: true }) ?? change()) : undefined;
+      })
       .catch((error: unknown) => {
         // Shared data stays read-only, and the next peer starts another attempt.
         this.#state = { kind: 'serving' };

@@ -4,6 +4,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { Mutex } from '../../../base/mutex.ts';
+import type { StoppedState } from '../../../model/ha/drain.ts';
 
 /** Runs `work` outside the gate, so a role change may happen meanwhile. Returns when none is in progress. */
 export type StepAside = <T>(work: () => Promise<T>) => Promise<T>;
@@ -12,9 +13,10 @@ export class Gate {
   /** Requests that are inside, and those that have stepped aside. */
   #inside = 0;
   #aside = 0;
-  /** Calls of `exclusively` and of `drained` that have not ended. */
+  /** Calls of `exclusively`, and of `drained` and `refuse`, that have not ended. */
   #closed = 0;
   #draining = 0;
+  readonly #refusals: StoppedState[] = [];
   readonly #changes = new Mutex();
   readonly #closing = new Condition();
   readonly #reopened = new Condition();
@@ -26,9 +28,20 @@ export class Gate {
     return this.#closed > 0;
   }
 
-  /** Waits until no change is running, then counts the caller in. The returned function counts it out. */
-  async enter(): Promise<() => void> {
-    while (this.#closed + this.#draining > 0) await this.#reopened.wait();
+  /** The state whose answers new requests get, although the node has yet to reach it. */
+  get refusesAs(): StoppedState | undefined {
+    return this.#refusals.at(-1);
+  }
+
+  /**
+   * Waits until no change is running, then counts the caller in. The returned function counts it out. `check` runs whenever
+   * the wait is interrupted, and may end it by throwing.
+   */
+  async enter(check?: () => void): Promise<() => void> {
+    while (this.#closed + this.#draining > 0) {
+      await this.#reopened.wait();
+      check?.();
+    }
     this.#inside += 1;
     let left = false;
     return () => {
@@ -67,6 +80,19 @@ export class Gate {
       this.#draining -= 1;
       this.#reopened.notify();
     }
+  }
+
+  /** Lets nobody in, and sets `refusesAs`, until the returned function is called. Requests that are inside or aside go on. */
+  refuse(as: StoppedState): () => void {
+    this.#refusals.push(as);
+    this.#draining += 1;
+    this.#closing.notify();
+    this.#reopened.notify();
+    return () => {
+      this.#refusals.splice(this.#refusals.indexOf(as), 1);
+      this.#draining -= 1;
+      this.#reopened.notify();
+    };
   }
 
   /** Runs `change` while no request is inside. Changes run one after the other. */
