@@ -5,7 +5,6 @@ import { paceOf } from '../base/pace.ts';
 import { listTablesThatFit } from '../model/mounts/stored-table.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
 import { type ActiveScope, enterActive } from '../requests/kernel/active-scope.ts';
-import { recordUncleanStop } from '../requests/kernel/bulkheads/interruption-records.ts';
 import { OutsideCalls } from '../requests/kernel/bulkheads/outside-calls.ts';
 import { type Core, roleState } from '../requests/kernel/core.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
@@ -58,6 +57,7 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     started.serving = await startServing(deps, calls);
     core.leaseQuotas.start();
     await upgradeStoredData(core);
+    if (core.barrier.ledger.features().includes('plugins')) await calls.recordUncleanStop();
     started.scope = startJobs(deps, started.serving, calls);
     if (deps.runsBackups) await core.backups.start();
     await roles.start();
@@ -91,7 +91,6 @@ async function upgradeStoredData(core: Core): Promise<void> {
   const { env, store } = core;
   try {
     await store.transact((tx) => recordVersion(tx, core));
-    if (core.barrier.ledger.features().includes('plugins')) await recordUncleanStop(env, store);
     if (core.replication.drMode() === 'primary' && core.replication.performance.mode() === 'disabled')
       await listTablesThatFit(store, paceOf(env));
   } catch (error) {

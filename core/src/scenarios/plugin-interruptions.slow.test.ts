@@ -9,6 +9,7 @@ import type { Json } from '../model/logical/request.ts';
 import { INTERRUPTION_MS } from '../model/mounts/interruptions.ts';
 import { readRole } from '../replication/dr/role-store.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
+import { NoRoom } from '../storage/engine/engine.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { Regions } from '../testing/regions.ts';
 import { DR, OPERATION_TOKEN, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
@@ -18,6 +19,12 @@ async function pair(safety: Partial<SafetySettings> = {}) {
   const sites = new Sites();
   sites.config = { requestMsMax: 90_000 };
   const { timers } = sites.env;
+  const disk = { isFull: false };
+  const { checkWrite } = sites;
+  sites.checkWrite = (key, value) => {
+    if (disk.isFull) throw new NoRoom('the disk is full');
+    checkWrite(key, value);
+  };
   const outside = { password: '', ms: 4000, startMs: 0, calls: [] as string[], onTimer: async () => {} };
   const [ofA, ofB] = [new MemoryPlugins(), new MemoryPlugins()];
   let ownWork: Promise<unknown> = Promise.resolve();
@@ -73,7 +80,7 @@ async function pair(safety: Partial<SafetySettings> = {}) {
   const knows = async (site: Site) =>
     (await sites.settle(site.read('p/password'))).at('data.password') === outside.password;
   const count = (operation: string) => outside.calls.filter((each) => each === operation).length;
-  return { sites, a, b, clock, outside, ofA, ofB, rotate, knows, count };
+  return { sites, a, b, clock, outside, disk, ofA, ofB, rotate, knows, count };
 }
 
 async function verb(site: Site, name: string) {
@@ -149,6 +156,35 @@ test('a crash of the plugin in a call names its mount, and so do a crash of the 
   await lost.sites.part(lost.a, lost.b);
   const report = await lost.sites.settle(verb(lost.b, 'failover'));
   assert.match(report.text('data.next'), /interrupted .*: p\/\./);
+});
+
+for (const next of ['a while', 'a clean stop'])
+  test(`a crash before a start on a full disk names its mount after ${next}`, async () => {
+    const { sites, a, clock, disk, knows } = await pair();
+    await knows(a);
+    await sites.settle(a.restart());
+    disk.isFull = true;
+    await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+    assert.equal(await knows(a), true);
+    disk.isFull = false;
+    if (next === 'a while') await clock.advance(6000);
+    else await sites.settle(a.write('sys/step-down'));
+    assert.match(await findings(a), /: p\/\./);
+  });
+
+test('a plugin that started on a full disk is named after a later crash', async () => {
+  const { sites, a, clock, disk, knows } = await pair();
+  await knows(a);
+  await sites.settle(a.write('sys/seal'));
+  disk.isFull = true;
+  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  assert.equal(await knows(a), true);
+  disk.isFull = false;
+  await clock.advance(6000);
+  assert.equal(await findings(a), '');
+  await sites.settle(a.restart());
+  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
+  assert.match(await findings(a), /: p\/\./);
 });
 
 test('in synchronous mode a call that has begun stores its write, and periodic work waits for the secondary', async () => {

@@ -17,34 +17,43 @@ const MARKER_KEY = 'own/core/plugins-running';
 /** `promoted` is the time of the last promotion that was accounted for. */
 type Marker = { readonly isRunning: boolean; readonly promoted?: number | undefined };
 
-export type Ending = {
-  /** Storage prefixes of the mounts whose calls were interrupted. */
-  readonly prefixes: readonly string[];
-  /** No other call of a plugin is running. */
-  readonly isStopped: boolean;
+/** What a role has to record for its predecessor. */
+export type UncleanStop = {
+  readonly paths: readonly string[];
+  readonly cause: string;
+  readonly promoted: Marker['promoted'];
 };
 
-export function markRunning(store: Store): Promise<void> {
-  return store.transact((tx) => setRunning(tx, true));
-}
+export type CallsState = {
+  /** Storage prefixes of the mounts whose calls were interrupted. */
+  readonly prefixes: readonly string[];
+  /** A plugin of this role has a mount's storage. */
+  readonly isRunning: boolean;
+  readonly uncleanStop: UncleanStop | undefined;
+};
 
-export async function recordEnding(env: Env, store: Store, { prefixes, isStopped }: Ending): Promise<void> {
+/** One transaction, because the marker is the only trace of an unclean stop until its mounts are recorded. */
+export async function recordCalls(env: Env, store: Store, state: CallsState): Promise<void> {
+  const { prefixes, isRunning, uncleanStop } = state;
   await store.transact(async (tx) => {
+    if (uncleanStop) await record(env, tx, uncleanStop.paths, uncleanStop.cause);
     const paths: string[] = [];
-    for (const id of [...new Set(prefixes)].map(parseMountPrefix)) {
+    for (const id of prefixes.map(parseMountPrefix)) {
       const mount = await mountByUuid(tx, id, id.uuid);
       if (mount !== undefined) paths.push(mountRequestPath(mount));
     }
     await record(env, tx, paths, 'a call did not finish');
-    if (isStopped) await setRunning(tx, false);
+    const marker = await markerIn(tx);
+    if (uncleanStop || marker.isRunning !== isRunning)
+      putJson(tx, MARKER_KEY, { isRunning, promoted: (uncleanStop ?? marker).promoted });
   });
 }
 
 /** At the start of a role. Nobody knows which plugins were in a call at a crash or a failover, so all their mounts count. */
-export async function recordUncleanStop(env: Env, store: Store): Promise<void> {
+export async function findUncleanStop(env: Env, store: Store): Promise<UncleanStop | undefined> {
   const [marker, promotion] = await store.read((tx) => Promise.all([markerIn(tx), lastPromotion(tx)]));
   const isPromoted = promotion !== undefined && promotion.time !== marker.promoted;
-  if (!isPromoted && !marker.isRunning) return;
+  if (!isPromoted && !marker.isRunning) return undefined;
   const hasFailedOver =
     isPromoted && promotion.mayHaveLost && env.clock.now() - promotion.time < INTERRUPTION_MS;
   // A marker from before this cluster was a DR secondary is about data that has been replaced.
@@ -56,10 +65,8 @@ export async function recordUncleanStop(env: Env, store: Store): Promise<void> {
       value: EXTERNAL,
     }))
       paths.push(mountRequestPath(mount));
-  await store.transact(async (tx) => {
-    await record(env, tx, paths, hasFailedOver ? 'failover' : 'the active node did not stop cleanly');
-    putJson(tx, MARKER_KEY, { isRunning: false, promoted: promotion?.time });
-  });
+  const cause = hasFailedOver ? 'failover' : 'the active node did not stop cleanly';
+  return { paths, cause, promoted: promotion?.time };
 }
 
 /** Of DR or performance replication, whichever came later. */
@@ -82,9 +89,4 @@ async function record({ clock, log }: Env, tx: Tx, paths: readonly string[], cau
 
 async function markerIn(tx: ReadTx): Promise<Marker> {
   return (await getJson<Marker>(tx, MARKER_KEY)) ?? { isRunning: false };
-}
-
-async function setRunning(tx: Tx, isRunning: boolean): Promise<void> {
-  const marker = await markerIn(tx);
-  if (marker.isRunning !== isRunning) putJson(tx, MARKER_KEY, { ...marker, isRunning });
 }

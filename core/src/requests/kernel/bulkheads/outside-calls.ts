@@ -6,11 +6,12 @@
  */
 
 import type { Env } from '../../../base/env.ts';
+import { Mutex } from '../../../base/mutex.ts';
 import { createScope, withDeadline } from '../../../base/scope.ts';
 import { Wakeup } from '../../../base/wakeup.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
-import { type Ending, markRunning, recordEnding } from './interruption-records.ts';
+import { findUncleanStop, recordCalls, type UncleanStop } from './interruption-records.ts';
 import { roleLeft } from './reach.ts';
 
 type Mount = Pick<MountInstance, 'prefix'>;
@@ -28,8 +29,13 @@ export class OutsideCalls {
   readonly #running = new Set<Mount>();
   /** Storage prefixes of the interrupted mounts that are not recorded yet. */
   readonly #unrecorded = new Set<string>();
+  readonly #records = new Mutex();
+  /** Of the predecessor, until it is recorded. */
+  #uncleanStop: UncleanStop | undefined;
+  /** Whether a plugin has got a mount's storage since the last stop, and whether the stored marker says so. */
+  #hasPlugins = false;
+  #isMarked = false;
   #isRecording = false;
-  #marked: Promise<void> | undefined;
   #settling: Promise<void> | undefined;
   #stops = 0;
   #closings = 0;
@@ -57,7 +63,7 @@ export class OutsideCalls {
 
   /** A stop has nothing to wait for, and nothing to store. */
   get isIdle(): boolean {
-    return this.#running.size + this.#unrecorded.size === 0 && this.#marked === undefined;
+    return this.#running.size === 0 && !this.#hasPlugins && this.#isRecorded();
   }
 
   /** Counts a call until the returned function is called. Refusal 503 once the role is stopping. */
@@ -71,31 +77,23 @@ export class OutsideCalls {
     };
   }
 
-  /** Before a plugin gets a mount's storage. The marker outlasts a crash, which may interrupt any of its calls. */
+  /** At the start of the role, before any plugin runs. Reads must keep working on a full disk, so a failed write is only retried. */
+  async recordUncleanStop(): Promise<void> {
+    this.#uncleanStop = await findUncleanStop(this.#env, this.#store);
+    await this.#recordOrRetry();
+  }
+
+  /** Before a plugin gets a mount's storage. The marker outlasts a crash, which may interrupt any of its calls. Never rejects. */
   markRunning(): Promise<void> {
-    this.#marked ??= markRunning(this.#store).catch((failure: unknown) => {
-      // Reads must keep working on a full disk.
-      this.#marked = undefined;
-      this.#warn('failed to record that plugins are running', { reason: String(failure) });
-    });
-    return this.#marked;
+    this.#hasPlugins = true;
+    return this.#recordOrRetry();
   }
 
   /** Records the mount, and retries for as long as the role lasts. */
   interrupted({ prefix }: Mount): void {
     if (this.#scope.signal.aborted) return;
     this.#unrecorded.add(prefix);
-    if (this.#isRecording) return;
-    this.#isRecording = true;
-    this.#scope.run(
-      async (signal) => {
-        // The pause also bounds the writes for a plugin that keeps crashing.
-        for (; this.#unrecorded.size > 0; await this.#env.timers.sleep(RETRY_MS, signal))
-          if (!this.isClosed) await this.#record({ prefixes: [...this.#unrecorded], isStopped: false });
-        this.#isRecording = false;
-      },
-      () => undefined,
-    );
+    this.#keepRecording();
   }
 
   /** Pauses the background jobs until the returned function is called. */
@@ -144,32 +142,60 @@ export class OutsideCalls {
     if (awaited.length > 0) await timers.sleep(0);
   }
 
-  async #recordStop(): Promise<void> {
-    if (this.isIdle || this.#scope.signal.aborted) return;
-    const prefixes = [...this.#unrecorded];
-    const marked = this.#marked;
-    this.#marked = undefined;
-    await withDeadline(this.#env.timers, RECORD_MS_MAX, 'timed out', async () => {
-      await marked;
-      await this.#record({ prefixes, isStopped: true });
-    }).catch(() => this.#warn('timed out recording the stop of plugins', {}));
-  }
-
   end(): Promise<void> {
     return this.#scope.end();
   }
 
-  /** Never rejects. */
-  async #record(ending: Ending): Promise<void> {
-    try {
-      await recordEnding(this.#env, this.#store, ending);
-      for (const prefix of ending.prefixes) this.#unrecorded.delete(prefix);
-    } catch (failure) {
-      this.#warn('failed to record interrupted calls', {
-        storage: ending.prefixes.join(),
-        reason: String(failure),
-      });
-    }
+  async #recordStop(): Promise<void> {
+    if (this.isIdle || this.#scope.signal.aborted) return;
+    this.#hasPlugins = false;
+    await withDeadline(this.#env.timers, RECORD_MS_MAX, 'timed out', () => this.#record()).catch(() =>
+      this.#warn('timed out recording the stop of plugins', {}),
+    );
+  }
+
+  #isRecorded(): boolean {
+    return (
+      this.#unrecorded.size === 0 && this.#uncleanStop === undefined && this.#isMarked === this.#hasPlugins
+    );
+  }
+
+  async #recordOrRetry(): Promise<void> {
+    await this.#record();
+    this.#keepRecording();
+  }
+
+  #keepRecording(): void {
+    if (this.#isRecording || this.#isRecorded() || this.#scope.signal.aborted) return;
+    this.#isRecording = true;
+    this.#scope.run(
+      async (signal) => {
+        // The pause also bounds the writes for a plugin that keeps crashing.
+        for (; !this.#isRecorded(); await this.#env.timers.sleep(RETRY_MS, signal))
+          if (!this.isClosed) await this.#record();
+        this.#isRecording = false;
+      },
+      () => undefined,
+    );
+  }
+
+  /** Stores whatever is not recorded yet. Never rejects. */
+  #record(): Promise<void> {
+    return this.#records.run(async () => {
+      if (this.#isRecorded() || this.#scope.signal.aborted) return;
+      const [prefixes, isRunning, uncleanStop] = [[...this.#unrecorded], this.#hasPlugins, this.#uncleanStop];
+      try {
+        await recordCalls(this.#env, this.#store, { prefixes, isRunning, uncleanStop });
+        for (const prefix of prefixes) this.#unrecorded.delete(prefix);
+        if (uncleanStop) this.#uncleanStop = undefined;
+        this.#isMarked = isRunning;
+      } catch (failure) {
+        this.#warn('failed to record running plugins or interrupted calls', {
+          storage: prefixes.join(),
+          reason: String(failure),
+        });
+      }
+    });
   }
 
   #warn(message: string, fields: Record<string, string>): void {
