@@ -3,6 +3,8 @@
  * Storing any of it, or a mount that names a plugin, needs the feature `plugins`.
  */
 import { howToInstall } from '@holdfast/api/known-plugins';
+import type { Signal } from '../../base/env.ts';
+import type { BackendProcess, DatabaseProcess, Plugins } from '../../base/plugins.ts';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -157,6 +159,15 @@ export function shownVersion(version: string): string {
 export function notRegistered(id: PluginId): string {
   const wanted = { ...id, version: shownVersion(id.version) };
   return `${notInCatalog(wanted).message}; ${howToInstall(wanted)}`;
+}
+
+/** A database plugin has a handshake of its own. The process is killed when `until` is aborted. */
+export function startPlugin(
+  plugins: Plugins,
+  entry: CatalogEntry,
+  until: Signal,
+): Promise<BackendProcess | DatabaseProcess> {
+  return entry.kind === 'database' ? plugins.startDatabase(entry, until) : plugins.startBackend(entry, until);
 }
 
 async function documents<T>(tx: ReadTx, prefix: string): Promise<T[]> {

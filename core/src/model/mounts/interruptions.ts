@@ -5,7 +5,7 @@
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
-export const INTERRUPTIONS_KEY = 'local/core/interrupted-calls';
+const INTERRUPTIONS_KEY = 'local/core/interrupted-calls';
 /** How long an interruption is reported. */
 export const INTERRUPTION_MS: number = 24 * 3_600_000;
 const MOUNTS_MAX = 1000;

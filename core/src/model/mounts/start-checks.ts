@@ -7,7 +7,7 @@ import type { Env } from '../../base/env.ts';
 import type { BinaryProblem, Plugins } from '../../base/plugins.ts';
 import { createScope, withDeadline } from '../../base/scope.ts';
 import { SingleFlight } from '../../base/single-flight.ts';
-import type { CatalogEntry } from './external-plugins.ts';
+import { type CatalogEntry, startPlugin } from './external-plugins.ts';
 
 export type StartProblem = BinaryProblem | { readonly kind: 'no-start'; readonly message: string };
 
@@ -89,9 +89,7 @@ export class StartChecks {
 
   async #start(entry: CatalogEntry): Promise<void> {
     const { signal } = createScope();
-    const started = await (entry.kind === 'database'
-      ? this.#plugins.startDatabase(entry, signal)
-      : this.#plugins.startBackend(entry, signal));
+    const started = await startPlugin(this.#plugins, entry, signal);
     const late = 'it did not answer a health check';
     await withDeadline(this.#env.timers, PING_MS_MAX, late, (ping) => started.ping(ping)).finally(() =>
       started.kill(),

@@ -6,7 +6,7 @@
 import type { Env, Signal } from '../../base/env.ts';
 import { builtinUuidPrefix } from '../../base/namespace.ts';
 import { inBatches, type Pace, paceOf } from '../../base/pace.ts';
-import type { ReadTx, Store } from '../../storage/barrier/store.ts';
+import type { Store } from '../../storage/barrier/store.ts';
 import { EXTERNAL } from './external-plugins.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import { EVERY_MOUNT, type Selection } from './orders.ts';
@@ -47,9 +47,9 @@ export function eachMountInCluster(
   );
 }
 
-/** The mounts of external plugins in all namespaces, within one transaction. */
-export function eachPluginMount(tx: ReadTx, pace: Pace, table: MountTable): AsyncGenerator<MountEntry> {
-  return eachMountInCluster({ read: (work) => work(tx) }, pace, table, { order: 'type', value: EXTERNAL });
+/** The mounts of external plugins in all namespaces. */
+export function eachPluginMount(store: Reads, pace: Pace, table: MountTable): AsyncGenerator<MountEntry> {
+  return eachMountInCluster(store, pace, table, { order: 'type', value: EXTERNAL });
 }
 
 /** The identity mounts of the namespaces that have stored anything there. Their UUIDs are neighbors in the storage. */

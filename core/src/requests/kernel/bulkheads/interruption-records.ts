@@ -2,12 +2,11 @@
 
 import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { EXTERNAL } from '../../../model/mounts/external-plugins.ts';
 import { INTERRUPTION_MS, recordInterruptions } from '../../../model/mounts/interruptions.ts';
 import { mountRequestPath, parseMountPrefix } from '../../../model/mounts/mount.ts';
 import { mountByUuid } from '../../../model/mounts/table.ts';
-import { eachMountInCluster } from '../../../model/mounts/walk.ts';
-import { PROMOTION_KEY, type Promotion } from '../../../replication/dr/rows.ts';
+import { eachPluginMount } from '../../../model/mounts/walk.ts';
+import { lastPromotion } from '../../../replication/operations/facts/former-primary.ts';
 import { loadPromotion } from '../../../replication/performance/fencing/promotion.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
@@ -51,7 +50,7 @@ export async function recordCalls(env: Env, store: Store, state: CallsState): Pr
 
 /** At the start of a role. Nobody knows which plugins were in a call at a crash or a failover, so all their mounts count. */
 export async function findUncleanStop(env: Env, store: Store): Promise<UncleanStop | undefined> {
-  const [marker, promotion] = await store.read((tx) => Promise.all([markerIn(tx), lastPromotion(tx)]));
+  const [marker, promotion] = await store.read((tx) => Promise.all([markerIn(tx), latestPromotion(tx)]));
   const isPromoted = promotion !== undefined && promotion.time !== marker.promoted;
   if (!isPromoted && !marker.isRunning) return undefined;
   const hasFailedOver =
@@ -60,18 +59,14 @@ export async function findUncleanStop(env: Env, store: Store): Promise<UncleanSt
   const hasCrashed = marker.isRunning && !(isPromoted && promotion.wasPassive);
   const paths: string[] = [];
   for (const table of hasFailedOver || hasCrashed ? (['mounts', 'auth'] as const) : [])
-    for await (const mount of eachMountInCluster(store, paceOf(env), table, {
-      order: 'type',
-      value: EXTERNAL,
-    }))
-      paths.push(mountRequestPath(mount));
+    for await (const mount of eachPluginMount(store, paceOf(env), table)) paths.push(mountRequestPath(mount));
   const cause = hasFailedOver ? 'failover' : 'the active node did not stop cleanly';
   return { paths, cause, promoted: promotion?.time };
 }
 
 /** Of DR or performance replication, whichever came later. */
-async function lastPromotion(tx: ReadTx) {
-  const [dr, performance] = [await getJson<Promotion>(tx, PROMOTION_KEY), await loadPromotion(tx)];
+async function latestPromotion(tx: ReadTx) {
+  const [dr, performance] = [await lastPromotion(tx), await loadPromotion(tx)];
   if (performance !== undefined && performance.time > (dr?.time ?? 0)) {
     const mayHaveLost = performance.isForced || performance.loss.kind !== 'nothing';
     return { time: performance.time, mayHaveLost, wasPassive: false };

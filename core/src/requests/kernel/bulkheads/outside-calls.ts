@@ -16,6 +16,8 @@ import { roleLeft } from './reach.ts';
 
 type Mount = Pick<MountInstance, 'prefix'>;
 
+/** A wait is logged after this long, and then every PROGRESS_MS. */
+const FIRST_PROGRESS_MS = 1000;
 const PROGRESS_MS = 5000;
 /** A node without a quorum must still stop. */
 const RECORD_MS_MAX = 2000;
@@ -136,7 +138,10 @@ export class OutsideCalls {
         const fields = { calls: left(), timeout: `${Math.ceil(leftMs / 1000)}s` };
         log.named('core').write('info', 'waiting for calls to external systems to finish', fields);
       }
-      await this.#ended.until(() => left() === 0, Math.min(leftMs, waited > 0 ? PROGRESS_MS : 1000));
+      await this.#ended.until(
+        () => left() === 0,
+        Math.min(leftMs, waited > 0 ? PROGRESS_MS : FIRST_PROGRESS_MS),
+      );
     }
     // The requests of these calls return to the gate, to commit their leases.
     if (awaited.length > 0) await timers.sleep(0);

@@ -30,6 +30,7 @@ export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
     admits: async (mount) =>
       (await core.barrier.ledger.hasRoom()) &&
       guard.shortage([demandOfMount(core, mount)]) === undefined &&
+      // A stop pauses the job between its steps, and this step may have waited for the plugin's start since.
       !calls.isStopping,
     interrupted: (instance) => calls.interrupted(instance),
     async awaitKeys({ prefix }, names) {

@@ -7,7 +7,7 @@ import type { BackendProcess, DatabaseProcess, PluginProcess, Plugins } from '..
 import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import type { Owner, Shares } from '../../../base/shares.ts';
-import type { CatalogEntry } from '../../../model/mounts/external-plugins.ts';
+import { type CatalogEntry, startPlugin } from '../../../model/mounts/external-plugins.ts';
 
 export type ProcessDeps = {
   readonly env: Env;
@@ -122,10 +122,7 @@ export class Processes {
     const { plugins, scope, shares } = this.#deps;
     if (shares.room(owner) === 0) throw new Fault('too many plugin processes are running');
     const life = createScope(scope.signal);
-    const process =
-      this.entry.kind === 'database'
-        ? plugins.startDatabase(this.entry, life.signal)
-        : plugins.startBackend(this.entry, life.signal);
+    const process = startPlugin(plugins, this.entry, life.signal);
     const run: Run = { life, process, sessions: new Set() };
     if (this.#multiplexes) this.#shared = run;
     life.signal.addEventListener('abort', () => {

@@ -58,7 +58,8 @@ type Mount = Pick<MountInstance, 'uuid' | 'prefix' | 'namespace'>;
 type Session = {
   readonly life: Scope;
   readonly idle: Wakeup;
-  calls: number;
+  /** Those who use it or wait for it to open. It is closed after the last of them. */
+  callers: number;
   /** A plugin has the mount's storage and has not cleaned up, so it may be changing an external system. */
   mayAct?: boolean | undefined;
   run?: Run;
@@ -178,7 +179,7 @@ export class Supervisor implements Supervision {
   async #use<S, T>(seat: Seat, signal: Signal, work: (session: S) => Promise<T>): Promise<T> {
     const { session, ready } = this.#open(seat);
     let endCall: (() => void) | undefined;
-    session.calls += 1;
+    const leave = enter(session);
     try {
       const value = session.opened ? session.opened.value : await orAborted(ready, signal);
       this.#mustBeActive();
@@ -195,8 +196,7 @@ export class Supervisor implements Supervision {
       throw failure;
     } finally {
       endCall?.();
-      session.calls -= 1;
-      session.idle.wake();
+      leave();
       if (seat.user.isTransient) void this.#release(seat);
     }
   }
@@ -236,7 +236,7 @@ export class Supervisor implements Supervision {
   #open(seat: Seat): NonNullable<Seat['current']> {
     if (seat.current?.session.life.signal.aborted === false) return seat.current;
     const life = createScope(this.#scope.signal);
-    const session: Session = { life, idle: new Wakeup(this.#deps.env.timers), calls: 0 };
+    const session: Session = { life, idle: new Wakeup(this.#deps.env.timers), callers: 0 };
     const former = [...this.#sessions].filter(
       ([, { mount, user }]) => mount.uuid === seat.mount.uuid && 'openBackend' in user,
     );
@@ -275,24 +275,13 @@ export class Supervisor implements Supervision {
     if (until.aborted) throw until.reason;
     const briefly: Opening['briefly'] = (call) =>
       withDeadline(timers, OPEN_MS_MAX, 'its setup timed out', call);
+    const endings: (() => void)[] = [];
     const open = () => {
       if ('openBackend' in user && 'setup' in process) {
         // Its initialization may write as any other call does.
-        const endCall = calls.begin(mount);
+        endings.push(calls.begin(mount), enter(session));
         session.mayAct = true;
-        session.calls += 1;
-        return calls
-          .markRunning()
-          .then(() => user.openBackend(process, { entry, briefly, until }))
-          .then((value) => {
-            session.opened = { value };
-            return value;
-          })
-          .finally(() => {
-            endCall();
-            session.calls -= 1;
-            session.idle.wake();
-          });
+        return calls.markRunning().then(() => user.openBackend(process, { entry, briefly, until }));
       }
       assert('openDatabase' in user && 'open' in process, 'a user asks for a plugin of its own kind');
       return user.openDatabase(process, { entry, briefly, until });
@@ -311,6 +300,8 @@ export class Supervisor implements Supervision {
         .named('plugins')
         .write('error', 'plugin setup failed', { ...labelsOf(entry), mount: mount.uuid, reason });
       throw failure;
+    } finally {
+      for (const end of endings) end();
     }
   }
 
@@ -333,13 +324,13 @@ export class Supervisor implements Supervision {
     const leftMs = (least: number) => Math.max(least, (end ?? 0) - clock.monotonic());
     try {
       const drainMs = leftMs(end === undefined ? DRAIN_MS_MAX[user.plugin.kind] : 0);
-      await session.idle.until(() => session.calls === 0, drainMs, session.life.signal);
-      const { opened, calls, mayAct } = session;
+      await session.idle.until(() => session.callers === 0, drainMs, session.life.signal);
+      const { opened, callers, mayAct } = session;
       // A plugin ends the work of its own timers in its cleanup.
       const closeMs = mayAct ? leftMs(CLOSE_MS_MAX) : CLOSE_MS_MAX;
       if (opened)
         await withDeadline(timers, closeMs, 'timed out', (signal) => user.close(opened.value, signal));
-      session.mayAct &&= calls > 0;
+      session.mayAct &&= callers > 0;
     } catch {
       // The plugin's own words may hold a secret of its configuration.
       if (!session.life.signal.aborted)
@@ -417,6 +408,15 @@ export class Supervisor implements Supervision {
     const count = (this.#counts.get(JSON.stringify(labels)) ?? 0) + change;
     this.#counts.set(JSON.stringify(labels), count);
     this.#deps.env.metrics.gauge('vault.plugin.processes', count, labels);
+  };
+}
+
+/** Counts a caller until the returned function is called. */
+function enter(session: Session): () => void {
+  session.callers += 1;
+  return () => {
+    session.callers -= 1;
+    session.idle.wake();
   };
 }
 

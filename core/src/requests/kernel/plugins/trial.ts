@@ -18,7 +18,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { ownerOf } from '../../../base/shares.ts';
 import { FairQueue } from '../../../base/turns.ts';
 import type { World } from '../../../model/logical/reach.ts';
-import type { CatalogEntry, CatalogKind } from '../../../model/mounts/external-plugins.ts';
+import { type CatalogEntry, type CatalogKind, startPlugin } from '../../../model/mounts/external-plugins.ts';
 import type { Core } from '../core.ts';
 
 export type Trial = {
@@ -55,9 +55,7 @@ export function tryPlugin(trial: Trial, world: World): Promise<TrialResult> {
 async function run({ core, entry, options }: Trial, plugins: Plugins, signal: Signal): Promise<TrialResult> {
   if (signal.aborted) throw signal.reason;
   const { kind, name, version } = entry;
-  const started = await (kind === 'database'
-    ? plugins.startDatabase(entry, signal)
-    : plugins.startBackend(entry, signal));
+  const started = await startPlugin(plugins, entry, signal);
   try {
     if ('open' in started) {
       const database = started.open();

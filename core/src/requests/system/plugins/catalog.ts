@@ -151,7 +151,8 @@ async function deregister(call: Call): Promise<Response> {
 
 async function isInUse({ tx, core }: Place, entry: CatalogEntry): Promise<boolean> {
   if (entry.kind === 'database') return usersOf(core, entry).length > 0;
-  for await (const mount of eachPluginMount(tx, paceOf(core.env), entry.kind === 'auth' ? 'auth' : 'mounts'))
+  const table = entry.kind === 'auth' ? 'auth' : 'mounts';
+  for await (const mount of eachPluginMount({ read: (work) => work(tx) }, paceOf(core.env), table))
     if (sameJson(await runningPlugin(tx, mount), entry)) return true;
   return false;
 }
