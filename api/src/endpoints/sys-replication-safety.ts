@@ -90,7 +90,8 @@ export const sysReplicationDrRevived = declare({
   synopsis: 'Lists revoked credentials that are valid again after an unplanned failover.',
   description: `They work on this cluster, although a former primary revoked them or used them up. The list also has every lost
 change that restricts access or may do so: roles, policies, audit devices, quotas and so on. Only that cluster knows which they
-are: "complete" is false until it follows this one. Each item of "credentials" has an "id", "kind", "name", "path" and "action".`,
+are: "complete" is false until it follows this one. Each item of "credentials" has an "id", "kind", "name", "path" and "action".
+An item of the kind "lost-lease" was never revoked: a plugin issued it in the lost writes, and it works without a lease.`,
   fields: {},
   operations: { read: { summary: 'List revived credentials.', ...SUDO_CONTROL } },
 });

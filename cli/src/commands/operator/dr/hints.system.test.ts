@@ -43,6 +43,16 @@ test('put-back and a restore say when a set is incomplete, and a dry run what it
   }
 });
 
+test('revived does not call a lost lease a lost revocation', async () => {
+  const listing = (...kinds: string[]) =>
+    dr('revived', { revived: { complete: true, credentials: kinds.map((kind) => ({ id: kind, kind })) } });
+  const alone = await listing('lost-lease');
+  assert.match(alone, /was never revoked.*To revoke them/s);
+  assert.doesNotMatch(alone, /undid/);
+  assert.match(await listing('lost-lease', 'token'), /undid the other revocations/);
+  assert.match(await listing('token'), /undid these revocations.*To repeat them/s);
+});
+
 test('the dry run of a rejoin says when no primary responds', async () => {
   const cluster = { cluster_name: 'paris', cluster_id: 'p', api_address: '' };
   const plan = { cluster, possible: 'yes', needs: ['primary_token'], steps: [], obstacles: [], loss: '' };

@@ -24,7 +24,8 @@ Usage: {program} operator dr revived [options] [ID...]
   token, lease, secret ID, user or certificate is then valid again, or a role
   or policy grants its earlier access. Run this on the current primary, after
   the restore or after the former primary has rejoined. Your token needs the
-  sudo capability.
+  sudo capability. The list also has the credentials of plugins whose leases
+  were lost.
 
   After a restore, the list also shows the deleted secrets and keys that the
   restore brought back. Passing such an ID to -revoke deletes them again.
@@ -50,15 +51,17 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
   if (!call.flags.revoke) {
     await printAnswer(call, 'Error listing revived credentials', client.read(path), (data) => {
       const credentials = rowsOf(data.get('credentials'));
+      const lostLeases = credentials.filter((row) => row.get('kind') === 'lost-lease').length;
+      const verb = lostLeases > 0 ? 'revoke' : 'repeat';
       return [
         rowsTable(credentials, { ...COLUMNS, revoked_time: 'Revoked' }),
-        credentials.length === 0
-          ? 'No revived credentials were found.'
-          : 'A failover or a restore undid these revocations, restrictions or deletions.',
-        credentials.some((row) => row.get('kind') === 'lost-lease') &&
-          'A lost-lease is a credential that a plugin issued in the lost writes. To keep it, put its lease back before you revoke.',
+        credentials.length === 0 && 'No revived credentials were found.',
+        lostLeases > 0 &&
+          'A lost-lease was never revoked: a plugin issued it in the lost writes, so it works without a lease. To keep it, put its lease back before you revoke.',
+        credentials.length > lostLeases &&
+          `A failover or a restore undid ${lostLeases > 0 ? 'the other' : 'these'} revocations, restrictions or deletions.`,
         !credentials.every(needsId) &&
-          `To repeat ${credentials.some(needsId) ? 'all but those below' : 'them'}:\n  ${call.program} operator ${type} revived -revoke`,
+          `To ${verb} ${credentials.some(needsId) ? 'all but those below' : 'them'}:\n  ${call.program} operator ${type} revived -revoke`,
         ...credentials
           .filter(needsId)
           .map(
