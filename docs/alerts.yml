@@ -215,6 +215,7 @@ groups:
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastPrimarySilent",alertstate="firing"} or (ALERTS{alertname="HoldfastPrimarySilent",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastPrimarySilent",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastCredentialsRevived
         expr: vault_replication_dr_revived_credentials > 0
+        for: 5m
         labels: { severity: page }
         annotations:
           summary: "{{ $value }} revoked credentials are valid again on {{ $labels.instance }}: run 'holdfast operator dr status -brief'"

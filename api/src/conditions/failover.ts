@@ -172,7 +172,8 @@ export const FAILOVER_CONDITIONS = {
         section: 'the-whole-cluster-must-go-back-in-time',
       },
     },
-    alerts: page('CredentialsRevived', '', {
+    // The rejoin finds them, and whoever has run it gets time to revoke them.
+    alerts: page('CredentialsRevived', '5m', {
       expr: 'vault_replication_dr_revived_credentials > 0',
       caution: 'Unless a restore was meant to bring them back:',
       summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',

@@ -317,3 +317,20 @@ test('a standing alert, or a recent failover, hides no later outage', (t) => {
     '15s',
   );
 });
+
+test('revived credentials page only if whoever has rejoined the site leaves them', (t) => {
+  const pagesAfter = (minutes: number) => ({
+    interval: '1m',
+    input_series: [
+      { series: 'vault_replication_dr_revived_credentials{instance="b"}', values: `1x${minutes} 0x20` },
+    ],
+    promql_expr_test: [
+      {
+        expr: 'count(count_over_time(ALERTS{alertname="HoldfastCredentialsRevived",alertstate="firing"}[20m])) or vector(0)',
+        eval_time: '15m',
+        exp_samples: [{ labels: '{}', value: minutes < 5 ? 0 : 1 }],
+      },
+    ],
+  });
+  evaluate(t, SHIPPED, [pagesAfter(2), pagesAfter(6)]);
+});
