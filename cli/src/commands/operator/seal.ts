@@ -10,8 +10,8 @@ export const seal = command({
 Usage: {program} operator seal [options]
 
   Seals the server: it discards its keys from memory and serves no requests
-  until it is unsealed. Any unseal progress is reset. The active node first
-  holds new requests, and waits up to 30 s for calls to external systems.
+  until it is unsealed. Any unseal progress is reset. The active node refuses
+  new requests at once, and waits up to 30 s for calls to external systems.
 
       $ {program} operator seal
 `,
