@@ -41,8 +41,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   const atB = await Visitor.open(browser, b.node.address, '/dr/auto-failover');
   await atB.see('dublin takes over after 4 s and loses no acknowledged write');
   await a.node.stop('SIGKILL');
-  await atB.see('Last automatic failover');
-  await atB.see(/New primary\s*dublin, in epoch/);
+  await atB.see('dublin took over from frankfurt automatically.');
   await atB.page.getByRole('link', { name: 'Show the report' }).first().click();
   await atB.see('Why it failed over');
   await atB.see(/Delivered\s*move-dns/);
@@ -53,6 +52,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await b.node.stop('SIGKILL');
   witness[Symbol.dispose]();
   await atA.go('/dr/failover');
+  await atA.press('Hide this notice');
   await givePrepared(atA, await operationToken(a));
   await atA.see('Restore the witness, or choose to promote without it.');
   await atA.page.getByLabel('Promote without the witness').check();

@@ -41,6 +41,7 @@ function part<P extends object>(
 /** Not needed before login; without it one can log out. */
 const SessionMenu = part(() => import('./session-menu.tsx'), LogOut);
 const NamespaceSwitch = part(() => import('./namespace-switch.tsx'), NamespaceName);
+const AutoFailoverBanner = part(() => import('./auto-failover-banner.tsx'));
 const PerformanceBanner = part(() => import('./performance-banner.tsx'));
 const SummaryWatch = part(() => import('../cluster/summary-watch.ts'));
 /** Fetched as soon as there is something to lose; without a server the browser asks. */
@@ -153,6 +154,7 @@ function Banners() {
   const isSummaryShown = useStore(summaryShownStore);
   const problem = useStore(summaryStore)?.problems[0];
   const since = useUnknownSince();
+  const isOperator = useOffered()(REPLICATION);
   const isReturned = useStore(returnedStore) === currentPath();
   return (
     <div className="banners">
@@ -191,7 +193,10 @@ function Banners() {
           <Link href={HOME[screen]}>Show the next step</Link>
         </Notice>
       )}
-      <Suspense>{!isSummaryShown && performance?.mode === 'secondary' && <PerformanceBanner />}</Suspense>
+      <Suspense>
+        {!isSummaryShown && performance?.mode === 'secondary' && <PerformanceBanner />}
+        {!isSummaryShown && isOperator && dr?.autoFailover?.last_failover && <AutoFailoverBanner />}
+      </Suspense>
       {isReturned && (
         <Notice tone="info" live title="Your text from before the session expired was restored." />
       )}

@@ -1,13 +1,11 @@
 /** Automatic failover, in every role. It shows the DR status, which needs no token; changes need a login on the primary. */
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
-import { Link } from 'wouter';
-import { useCluster } from '../../../cluster/use-cluster.ts';
 import { Card, Empty, Rows } from '../../../components/page.tsx';
 import { utcText } from '../../../components/time.ts';
-import { UiLink } from '../../../components/ui-link.tsx';
 import { DrLayout } from '../../replication/layout.tsx';
 import { Findings } from '../findings.tsx';
 import { TopologyCard } from '../topology.tsx';
+import { ReportLink } from './report-link.tsx';
 import { SettingsCard } from './settings.tsx';
 import { StateBanner } from './state.tsx';
 
@@ -48,21 +46,6 @@ function LastFailoverCard({ last }: { readonly last: LastFailover }) {
         ]}
       />
     </Card>
-  );
-}
-
-/** The report is on the cluster that was promoted. */
-function ReportLink({ last }: { readonly last: LastFailover }) {
-  const { dr, seal } = useCluster();
-  const page = `dr/reports?id=${last.report}`;
-  if (seal?.clusterName === last.to) return <Link href={`/${page}`}>Show the report</Link>;
-  const there = dr?.serving?.name === last.to && dr.serving;
-  return (
-    there && (
-      <UiLink address={there.apiAddress} page={page}>
-        Show the report on {last.to}
-      </UiLink>
-    )
   );
 }
 

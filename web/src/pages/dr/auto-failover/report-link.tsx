@@ -1,0 +1,19 @@
+import type { LastFailover } from '@holdfast/api/auto-failover';
+import { Link } from 'wouter';
+import { useCluster } from '../../../cluster/use-cluster.ts';
+import { UiLink } from '../../../components/ui-link.tsx';
+
+/** The report is on the cluster that was promoted. */
+export function ReportLink({ last }: { readonly last: LastFailover }) {
+  const { dr, seal } = useCluster();
+  const page = `dr/reports?id=${last.report}`;
+  if (seal?.clusterName === last.to) return <Link href={`/${page}`}>Show the report</Link>;
+  const there = dr?.serving?.name === last.to && dr.serving;
+  return (
+    there && (
+      <UiLink address={there.apiAddress} page={page}>
+        Show the report on {last.to}
+      </UiLink>
+    )
+  );
+}
