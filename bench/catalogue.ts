@@ -20,6 +20,7 @@ import { identities } from './measurements/identities.ts';
 import { lag } from './measurements/lag.ts';
 import { largeDr } from './measurements/large-dr.ts';
 import { largeRaft } from './measurements/large-raft.ts';
+import { fleetBesideRelease, kvBesideRelease } from './measurements/last-release.ts';
 import { launch } from './measurements/launch.ts';
 import { ledger } from './measurements/ledger.ts';
 import { memory } from './measurements/memory.ts';
@@ -77,6 +78,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'dr-stalls': drStalls,
   },
   production: { fleet, identities, expiry, background, 'large-dr': largeDr },
+  'last-release': { 'release-kv': kvBesideRelease, 'release-fleet': fleetBesideRelease },
   scale: {
     'stored-certs': storedCertificates,
     'large-raft': largeRaft,

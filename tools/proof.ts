@@ -1,5 +1,6 @@
 /** `npm run proof`: what the gate leaves out. A whole run exits with 0 only when every file has passed on these sources. */
-import { rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { origin } from '../packaging/origin.ts';
@@ -8,14 +9,17 @@ import { ROOT } from './layers.ts';
 import { newSeed, ProofJournal, revisionOf, versionOf } from './proof-journal.ts';
 import { filesFor, runSuite } from './suite.ts';
 
+const LAST_RELEASE_GROUP = 'last-release';
+
 const COMMAND: Command = {
   name: 'proof',
   usage: `npm run proof -- [--status | --restart] [--seed N]
        npm run proof -- [--seed N] FOLDER|FILE...
 
-Runs the tests in folders named "proof", and every campaign at full size with a new seed. It keeps its results in
-coverage/proof, and runs only what is missing for these sources. A failure is final until they change. After an edit
-of a test file alone, only that file runs again. Named folders and files always run, and are not recorded.
+Runs the tests in folders named "proof", and every campaign at full size with a new seed. Then it names the operations that
+need more CPU time than in the last release. It keeps its results in coverage/proof, and runs only what is missing for these
+sources. A failure is final until they change. After an edit of a test file alone, only that file runs again. Named folders
+and files always run, and are not recorded.
 
   --status   lists what has failed and what is missing, and runs nothing
   --restart  discards the results, and begins with another seed
@@ -46,7 +50,8 @@ function runNamed(): Promise<boolean> {
 async function resume(): Promise<boolean> {
   const revision = revisionOf(ROOT);
   const path = join(ROOT, 'coverage', 'proof', `${revision}.jsonl`);
-  if (values.restart) rmSync(path, { force: true });
+  const speed = join(ROOT, 'coverage', 'proof', `${revision}.speed.json`);
+  if (values.restart) for (const file of [path, speed]) rmSync(file, { force: true });
   const open = () =>
     new ProofJournal(path, new Map(files.map((file) => [file, versionOf(ROOT, file)])), givenSeed);
   let journal = open();
@@ -77,11 +82,25 @@ async function resume(): Promise<boolean> {
     // A test file may have been edited meanwhile.
     journal = open();
   }
+  const isCompared = compareSpeed(speed);
+  if (!isCompared) console.log(`missing  npm run bench -- ${LAST_RELEASE_GROUP}`);
   for (const file of journal.missing(files)) console.log(`missing  ${file}`);
   for (const { file, why } of journal.failed()) {
     console.log(`failed   ${file} › ${why.split('\n')[0]}`);
     console.log(`         Replay: npm run proof -- --seed ${journal.seed} ${file}`);
   }
   console.log(headline());
-  return journal.failed().length + journal.missing(files).length === 0;
+  return isCompared && journal.failed().length + journal.missing(files).length === 0;
+}
+
+/** Prints the comparison with the last release, and returns whether it is complete. A slower operation fails nothing. */
+function compareSpeed(results: string): boolean {
+  const bench = (...args: string[]): boolean =>
+    spawnSync(process.execPath, [join(ROOT, 'bench', 'main.ts'), ...args], { stdio: 'inherit' }).status === 0;
+  if (existsSync(results)) return bench('--show', '--json', results);
+  const draft = `${results}.draft`;
+  rmSync(draft, { force: true });
+  if (values.status || !bench(LAST_RELEASE_GROUP, '--json', draft)) return false;
+  renameSync(draft, results);
+  return true;
 }

@@ -17,7 +17,7 @@ import {
 import { serve, shareCores } from '../rig/clients.ts';
 import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
-import { inTurns } from '../rig/turns.ts';
+import { CPU_SUFFIX, inTurns } from '../rig/turns.ts';
 import { watchMemory } from '../rig/usage.ts';
 import { NODE_MB_MAX } from './raft.ts';
 
@@ -100,7 +100,7 @@ async function compare(
   if (!run.tiny) for (const side of [other, own]) await side?.turn(side.warmTurns);
   const tell = await inTurns({ ...run, say: () => undefined }, sizes.rounds, own.turn, other);
   const rate = tell('perSecond', name, '/s', targetBeside(theirs, atLeast(least, 'ratio')));
-  tell('cpuUs', `${name}: CPU`, 'µs');
+  tell('cpuUs', name + CPU_SUFFIX, 'µs');
   return rate;
 }
 

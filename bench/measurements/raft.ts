@@ -20,6 +20,8 @@ const NAMES_PER_TURN = 40_000;
 /** OpenBao's take-over lasts many seconds. */
 const KILLS_MAX = 3;
 
+/** For `--only`: the cases under load. */
+export const KV_CASES = 'KV read|KV write';
 export const RESTART = 'restart of a standby node until healthy';
 export const TAKE_OVER = 'take-over: kill -9 of the active node to the next write';
 export const NODE_MB_MAX = 400;

@@ -42,6 +42,16 @@ test('a target is judged by the median, and a ratio without its other side is no
   assert.equal(cellsOf({ ...figure('a', 5), target: atLeast(2, 'ratio') }).at(-1), '');
 });
 
+test('the lines below the table name each missed target', () => {
+  const beside = { name: 'Holdfast 0.4.0', samples: [100] };
+  const cpu = (name: string, us: number) => ({ ...figure(name, us), beside, target: atMost(1.1, 'ratio') });
+  const lines = tableOf([result(1, cpu('read', 90), cpu('write', 125))]).split('\n');
+  assert.deepEqual(
+    lines.filter((line) => line.startsWith('Missed')),
+    ['Missed: start › write: 1.25× Holdfast 0.4.0, not ≤ 1.1×.'],
+  );
+});
+
 test('a percentile is one of the values', () => {
   const values = Array.from({ length: 200 }, (_, n) => 200 - n);
   assert.deepEqual(

@@ -17,7 +17,18 @@ export function tableOf(results: readonly Result[]): string {
     ({ machine, commit, at }) =>
       `${machineText(machine)}; commit ${commit.replace(/(?<=^\w{7})\w{33}/, '')}, ${at.slice(0, 10)}.`,
   );
-  return [line(HEAD), line(HEAD.map(() => '---')), ...rows.map(line), '', ...new Set(origins)].join('\n');
+  const table = [line(HEAD), line(HEAD.map(() => '---')), ...rows.map(line)];
+  return [...table, '', ...results.flatMap(missesOf), ...new Set(origins)].join('\n');
+}
+
+/** Repeats the rows that matter in a long table. */
+function missesOf({ name, figures }: Result): readonly string[] {
+  return figures.flatMap((figure) => {
+    const verdict = verdictOf(figure);
+    if (verdict === undefined || verdict.met) return [];
+    const unit = verdict.target.of === 'ratio' ? `× ${figure.beside?.name}` : ` ${figure.unit}`;
+    return `Missed: ${name} › ${figure.name}: ${shown(median(verdict.judged))}${unit}, not ${verdict.wanted}.`;
+  });
 }
 
 export function cellsOf(figure: Figure): readonly string[] {

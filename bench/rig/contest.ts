@@ -2,7 +2,7 @@
 import type { Run } from '../measurement.ts';
 import type { Target } from '../results/figure.ts';
 import type { Served } from './load.ts';
-import { inTurns, type Side } from './turns.ts';
+import { CPU_SUFFIX, inTurns, type Side } from './turns.ts';
 
 export type Contest = {
   readonly name: string;
@@ -29,7 +29,7 @@ export async function contest(run: Run, asked: Contest): Promise<void> {
   if (other !== undefined) await warm(other.turn, other.native ? 1 : turnsMax, warmRequests);
   const tell = await inTurns(run, rounds, ours, other);
   tell('perSecond', name, '/s', target);
-  tell('cpuUs', `${name}: CPU`, 'µs', cpuTarget);
+  tell('cpuUs', name + CPU_SUFFIX, 'µs', cpuTarget);
   tell('p99Ms', `${name}: p99`, 'ms');
 }
 

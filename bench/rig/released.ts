@@ -1,4 +1,4 @@
-/** Release 0.1.0, built from this clone's history, and storage folders that it wrote. The data folder keeps both between runs. */
+/** Releases built from this clone's history, and storage folders that the first one wrote. The data folder keeps both between runs. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../tools/layers.ts';
@@ -8,15 +8,19 @@ import { copyStorage } from './data-set.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
 import { Server, type ServerOptions } from './server.ts';
 
-const RELEASE = 'bfbb7e1';
+const FIRST_RELEASE = 'bfbb7e1';
 const SAID_EVERY = 20_000;
 
-/** The folder of a set that the release wrote. No later version opens it in place. */
+/** The folder of a set that the first release wrote. No later version opens it in place. */
 export async function releasedSet(run: Run, secrets: number): Promise<string> {
   const folder = join(run.data, `released-secrets-${secrets}`);
   if (existsSync(folder)) return folder;
   const draft = join(run.scratch, 'new-released-set');
-  const options = { root: builtRelease(run), dataFolder: join(draft, 'data'), cores: run.cores.two };
+  const options = {
+    root: builtRelease(run, FIRST_RELEASE),
+    dataFolder: join(draft, 'data'),
+    cores: run.cores.two,
+  };
   await using server = await grownServer({ ...run, profile: undefined }, 'release', secrets, options);
   writeFileSync(join(draft, 'keys.json'), JSON.stringify(server.keys));
   renameSync(draft, folder);
@@ -48,14 +52,15 @@ export async function grownServer(
   return server;
 }
 
-function builtRelease(run: Run): string {
-  const root = join(run.data, `release-${RELEASE}`);
+/** The folder of that commit, with its own packages and its build. */
+export function builtRelease(run: Run, commit: string): string {
+  const root = join(run.data, `release-${commit}`);
   if (existsSync(root)) return root;
-  run.say(`installing release 0.1.0, commit ${RELEASE}`);
+  run.say(`installing the release ${commit}`);
   const draft = join(run.scratch, 'new-release');
   const archive = `${draft}.tar`;
   mkdirSync(draft);
-  must('git', ['-C', ROOT, 'archive', '--output', archive, RELEASE]);
+  must('git', ['-C', ROOT, 'archive', '--output', archive, commit]);
   must('tar', ['-xf', archive, '-C', draft]);
   must('npm', ['ci', '--prefix', draft, '--no-audit', '--no-fund']);
   renameSync(draft, root);

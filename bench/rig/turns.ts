@@ -2,6 +2,9 @@
 import type { Run } from '../measurement.ts';
 import type { Figure, Target } from '../results/figure.ts';
 
+/** Ends the name of a figure of CPU time for each operation. */
+export const CPU_SUFFIX = ': CPU';
+
 type Sample = Readonly<Record<string, number>>;
 
 export type Side<Taken> = { readonly name: string; readonly turn: () => Promise<Taken> };
