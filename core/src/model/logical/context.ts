@@ -95,6 +95,7 @@ export type RoleCall<E extends Endpoint = Endpoint> = Pick<
   Context<E>,
   'request' | 'fields' | 'instance' | 'env'
 > & {
+  readonly tx: ReadTx;
   readonly view: ReadTx;
 };
 

@@ -224,6 +224,26 @@ test('a single trusted certificate logs in, and no other one of its name', async
   assert.equal((await login([pinned], {}, '192.0.2.7')).status, 200);
 });
 
+test('a login without a name follows every change of the roles, and takes the first that fits', async () => {
+  const { ask, write, login } = await certWorld({ allowed_common_names: 'nobody' });
+  const roleOf = async (...shown: Holder[]) => (await login(shown)).auth?.metadata.cert_name;
+  assert.deepEqual([await roleOf(pinned), await roleOf(web, middle)], [undefined, undefined]);
+  await write('certs/z', { certificate: pinned.pem });
+  await write('certs/y', { certificate: root.pem });
+  assert.deepEqual(
+    [await roleOf(pinned), await roleOf(web, middle), await roleOf(web)],
+    ['z', 'y', undefined],
+  );
+  await write('certs/b', { certificate: middle.pem });
+  await write('certs/z', { certificate: other.pem });
+  assert.deepEqual(
+    [await roleOf(pinned), await roleOf(web, middle), await roleOf(other)],
+    [undefined, 'b', 'z'],
+  );
+  await ask('delete', `${PATH}/certs/b`);
+  assert.deepEqual([await roleOf(web, middle), await roleOf(web)], ['y', undefined]);
+});
+
 test('a token is renewed with its own certificate, unless the mount says otherwise', async () => {
   const { ask, write, login, renew } = await certWorld({ token_policies: 'a' });
   const { client_token: token } = (await login([web, middle])).auth;

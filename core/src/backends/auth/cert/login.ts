@@ -11,7 +11,6 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { reasonOf } from '../jose/answer.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Config, getConfig } from './config.ts';
@@ -27,7 +26,8 @@ import {
 } from './matching.ts';
 import { memoryOf, verdictsMax } from './memory.ts';
 import { isRevoked } from './responders.ts';
-import { getRole, ROLES } from './role.ts';
+import { getRole } from './role.ts';
+import { candidateRoles } from './role-index.ts';
 
 type Call = Context<typeof certLogin>;
 
@@ -40,29 +40,22 @@ type Question = {
 export const loginRoute = withRole(route(certLogin, { update: reaching({ ask, reach, handle }) }), roleOf);
 
 /** For quotas. It asks no responder, so a revoked certificate has a role too. */
-async function roleOf({ view, fields, request, instance, env }: RoleCall<typeof certLogin>): Promise<string> {
+async function roleOf(call: RoleCall<typeof certLogin>): Promise<string> {
+  const { fields, instance, env } = call;
   if (fields.name) return fields.name;
-  const shown = presented(request);
-  const [roles, config] = [await rolesOf(view, ''), await getConfig(view)];
+  const { shown, roles, config } = await ask(call);
   const judge = { reasonOf, isRevoked: async () => false };
   return (await matchingRole(env, shown, roles, judge, memoryOf(instance), config)).name;
 }
 
-async function ask({ view, fields, request }: Call): Promise<Question> {
+async function ask({ tx, view, fields, request, instance }: RoleCall<typeof certLogin>): Promise<Question> {
   const shown = presented(request);
-  const config = await getConfig(view);
-  return { shown, roles: await rolesOf(view, fields.name ?? ''), config };
-}
-
-/** The role `name`, or all when it is empty. */
-async function rolesOf(view: ReadTx, name: string): Promise<readonly NamedRole[]> {
-  const names = name === '' ? await view.list(ROLES) : [name.toLowerCase()];
-  const found: NamedRole[] = [];
-  for (const one of names) {
-    const role = await getRole(view, one);
-    if (role !== undefined) found.push({ name: one, role });
+  const roles: NamedRole[] = [];
+  for (const name of fields.name ? [fields.name.toLowerCase()] : await candidateRoles(tx, instance, shown)) {
+    const role = await getRole(view, name);
+    if (role !== undefined) roles.push({ name, role });
   }
-  return found;
+  return { shown, roles, config: await getConfig(view) };
 }
 
 async function reach({ shown, roles, config }: Question, world: World): Promise<Match> {

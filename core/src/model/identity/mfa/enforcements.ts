@@ -1,6 +1,8 @@
 /** The login enforcements, at `shared/identity/mfa/enforcement/<name>`. Storing one needs the feature `login-mfa`. */
+import { dataBytes } from '../../../base/footprint.ts';
+import { derive } from '../../../storage/barrier/derive.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { DerivedKind, ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { publicType } from '../../mounts/mount.ts';
 import { sharedEntity } from '../entity.ts';
 import { groupsOfEntity } from '../group.ts';
@@ -27,6 +29,8 @@ export type LoginSubject = {
   readonly entityId: string;
 };
 
+const ALL: DerivedKind<readonly Enforcement[]> = { name: 'enforcements', bytesOf: dataBytes };
+
 export function enforcementByName(tx: ReadTx, name: string): Promise<Enforcement | undefined> {
   return getFrozenJson<Enforcement>(tx, ENFORCEMENTS + name);
 }
@@ -47,7 +51,7 @@ export async function enforcementsOfLogin(
   tx: ReadTx,
   { mount, entityId }: LoginSubject,
 ): Promise<readonly Enforcement[]> {
-  const all = await allEnforcements(tx);
+  const all = await derive(tx, ALL, '', allEnforcements);
   const asksWho = entityId !== '' && all.some((one) => one.entityIds.length + one.groupIds.length > 0);
   const ids = new Set(asksWho ? await idsOfEntity(tx, entityId) : []);
   return all.filter(

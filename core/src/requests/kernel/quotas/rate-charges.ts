@@ -142,10 +142,11 @@ async function roleOf({ core, read }: ChargeDeps, { request, found }: Place, { r
     return '';
   const instance = core.mounts.of(found.mount);
   const asked = await unlessRefused(() =>
-    read(async (tx) => {
+    read(async (root) => {
       const { fields } = validateFields(endpoint, request.operation, parameters, request.body, request.query);
-      const view = await instance.view(inNamespace(tx, request.namespace));
-      return { role: await ask({ request, fields, view, instance, env: core.env }) };
+      const tx = inNamespace(root, request.namespace);
+      const view = await instance.view(tx);
+      return { role: await ask({ request, fields, tx, view, instance, env: core.env }) };
     }),
   );
   return asked === undefined ? '' : asked.role;
