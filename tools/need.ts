@@ -119,7 +119,8 @@ export function needPrometheus(): string {
 
 /** Path of the etcd that the packages include. */
 export function needBundledEtcd(): string {
-  const program = join(tmpdir(), `holdfast-etcd-${pinned().etcd}`);
+  const main = createHash('sha256').update(readFileSync(join(ROOT, 'packaging', 'etcd', 'main.go')));
+  const program = join(tmpdir(), `holdfast-etcd-${pinned().etcd}-${main.digest('hex').slice(0, 8)}`);
   if (existsSync(program)) return program;
   // Beside, then moved: another test may look for it at the same time.
   const beside = `${program}-${process.pid}`;

@@ -4,7 +4,7 @@ import type { Need } from '@holdfast/core/storage/engine/engine';
 import { sizesFor } from '../../storage/room.ts';
 import { quorumOf } from './registry.ts';
 
-/** etcd allocates its log in files of this size. */
+/** etcd allocates its log in files of this size. Those of the bundled one are smaller. */
 const WAL_FILE_BYTES = 64_000_000;
 
 /** `reserve` is enough for urgent writes only. */
