@@ -34,9 +34,9 @@ export class OutsideCalls {
   readonly #records = new Mutex();
   /** Of the predecessor, until it is recorded. */
   #uncleanStop: UncleanStop | undefined;
-  /** Whether a plugin has got a mount's storage since the last stop, and whether the stored marker says so. */
+  /** Whether a plugin has got a mount's storage since the last stop, and whether the stored marker says so, if that is known. */
   #hasPlugins = false;
-  #isMarked = false;
+  #isMarked: boolean | undefined = false;
   #isRecording = false;
   #settling: Promise<void> | undefined;
   #stops = 0;
@@ -195,6 +195,8 @@ export class OutsideCalls {
         if (uncleanStop) this.#uncleanStop = undefined;
         this.#isMarked = isRunning;
       } catch (failure) {
+        // It may have been committed all the same.
+        this.#isMarked = undefined;
         this.#warn('failed to record running plugins or interrupted calls', {
           storage: prefixes.join(),
           reason: String(failure),
