@@ -3,8 +3,10 @@ import { NO_CONTENT } from '../../model/logical/request.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const update: SystemHandler<typeof sysSeal> = async ({ core }) => {
-  const seal = () => core.replication.witness.sealing(() => core.seal.sealByOperator());
-  await core.drain(seal, { refusal: { as: 'sealed' } });
+  // It disarms first, because the drain already reports the node as sealed.
+  await core.replication.witness.sealing(() =>
+    core.drain(() => core.seal.sealByOperator(), { refusal: { as: 'sealed' } }),
+  );
   return NO_CONTENT;
 };
 

@@ -1,7 +1,8 @@
 /** What an operator's commands do to an armed pair. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DR } from '../../../testing/sites.ts';
+import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
+import { DR, Sites } from '../../../testing/sites.ts';
 import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 import { fileOf, snapshotOf } from '../../testing/snapshot.ts';
 import { MemoryWitness } from './testing/memory-witness.ts';
@@ -76,6 +77,26 @@ for (const path of [
     assert.equal(viewOf(b).reason, REASON.byHand(REASON.voided));
   });
 }
+
+test('a primary that reports itself sealed while it waits for a call has disarmed', async () => {
+  const [sites, server] = [new Sites(), new AclServer()];
+  sites.outside = { ...sites.outside, databases: server };
+  const { a, b, cut, isolate, pass } = await witnessedPair({}, sites);
+  await sites.settle(a.write('sys/mounts/database', { type: 'database' }));
+  await sites.settle(a.write('database/config/cache', CONNECTION));
+  await sites.settle(a.write('database/roles/reader', { db_name: 'cache' }));
+  server.afterChange = () => sites.env.timers.sleep(3 * DELAY_MS);
+  const call = a.send('read', 'database/creds/reader');
+  await pass(100);
+  cut();
+  const sealing = a.write('sys/seal');
+  await pass(1000);
+  assert.equal((await a.read('sys/seal-status')).at('sealed'), true);
+  isolate();
+  await pass(DELAY_MS + 1000);
+  assert.equal(viewOf(b).reason, REASON.byHand(REASON.voided));
+  await sites.settle(Promise.all([call, sealing]));
+});
 
 test('an isolated primary can still be sealed', async () => {
   const { sites, a, isolate } = await witnessedPair();
