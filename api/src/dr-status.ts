@@ -287,6 +287,8 @@ export type SecondaryLink = LinkStatus & {
   readonly lag_unknown_since: string | null;
   readonly silent_seconds: number;
   readonly stranded_records: number | null;
+  /** It has connected after a failover, and `stranded_records` does not count that failover yet. */
+  readonly stranded_records_pending?: true;
   readonly merkle_root: string | null;
   readonly merkle_root_index: number | null;
   readonly version: string;

@@ -316,6 +316,7 @@ export const REPLICATION_CONDITIONS = {
       token: { next: 'Check again with a valid on-call token.', section: 'the-on-call-token' },
       site: { next: ask('Ask {site} itself, with the on-call token.') },
       nodes: { next: run('doctor', 'Check again in a few seconds. If this lasts, check each node.') },
+      pending: { next: ask('Ask again in a few seconds.'), section: 'the-old-primary-is-back' },
       revived: { next: run('revived', 'List the revived credentials with the on-call token.') },
     },
     alerts: page('NotScraped', '5m', {

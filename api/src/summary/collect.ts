@@ -13,6 +13,7 @@ import { onCallRoleOf } from '../operator-policies.ts';
 import { sightingOf } from '../who-serves.ts';
 import {
   addressOf,
+  awaitsStrandedCount,
   checksOf,
   type Facts,
   hasStrandedWrites,
@@ -261,7 +262,7 @@ async function primaryFacts(site: Site, read: Read, own: Reported<Token> | undef
   const [token, backups, lost] = await Promise.all([
     site.isAsked ? own : read<Token>(LOOKUP),
     backupsPass ? undefined : read<BackupStatus>(`${DR}/backup/status`),
-    hasStrandedWrites(site) ? readLostWork(read) : undefined,
+    hasStrandedWrites(site) || awaitsStrandedCount(site) ? readLostWork(read) : undefined,
   ]);
   const tokenRole = onCallRoleOf(token?.policies ?? []);
   const expires = tokenRole && token?.orphan && token.type === 'batch' && token.expire_time;

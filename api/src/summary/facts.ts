@@ -84,6 +84,11 @@ export function hasStrandedWrites({ status }: Site): boolean {
   return status?.lost_writes?.state === 'stranded';
 }
 
+/** A secondary has just rejoined, and the status does not count its stranded writes yet. */
+export function awaitsStrandedCount({ status }: Site): boolean {
+  return (status?.secondaries ?? []).some((link) => link.stranded_records_pending);
+}
+
 export function responds({ nodes, status }: Site): boolean {
   return status !== undefined || nodes.some(({ state }) => state !== 'down');
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { ReportedStatus } from '../dr-status.ts';
 import { nodeHealthOf } from '../node-health.ts';
 import { sightingOf, whoServes } from '../who-serves.ts';
+import { collectFacts, type Read } from './collect.ts';
 import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
 import { askedNeedsShares } from './node-problems.ts';
 import { commandAt } from './problem.ts';
@@ -34,6 +35,10 @@ const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Facts => ({
     sets: [{ id: 's', keeper: 'b', isOfRestore: false, ready: 0, undecided: 0, ...set }],
   },
 });
+const REJOINED: ReportedStatus = {
+  lost_writes: { state: 'unknown' },
+  secondaries: [{ cluster_name: 'b', connection_status: 'connected', stranded_records_pending: true }],
+};
 const UNREAD = of(site('a', 'serving'), site('b', 'standby'));
 const NO_ANSWER = { asked: nodeHealthOf('https://asked') };
 
@@ -195,6 +200,11 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     of(a({ ...PROMOTED, lost_writes: { state: 'stranded', awaits_former_primary: true } }), dead('b')),
     'warning old-primary-away',
     /Start and unseal the servers of b/,
+  ],
+  'the former primary has rejoined, and has not reported its stranded writes yet': [
+    of(a(REJOINED), b()),
+    'unknown unchecked',
+    /status \S+a1 -brief/,
   ],
   'automatic failover paused': [
     of(a({ ...check('auto-failover'), auto_failover: { mode: 'on', paused: true } }), b()),
@@ -368,6 +378,25 @@ test('the status and the list of who serves name the same failover target, the o
     }),
   );
   assert.match(whoServes(sightings).summary, /in the latest epoch is b /);
+});
+
+test('a revived credential is reported before a heartbeat has counted the stranded writes', async () => {
+  const responses: Readonly<Record<string, object>> = {
+    'sys/replication/dr/revived': { complete: true, credentials: [{ needs_id: false }] },
+    'sys/replication/dr/put-back': { sets: [{ id: 's', kept_by: 'b' }] },
+    'sys/replication/dr/put-back/s': { writes: [{ state: 'ready' }] },
+  };
+  const { health, problems, notes } = summarize(
+    await collectFacts({
+      now: 0,
+      isDenied: false,
+      asked: Promise.resolve({ api_address: 'https://a1', state: 'active', role: 'primary' }),
+      status: { ...a(REJOINED).status, mode: 'primary', role: 'primary' },
+      read: (async (path) => responses[path]) as Read,
+    }),
+  );
+  assert.deepEqual([health, ...problems.map(({ code }) => code)], ['critical', 'revived', 'lost-writes']);
+  assert.deepEqual(notes, []);
 });
 
 test('a cause hides its consequence, and takes its severity', () => {

@@ -8,6 +8,7 @@ import { checkProblems, primaryProblems, storageNotes } from './check-problems.t
 import {
   addressOf,
   awaitsFormerPrimary,
+  awaitsStrandedCount,
   checksOf,
   type Facts,
   hasStrandedWrites,
@@ -157,7 +158,10 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
     });
   if (facts.backups === undefined && !checksOf(primary).some(({ name }) => name === 'backup'))
     gaps.push(gap('Backups: their status could not be read.', 'token'));
-  if (hasStrandedWrites(primary) && !facts.lost?.isComplete) {
+  if (awaitsStrandedCount(primary)) {
+    const text = 'Lost writes and revived credentials: a cluster has rejoined, and is still being checked.';
+    gaps.unshift(gap(text, 'pending', primary));
+  } else if (hasStrandedWrites(primary) && !facts.lost?.isComplete) {
     const why = awaitsFormerPrimary(primary)
       ? 'the former primary has not rejoined'
       : 'could not be read in full';
@@ -198,7 +202,7 @@ function notesOf(primary: Site, { lost }: Facts): readonly string[] {
     const advice = lost?.isComplete && lost.revocable + lost.undecided === 0 ? ' It can be dropped.' : '';
     return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
   });
-  return awaitsFormerPrimary(primary) && protection?.protected
+  return awaitsFormerPrimary(primary) && protection?.protected && !awaitsStrandedCount(primary)
     ? [lost_writes?.summary ?? '', ...ofSets]
     : ofSets;
 }

@@ -54,14 +54,22 @@ export function reportedStranded(
   sessions: readonly SessionView[],
 ): number | undefined {
   const former = row.mode === 'primary' ? row.formerly?.primaryClusterId : undefined;
-  // Until it has the data of this epoch, it has not saved its stranded set.
-  const reported = sessions.find(
-    ({ clusterId, held }) =>
-      clusterId === former && held !== undefined && held.epoch.counter >= epoch.counter,
-  )?.strandedRecords;
+  const reported = sessions.find((one) => one.clusterId === former && holds(one, epoch))?.strandedRecords;
   // A former primary that came back from an old disk reports zero, whatever it lost.
   const isZeroReliable = planned || forced || formerReturned === true || strandedRecords !== undefined;
   return reported === 0 && !isZeroReliable ? undefined : reported;
+}
+
+/** Whether a secondary has connected after a failover, and no heartbeat has counted its stranded WAL entries yet. */
+export function isCountPending(
+  session: SessionView,
+  promotion: Promotion | undefined,
+  row: RoleRow,
+): boolean {
+  if (!session.connected || promotion?.planned !== false || holds(session, promotion.epoch)) return false;
+  const isFormer = row.mode === 'primary' && session.clusterId === row.formerly?.primaryClusterId;
+  // The long initial sync of a new secondary is no reason to doubt the count.
+  return session.phase !== 'compare' || (isFormer && promotion.strandedRecords === undefined);
 }
 
 /** Stores what the former primary reports now, and returns the updated promotion. */
@@ -83,4 +91,9 @@ export async function recordStrandedCount({ deps, state }: DrContext): Promise<P
       await deps.versionGate?.().useIfSupported(tx, MARKS_FEATURE);
     return updated(latest);
   });
+}
+
+/** As of its last heartbeat. Until a secondary has the data of this epoch, it has not saved its stranded set. */
+function holds({ held }: SessionView, epoch: Promotion['epoch']): boolean {
+  return held !== undefined && held.epoch.counter >= epoch.counter;
 }

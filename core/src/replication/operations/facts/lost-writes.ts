@@ -2,7 +2,7 @@
 import type { LostWrites } from '@holdfast/api/failover';
 import type { Promotion } from '../../dr/rows.ts';
 import { utc, walEntries } from '../../skeleton/words.ts';
-import { reportedStranded, strandedKept } from './former-primary.ts';
+import { isCountPending, reportedStranded, strandedKept } from './former-primary.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** Null when no write is missing, and on a cluster that is not an active primary. */
@@ -26,7 +26,7 @@ export function lostWritesOf(snapshot: Snapshot, last: Promotion | undefined): L
   const kept = keepers.map(({ name, records }) => `${walEntries(records)} on ${name}`).join(', ');
   const isUnknown = promotion !== undefined && !promotion.planned && (reported ?? stored) === undefined;
   const unknown = isUnknown
-    ? unknownText(promotion, whyUnknown(sessions, promotion, former, row.formerly?.primaryClusterId))
+    ? unknownText(promotion, whyUnknown(snapshot, promotion, former, row.formerly?.primaryClusterId))
     : '';
   if (kept === '')
     return isUnknown ? { state: 'unknown', records: leastLost(promotion), summary: unknown } : null;
@@ -44,11 +44,13 @@ function leastLost(promotion: Promotion): number {
 }
 
 function whyUnknown(
-  sessions: Snapshot['sessions'],
+  { sessions, row }: Snapshot,
   promotion: Promotion,
   former: string,
   formerId: string | undefined,
 ): string {
+  if (sessions.some((one) => one.clusterId === formerId && isCountPending(one, promotion, row)))
+    return `: ${former} has rejoined, and has not reported its stranded writes yet`;
   const streaming = sessions.filter(({ phase }) => phase === 'stream');
   const hasRejoined = streaming.some(({ clusterId }) => clusterId === formerId);
   if (hasRejoined && !promotion.formerReturned) return `: ${former} came back without its WAL`;

@@ -59,7 +59,7 @@ import { versionOf } from '../../link/program.ts';
 import { timeOrNull } from '../../skeleton/words.ts';
 import { rateOf } from '../../sync/progress.ts';
 import { shownRoot } from '../../sync/shown-root.ts';
-import { strandedKept } from '../facts/former-primary.ts';
+import { isCountPending, strandedKept } from '../facts/former-primary.ts';
 import { canaryAgeMs, lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { clusterView } from '../facts/peers.ts';
@@ -221,6 +221,7 @@ function secondaryLink(facts: StatusFacts, session: SessionView): SecondaryLink 
     lag_unknown_since: session.connected && silentMs <= SILENT_MS_MAX ? null : rfc3339(facts.now - silentMs),
     silent_seconds: Math.floor(silentMs / 1000),
     stranded_records: session.lastHeartbeat === undefined ? null : session.strandedRecords,
+    ...(isCountPending(session, facts.promotion, facts.row) && { stranded_records_pending: true }),
     merkle_root: session.held === undefined ? null : shownRoot(session.held.root),
     merkle_root_index: session.held?.index ?? null,
     version: versionOf(session.software),

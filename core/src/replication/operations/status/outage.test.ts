@@ -1,6 +1,7 @@
 /** In an outage a status says what is known now, and never passes a last known value off as the present one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { TestEnv } from '../../../base/testing/env.ts';
 import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
@@ -101,6 +102,32 @@ test('promote has a report, which gets the exact loss and is marked when it is o
   assert.equal((await reportsOf(a))[0]?.missing?.summary, 'Nothing is missing.');
   await world.close();
 });
+
+for (const name of ['a', 'c']) {
+  test(`the stranded writes of ${name === 'a' ? 'the former primary' : 'another secondary'} are pending until its heartbeat counts them`, async () => {
+    const { world, a, b } = await pairInSync();
+    const c = await world.cluster('c');
+    await enable(a, c);
+    world.network.cut(a.address, b.address);
+    await a.write('lost', 'acknowledged');
+    await world.until('c has it', () => c.inSync(a));
+    await promote(b);
+    await a.command((replication) => replication.demote());
+    world.network.heal(a.address, b.address);
+    await updatePrimary(b, name === 'a' ? a : c, name);
+    const seen = new Set<string>();
+    await world.until('b knows the loss', async () => {
+      const { secondaries = [], lost_writes: lost }: ReportedStatus = await b.status();
+      const [link] = secondaries;
+      if (link?.state !== 'stream') return false;
+      seen.add(`${lost?.state}${link.stranded_records_pending ? ', pending' : ''}`);
+      if (name === 'a') assert.doesNotMatch(lost?.summary ?? '', /until a follows|without its WAL/);
+      return lost?.state === 'stranded';
+    });
+    assert.deepEqual([...seen], ['unknown, pending', 'stranded']);
+    await world.close();
+  });
+}
 
 test('a promotion that version 0.1.0 did not journal gets one report at the next start', async () => {
   const { world, a, b } = await pairInSync();
