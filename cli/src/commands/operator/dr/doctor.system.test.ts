@@ -64,6 +64,20 @@ test('a failure exits with 2, and an unknown node only with -strict', async (t) 
   assert.match(await doctor(), /^2 .* Split brain/);
 });
 
+test('on a cluster that follows no primary, the error says what to type', async (t) => {
+  const { one, two, report, doctor } = await cluster(t);
+  one.answer(`${DOCTOR}/node`, report(0, { role: 'secondary' }));
+  two.answer(`${DOCTOR}/node`, report(1, { role: 'secondary' }));
+  assert.match(
+    await doctor(),
+    /^2 Error running the doctor: .* the doctor needs an activation token .* -address=PRIMARY_ADDRESS .* PRIMARY_ADDRESS ca_cert=@/,
+  );
+  const serving = { cluster_name: 'b', cluster_id: 'b', api_address: two.address };
+  const clusters = [{ ...serving, state: 'serving', serves: true, epoch: 2 }];
+  one.answer('GET /v1/sys/replication/dr/serving', json({ data: { serving, summary: '', clusters } }));
+  assert.ok((await doctor()).includes(` -address=${two.address} `));
+});
+
 test('a description is compared with the nodes that were found', async (t) => {
   const { one, report, doctor } = await cluster(t);
   const { generate, folder, path } = workspace(t);

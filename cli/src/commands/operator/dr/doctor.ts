@@ -174,7 +174,7 @@ async function diagnoseAll(
     return found && connection?.data
       ? { ...connection, data: new Map(connection.data).set('deployment', deployment) }
       : connection;
-  if (!found?.isPrimary) throw connection;
+  if (!found?.isPrimary) throw withoutPrimary(connection, found?.serving);
   const { state, summary } = found.report;
   const data = {
     verdict: state === 'unknown' ? 'warn' : state,
@@ -184,6 +184,13 @@ async function diagnoseAll(
     deployment,
   };
   return { ...EMPTY_SECRET, data: new Map<string, Tree>(Object.entries(data)) };
+}
+
+function withoutPrimary({ message }: ApiError, primary = 'PRIMARY_ADDRESS'): Failure {
+  const advice = `This cluster follows no primary. Repeat the command with one of these:
+  -address=${primary} checks the deployment from the primary.
+  ${primary} ca_cert=@ca.pem checks the connection from this cluster to the primary.`;
+  return new Failure(2, `${FAILURE}: ${message.trimEnd()}\n\n${advice}`);
 }
 
 /** A secondary does not keep the CA of its primary's API, so it gets the one that this command trusts. */

@@ -36,12 +36,15 @@ const UNVERIFIED = unknownCheck(
   `Use TLS and -ca-cert. ${NAME_IT}`,
 );
 
-/** Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server. */
+/** Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server, and `serving` is the primary's address. */
 export async function checkDeployment(
   call: BaseCall,
   client: Client,
   options: Options,
-): Promise<{ readonly report: DeploymentReport; readonly isPrimary: boolean } | undefined> {
+): Promise<
+  | { readonly report: DeploymentReport; readonly isPrimary: boolean; readonly serving?: string | undefined }
+  | undefined
+> {
   const first = await visit(client, options);
   if ('problem' in first) {
     const missing = [{ ...first, node: authorityOf(client.addressText), cluster_name: '' }];
@@ -63,6 +66,7 @@ export async function checkDeployment(
   return {
     report: assessDeployment(survey, who?.clusters, options.generated),
     isPrimary: first.report.role === 'primary',
+    serving: who?.serving?.api_address,
   };
 }
 
