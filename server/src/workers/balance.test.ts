@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { movesOf, placeOf, workersFor } from './balance.ts';
+import { hasSecondCore } from './free-cores.ts';
 import { planWorkers } from './plan.ts';
 
 const MIB = 1024 * 1024;
@@ -25,6 +26,15 @@ test('the default follows cores, memory and descriptors, and a setting overrides
     [1, 2, 12].map((setting) => workers({ cores: 1 }, setting)),
     [0, 2, 12],
   );
+});
+
+test('a second core is free unless other processes leave less than two', () => {
+  const after = (cores: number, ofOthers: number) =>
+    hasSecondCore(
+      { cores, now: 5000, ofHost: 700, ofProcess: 300 },
+      { cores, now: 6000, ofHost: 1800 + ofOthers, ofProcess: 1400 },
+    );
+  assert.deepEqual([after(2, 30), after(2, 200), after(4, 2000), after(4, 2500)], [true, false, true, false]);
 });
 
 test('a new connection goes to the thread with the least load', () => {

@@ -17,6 +17,7 @@ import type { Duplicate } from '../process/duplicate.ts';
 import type { MetricsRegistry } from '../process/metrics.ts';
 import { passingProblem } from '../storage/room.ts';
 import { CONNECTIONS_PER_THREAD_MIN, type Loads, movesOf, placeOf, workersFor } from './balance.ts';
+import { type CpuTimes, cpuTimes, hasSecondCore } from './free-cores.ts';
 import { LoadMeter, TICK_MS } from './load-meter.ts';
 import type { Plan } from './plan.ts';
 import type { Tick, WorkerStart } from './protocol.ts';
@@ -43,9 +44,9 @@ type State =
   | { readonly kind: 'loading' }
   | { readonly kind: 'running'; readonly duplicate: Duplicate };
 
-/** Workers are added when a thread is busy for this part of its time, in this many ticks in a row. */
+/** Workers are added when a thread is busy for this part of its time, in this many ticks in a row, and a second core is free. */
 const SATURATED = 0.7;
-const SATURATED_TICKS = 2;
+const SATURATED_TICKS = 3;
 /** Fewer requests in a tick say nothing about the load. */
 const ANSWERED_MIN = 32;
 /** A worker that has not answered this many ticks gets no connections; after that many it is replaced. */
@@ -71,7 +72,7 @@ export class RequestWorkers {
   #state: State = { kind: 'off' };
   #timer: NodeJS.Timeout | undefined;
   #wanted = 0;
-  #saturatedTicks = 0;
+  #saturated: { readonly since: CpuTimes; ticks: number } | undefined;
   #mainLoad = 0;
   #writes = { headIndex: 0, share: 0 };
   #fetches = 0;
@@ -218,8 +219,15 @@ export class RequestWorkers {
       worker.tick({ nodeHeaders: nodeHeaders(), moves: ofWorker, isCrowded: pool.isFull() });
     }
     const busiest = Math.max(own.utilization, ...available.map((worker) => worker.report().utilization));
-    this.#saturatedTicks = busiest >= SATURATED && this.#areUseful() ? this.#saturatedTicks + 1 : 0;
-    void this.#want(this.#saturatedTicks >= SATURATED_TICKS ? workersFor(this.#plan, loads) : 0);
+    const count = busiest >= SATURATED && this.#areUseful() ? workersFor(this.#plan, loads) : 0;
+    void this.#want(this.#isDue(count > this.#wanted) ? count : 0);
+  }
+
+  /** The free cores are a mean over the whole time of the demand, because single ticks vary. */
+  #isDue(isNeeded: boolean): boolean {
+    this.#saturated = isNeeded ? (this.#saturated ?? { since: cpuTimes(), ticks: 0 }) : undefined;
+    if (this.#saturated === undefined || ++this.#saturated.ticks < SATURATED_TICKS) return false;
+    return hasSecondCore(this.#saturated.since, cpuTimes());
   }
 
   /** A tick without load keeps the share, so that the next connections are placed as the last ones were. */

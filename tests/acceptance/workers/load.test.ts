@@ -7,21 +7,21 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { planWorkers, thisMachine } from '../../../server/src/workers/plan.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { get, put, startSite } from '../site.ts';
+import { get, put } from '../site.ts';
 import { metricsOf, startPreloaded, startWithWorkers } from './server.ts';
 
 test('by default a worker starts only under load, and clients move to it without a failed request', async (t) => {
   assert.ok(planWorkers(undefined, thisMachine()).workersMax > 0, 'this test needs two cores and 768 MiB');
-  const site = await startSite(t, 'default', { launch: { env: { HOLDFAST_REQUEST_WORKERS: '' } } });
-  await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  const site = await startPreloaded(t, 'quiet-host.ts', {
+    launch: { env: { HOLDFAST_REQUEST_WORKERS: '' } },
+  });
+  // Hashing this secret for the audit log costs the server more than reading it costs a client.
   await put(
     site,
     'a',
     Array.from({ length: 500 }, (_, at) => `value ${at}`),
   );
   assert.deepEqual((await metricsOf(site)).values('vault_core_worker_running'), []);
-  // Hashing this secret for the audit log costs the server more than reading it costs a client.
-  await site.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: 'discard' } });
   const agent = new Agent({ ca: readFileSync(site.node.tls.caFile), keepAlive: true });
   t.after(() => agent.destroy());
   let isServed = false;

@@ -37,7 +37,7 @@ export async function startPreloaded(t: Cleanup, preload: string, options: SiteO
         join(import.meta.dirname, preload),
       ],
       program: join(ROOT, 'bin', 'holdfast.cjs'),
-      env: { HOLDFAST_REQUEST_WORKERS: String(WORKERS) },
+      env: { HOLDFAST_REQUEST_WORKERS: String(WORKERS), ...options.launch?.env },
     },
   });
   await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
