@@ -1,15 +1,17 @@
 /**
- * A small process spends memory to avoid pauses, and a large one does the opposite (docs/decisions/0131-memory-pressure.md).
- * A large one collects garbage sooner, and returns freed memory to the system.
+ * A small process spends memory to save time, and a large one does the opposite (docs/decisions/0131-memory-pressure.md).
+ * It returns freed memory to the system, and with a large heap it also collects garbage sooner.
  */
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { HEAP_GROWTH_FLAG, TIGHT_HEAP_GROWTH_FLAG } from './v8-flags.ts';
 
 const MIB = 1024 * 1024;
 const LOOK_MS = 500;
-/** Resident memory, with some 60 MB of mapped program files. The gap keeps a process from alternating. */
-const LARGE_BYTES = 304 * MIB;
-const SMALL_BYTES = 256 * MIB;
+/** Of the main thread's heap with its garbage. KV writes alone stay below it. The gap keeps a process from alternating. */
+const LARGE_HEAP_BYTES = 128 * MIB;
+const SMALL_HEAP_BYTES = 88 * MIB;
+/** Resident memory, with some 60 MB of mapped program files. A smaller process has little to return. */
+const TRIM_BYTES_MIN = 192 * MIB;
 /** A trim locks the allocator for a few milliseconds, so it waits until the process has grown by this much. */
 const TRIM_GROWTH_BYTES = 8 * MIB;
 
@@ -23,6 +25,7 @@ export function beforeLoadingCode(): void {
 
 export type Runtime = {
   residentBytes(): number;
+  heapBytes(): number;
   setFlag(flag: string): void;
   trim(): Promise<void>;
 };
@@ -39,11 +42,11 @@ export class MemoryPressure {
   }
 
   async look(): Promise<void> {
-    const bytes = this.#runtime.residentBytes();
-    this.#isLarge = bytes > (this.#isLarge ? SMALL_BYTES : LARGE_BYTES);
+    this.#isLarge = this.#runtime.heapBytes() > (this.#isLarge ? SMALL_HEAP_BYTES : LARGE_HEAP_BYTES);
     this.#use(this.#isLarge ? TIGHT_HEAP_GROWTH_FLAG : HEAP_GROWTH_FLAG);
+    const bytes = this.#runtime.residentBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    if (!this.#isLarge || bytes < this.#leastBytes + TRIM_GROWTH_BYTES) return;
+    if (bytes < TRIM_BYTES_MIN || bytes < this.#leastBytes + TRIM_GROWTH_BYTES) return;
     await this.#runtime.trim();
     this.#leastBytes = this.#runtime.residentBytes();
   }
@@ -65,6 +68,7 @@ export function watchMemoryPressure(): void {
   let trim: ((keptBytes: number) => void) | undefined;
   const pressure = new MemoryPressure({
     residentBytes: process.memoryUsage.rss,
+    heapBytes: () => getHeapStatistics().used_heap_size,
     setFlag: setFlagsFromString,
     async trim() {
       trim ??= await import('koffi')

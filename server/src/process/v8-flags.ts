@@ -1,7 +1,7 @@
 /** The flags of V8. */
 
 export const HEAP_GROWTH_FLAG: string = '--heap-growing-percent=50';
-/** Replaces it in a large process: see `memory-pressure.ts`. */
+/** Replaces it for a large heap: see `memory-pressure.ts`. */
 export const TIGHT_HEAP_GROWTH_FLAG = '--heap-growing-percent=10';
 
 /**
