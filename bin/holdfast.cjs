@@ -46,6 +46,7 @@ const DEFAULTS = new Map([
   ['--initial-old-space-size=64', '--initial-old-space-size=0'],
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
   ['--external-memory-accounted-in-global-limit', '--no-external-memory-accounted-in-global-limit'],
+  ['--no-separate-gc-phases', '--separate-gc-phases'],
   ['--no-allocation-site-pretenuring', '--allocation-site-pretenuring'],
   ['--no-memory-reducer-favors-memory', '--memory-reducer-favors-memory'],
   ['--retain-maps-for-n-gc=1000', '--retain-maps-for-n-gc=2'],
@@ -56,13 +57,20 @@ const given = process.execArgv.filter((flag) => DEFAULTS.has(flag));
 /** Node.js brings these along. */
 const required = new Set(['node:fs', 'node:path', 'node:url']);
 
+/** The collector's flags must not change during a full collection. V8 begins the first at 64 MB, or after 8 s. */
+function precedesCollections() {
+  const heap = require('node:v8').getHeapStatistics();
+  return process.uptime() < 4 && heap.total_heap_size + heap.external_memory < 56 * 1024 * 1024;
+}
+
 /**
- * `require` of what the program does not contain. Node's own modules load under V8's defaults, in half the time. `eval` stays
- * forbidden meanwhile, because a context takes that rule when it is made.
+ * `require` of what the program does not contain. During a start, Node's own modules load under V8's defaults, in half the time.
+ * `eval` stays forbidden meanwhile, because a context takes that rule when it is made.
  */
 function outside(name) {
   if (!isBuiltin(name) || required.has(name)) return require(name);
   required.add(name);
+  if (!precedesCollections()) return require(name);
   process.emit(LOADING_CODE);
   const { setFlagsFromString } = require('node:v8');
   setFlagsFromString(given.map((flag) => DEFAULTS.get(flag)).join(' '));

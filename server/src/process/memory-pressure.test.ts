@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryPressure } from './memory-pressure.ts';
-import { HEAP_GROWTH_FLAG, TIGHT_HEAP_GROWTH_FLAG } from './v8-flags.ts';
+import { HEAP_GROWTH_FLAG, heapGrowthFlag } from './v8-flags.ts';
 
 function watched() {
   let [resident, heap] = [0, 0];
   const calls: string[] = [];
+  let inUse = HEAP_GROWTH_FLAG;
   const pressure = new MemoryPressure({
     residentBytes: () => resident * 1024 * 1024,
     heapBytes: () => heap * 1024 * 1024,
-    setFlag: (flag) => void calls.push(flag),
+    setFlag(flag) {
+      inUse = flag;
+    },
     trim: async () => void calls.push('trim'),
   });
   const at = async (residentMib: number, heapMib = 50) => {
@@ -17,7 +20,12 @@ function watched() {
     await pressure.look();
     return calls.splice(0);
   };
-  return { pressure, at };
+  /** The flag after 20 looks. The heap grows by `stepMib` between two, and is collected before every fifth. */
+  const under = async (liveMib: number, stepMib: number) => {
+    for (let look = 0; look < 20; look++) await at(0, liveMib + (look % 5) * stepMib);
+    return inUse;
+  };
+  return { pressure, at, under, inUse: () => inUse };
 }
 
 test('only a large process trims, and only after it has grown', async () => {
@@ -26,13 +34,23 @@ test('only a large process trims, and only after it has grown', async () => {
   assert.deepEqual([await at(403), await at(300), await at(310)], [[], [], ['trim']]);
 });
 
-test('only a large heap is collected sooner', async () => {
-  const { pressure, at } = watched();
-  assert.deepEqual(
-    [await at(0, 115), await at(0, 130), await at(0, 100)],
-    [[], [TIGHT_HEAP_GROWTH_FLAG], []],
-  );
+test('a heap may grow by what survives in four seconds', async () => {
+  const { under } = watched();
+  assert.equal(await under(72, 2), heapGrowthFlag(20));
+  assert.equal(await under(72, 0.5), heapGrowthFlag(10));
+  assert.equal(await under(20, 4), heapGrowthFlag(50));
+});
+
+test('a heap under heavy load may grow by 32 MiB, and a large one by a tenth', async () => {
+  const { under } = watched();
+  assert.equal(await under(88, 10), heapGrowthFlag(25));
+  assert.equal(await under(1000, 10), heapGrowthFlag(10));
+});
+
+test('compiled code is loaded under the flags of the build', async () => {
+  const { pressure, under, inUse } = watched();
+  assert.equal(await under(72, 0), heapGrowthFlag(10));
   pressure.restoreFlags();
-  assert.deepEqual(await at(0, 100), [HEAP_GROWTH_FLAG, TIGHT_HEAP_GROWTH_FLAG]);
-  assert.deepEqual(await at(0, 80), [HEAP_GROWTH_FLAG]);
+  assert.equal(inUse(), HEAP_GROWTH_FLAG);
+  assert.equal(await under(72, 0), heapGrowthFlag(10));
 });

@@ -1,15 +1,18 @@
 /**
- * A small process spends memory to save time, and a large one does the opposite (docs/decisions/0131-memory-pressure.md).
- * It returns freed memory to the system, and with a large heap it also collects garbage sooner.
+ * Keeps garbage and freed memory small where that costs little time (docs/decisions/0131-memory-pressure.md): it sets how far
+ * the heap may grow between two full collections, and returns freed memory to the system.
  */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { HEAP_GROWTH_FLAG, TIGHT_HEAP_GROWTH_FLAG } from './v8-flags.ts';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { HEAP_GROWTH_FLAG, HEAP_GROWTH_PERCENT_MAX, heapGrowthFlag } from './v8-flags.ts';
 
 const MIB = 1024 * 1024;
 const LOOK_MS = 500;
-/** Of the main thread's heap with its garbage. KV writes alone stay below it. The gap keeps a process from alternating. */
-const LARGE_HEAP_BYTES = 128 * MIB;
-const SMALL_HEAP_BYTES = 88 * MIB;
+/** The heap may grow by what survives in this time. A full collection then takes about 2% of a core. */
+const COLLECTION_INTERVAL_MS = 4000;
+/** It may never grow by more than this, */
+const GARBAGE_BYTES_MAX = 32 * MIB;
+/** unless that is less than this part of it. */
+const GROWTH_PERCENT_MIN = 10;
 /** Resident memory, with some 60 MB of mapped program files. A smaller process has little to return. */
 const TRIM_BYTES_MIN = 192 * MIB;
 /** A trim locks the allocator for a few milliseconds, so it waits until the process has grown by this much. */
@@ -25,6 +28,7 @@ export function beforeLoadingCode(): void {
 
 export type Runtime = {
   residentBytes(): number;
+  /** The old generation of the main thread, with its garbage. */
   heapBytes(): number;
   setFlag(flag: string): void;
   trim(): Promise<void>;
@@ -32,7 +36,9 @@ export type Runtime = {
 
 export class MemoryPressure {
   readonly #runtime: Runtime;
-  #isLarge = false;
+  #heapBytes = 0;
+  /** For each look: a mean of the last ones, without those that met a collection. */
+  #survivedBytes = 0;
   #flag = HEAP_GROWTH_FLAG;
   /** Since the last trim. */
   #leastBytes = 0;
@@ -42,8 +48,7 @@ export class MemoryPressure {
   }
 
   async look(): Promise<void> {
-    this.#isLarge = this.#runtime.heapBytes() > (this.#isLarge ? SMALL_HEAP_BYTES : LARGE_HEAP_BYTES);
-    this.#use(this.#isLarge ? TIGHT_HEAP_GROWTH_FLAG : HEAP_GROWTH_FLAG);
+    this.#use(heapGrowthFlag(this.#growthPercent(this.#runtime.heapBytes())));
     const bytes = this.#runtime.residentBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
     if (bytes < TRIM_BYTES_MIN || bytes < this.#leastBytes + TRIM_GROWTH_BYTES) return;
@@ -54,6 +59,15 @@ export class MemoryPressure {
   /** Until the next look. */
   restoreFlags(): void {
     this.#use(HEAP_GROWTH_FLAG);
+  }
+
+  #growthPercent(heapBytes: number): number {
+    const grown = heapBytes - this.#heapBytes;
+    if (grown >= 0) this.#survivedBytes = (this.#survivedBytes + grown) / 2;
+    this.#heapBytes = heapBytes;
+    const allowed = Math.min(GARBAGE_BYTES_MAX, (this.#survivedBytes * COLLECTION_INTERVAL_MS) / LOOK_MS);
+    const percent = Math.round((100 * allowed) / heapBytes);
+    return Math.min(HEAP_GROWTH_PERCENT_MAX, Math.max(GROWTH_PERCENT_MIN, percent));
   }
 
   #use(flag: string): void {
@@ -68,7 +82,11 @@ export function watchMemoryPressure(): void {
   let trim: ((keptBytes: number) => void) | undefined;
   const pressure = new MemoryPressure({
     residentBytes: process.memoryUsage.rss,
-    heapBytes: () => getHeapStatistics().used_heap_size,
+    heapBytes: () =>
+      getHeapSpaceStatistics().reduce(
+        (sum, space) => sum + (space.space_name.startsWith('new_') ? 0 : space.space_used_size),
+        0,
+      ),
     setFlag: setFlagsFromString,
     async trim() {
       trim ??= await import('koffi')

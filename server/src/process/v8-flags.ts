@@ -1,8 +1,12 @@
 /** The flags of V8. */
 
-export const HEAP_GROWTH_FLAG: string = '--heap-growing-percent=50';
-/** Replaces it for a large heap: see `memory-pressure.ts`. */
-export const TIGHT_HEAP_GROWTH_FLAG = '--heap-growing-percent=10';
+/** A server lowers it as it runs: see `memory-pressure.ts`. */
+export const HEAP_GROWTH_PERCENT_MAX = 50;
+export const HEAP_GROWTH_FLAG: string = heapGrowthFlag(HEAP_GROWTH_PERCENT_MAX);
+
+export function heapGrowthFlag(percent: number): string {
+  return `--heap-growing-percent=${percent}`;
+}
 
 /**
  * V8's settings, as `bin/holdfast` passes them. The build compiles under the same flags, or V8 would refuse its code.
@@ -19,6 +23,8 @@ export const V8_FLAGS: readonly string[] = [
   HEAP_GROWTH_FLAG,
   // Buffers count like objects. Under a limit of their own, each large body makes V8 mark the heap in a few long steps.
   '--external-memory-accounted-in-global-limit',
+  // V8 would not collect the young generation while it marks the old one. Under load it then grows by 40 MB, which V8 keeps.
+  '--no-separate-gc-phases',
   // A cohort outlives one collection, so V8 would make the objects of all later requests in the old generation.
   '--no-allocation-site-pretenuring',
   // The collection after 8 s without work would drop the shapes of requests, and with them nearly all optimized code.
