@@ -22,8 +22,8 @@ import {
 const MIB = 1024 * 1024;
 /** Small: the kernel caches the files, and the barrier the entries in use. */
 const BLOCK_CACHE_BYTES = 4 * MIB;
-/** Each block of an open table has a key in memory: 5 MB for a GB of data. */
-const BLOCK_BYTES = 16 * 1024;
+/** A read copies a whole block. Each block of an open table has a key in memory: 10 MB for a GB of data. */
+const BLOCK_BYTES = 8 * 1024;
 
 /** Behind every key. */
 export const LAST_KEY = '\u{10ffff}';
