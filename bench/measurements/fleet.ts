@@ -19,11 +19,11 @@ import { RaftCluster, raftOptions } from '../rig/raft.ts';
 import { type Peer, peerOf, Server } from '../rig/server.ts';
 import { CPU_SUFFIX, inTurns } from '../rig/turns.ts';
 import { watchMemory } from '../rig/usage.ts';
-import { NODE_MB_MAX } from './raft.ts';
 
 const SIZES = { policies: 2000, entities: 1000, keys: 3000, connections: 16, seconds: 1, rounds: 3 };
-const MEAN_RATIO_MIN = 1.6;
-const RATIO_MIN = 0.9;
+const MEAN_RATIO_MIN = 2;
+const RATIO_MIN = 1;
+const NODE_MB_MAX = 350;
 /** In turns. A native program compiles nothing, and only fills its caches. */
 const WARM_UP = { usual: 5, cold: 15, native: 2 };
 const MEMORY_LOOK_MS = 250;

@@ -4,6 +4,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { chosen, measurement } from '../measurement.ts';
+import { atMost } from '../results/figure.ts';
 import { type Listener, reads, type Served } from '../rig/load.ts';
 import { startProgram } from '../rig/program.ts';
 import { peerOf, Server } from '../rig/server.ts';
@@ -12,32 +13,39 @@ import { watchCpu } from '../rig/usage.ts';
 
 const BARE = join(import.meta.dirname, '../rig/bare-https-main.ts');
 /** The client chooses the key exchange, and the OpenSSL of Node.js has only generic code for P-384. */
-const GROUPS = [{ name: 'X25519' }, { name: 'P-384' }];
+const GROUPS: readonly { readonly name: string; readonly ofPeer?: number; readonly ofBare?: number }[] = [
+  { name: 'X25519', ofPeer: 1 },
+  { name: 'P-384', ofBare: 1.15 },
+];
 
 export const handshakes = measurement({
-  about: 'CPU of a KV read with a full TLS handshake, and of bare HTTPS of Node.js, each beside OpenBao',
+  about: 'CPU of a KV read with a full TLS handshake, beside OpenBao and beside bare HTTPS of Node.js',
   sizes: { connections: 16, seconds: 2, rounds: 3 },
   prepare: (run) => peerOf(run),
   async measure(run, { connections, seconds, rounds }) {
     const listenerOf = ({ node, pid, keys }: Server) => ({ address: node.address, pid, token: keys.token });
     const peer = peerOf(run);
     const theirs = peer && { name: peer.name, ...listenerOf(await Server.withSecrets(run, 1, { peer })) };
-    const sides = {
-      'KV read': listenerOf(await Server.withSecrets(run, 1)),
-      'bare HTTPS': await startProgram(run, (address, tls) => [
+    const ours = listenerOf(await Server.withSecrets(run, 1));
+    const bare = {
+      name: 'bare HTTPS of Node.js',
+      ...(await startProgram(run, (address, tls) => [
         process.execPath,
         BARE,
         address,
         tls.certFile,
         tls.keyFile,
-      ]),
+      ])),
     };
     for (const group of chosen(run, GROUPS)) {
       const on = (listener: Listener) => () => reconnecting(listener, group.name, connections, seconds);
-      for (const [name, ours] of Object.entries(sides)) {
+      for (const other of theirs ? [theirs, bare] : [bare]) {
         for (let turn = 0; turn < rounds && !run.tiny; turn++) await on(ours)();
-        const tell = await inTurns(run, rounds, on(ours), theirs && { name: theirs.name, turn: on(theirs) });
-        tell('cpuUs', `${name}, new connection with ${group.name}: CPU`, 'µs');
+        if (!run.tiny) await on(other)();
+        const tell = await inTurns(run, rounds, on(ours), { name: other.name, turn: on(other) });
+        const most = other === bare ? group.ofBare : group.ofPeer;
+        const name = `new connection with ${group.name}, beside ${other === bare ? 'bare HTTPS' : 'the peer'}: CPU`;
+        tell('cpuUs', name, 'µs', most === undefined ? undefined : atMost(most, 'ratio'));
       }
     }
   },

@@ -12,7 +12,9 @@ import { secretName, secretPath, VALUE } from '../rig/secrets.ts';
 import type { Server } from '../rig/server.ts';
 import { inTurns, secondsOf } from '../rig/turns.ts';
 import { watchCpu } from '../rig/usage.ts';
-import { NODE_MB_MAX, nodeWithSet, RESTART, TAKE_OVER, WARM_READS } from './raft.ts';
+import { nodeWithSet, RESTART, TAKE_OVER, WARM_READS } from './raft.ts';
+
+const NODE_MB_MAX = 400;
 
 const FOLDER_SECRETS = 1000;
 const CHECKED_FOLDERS_MAX = 100;

@@ -24,7 +24,7 @@ const KILLS_MAX = 3;
 export const KV_CASES = 'KV read|KV write';
 export const RESTART = 'restart of a standby node until healthy';
 export const TAKE_OVER = 'take-over: kill -9 of the active node to the next write';
-export const NODE_MB_MAX = 400;
+const NODE_MB_MAX = 220;
 
 type Sides = {
   readonly ours: RaftCluster;
@@ -41,15 +41,16 @@ export const raft = measurement({
     const sides = await sidesOf(run, async (peer) =>
       RaftCluster.around(run, await nodeWithSet(run, sizes.secrets, peer), raftOptions(run, peer)),
     );
-    const kills = (turn: (cluster: RaftCluster) => Promise<number>) => async (name: string) => {
-      const rounds = Math.min(sizes.rounds, KILLS_MAX);
-      const tell = await onBoth(run, rounds, sides, async (cluster) => ({ seconds: await turn(cluster) }));
-      tell('seconds', name, 's', atMost(3));
-    };
+    const kills =
+      (turn: (cluster: RaftCluster) => Promise<number>, target: Target) => async (name: string) => {
+        const rounds = Math.min(sizes.rounds, KILLS_MAX);
+        const tell = await onBoth(run, rounds, sides, async (cluster) => ({ seconds: await turn(cluster) }));
+        tell('seconds', name, 's', target);
+      };
     const cases = [
-      ...loadCases(run, sides, sizes, { read: 1.3, write: 1.6, singleWrite: 1 }),
-      { name: RESTART, measure: kills((cluster) => cluster.restart()) },
-      { name: TAKE_OVER, measure: kills((cluster) => cluster.takeOver()) },
+      ...loadCases(run, sides, sizes, { read: 1.5, write: 2, singleWrite: 1.1 }),
+      { name: RESTART, measure: kills((cluster) => cluster.restart(), atMost(2, 'ratio')) },
+      { name: TAKE_OVER, measure: kills((cluster) => cluster.takeOver(), atMost(3)) },
     ];
     for (const { name, measure } of chosen(run, cases)) await measure(name);
   },
