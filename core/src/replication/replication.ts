@@ -131,7 +131,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     },
     async stop() {
       // The swap of an initial sync reopens the barrier, so it must end before the seal closes that.
-      await performance.roles.idle();
+      await performance.roles.betweenCommands(async () => undefined);
       await dr.roles.stop();
       await salting?.scope.end();
     },

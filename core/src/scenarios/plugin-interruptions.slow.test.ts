@@ -292,23 +292,51 @@ for (const when of ['before', 'during'])
   });
 
 test('a primary that is fenced while a command waits takes no write, and the command sees the fence', async () => {
-  const fenceDuring = async (command: string) => {
+  const fenceDuring = async (command: string, body = {}) => {
     const { sites, a, b, clock, outside, rotate } = await pair();
     outside.ms = 25_000;
     await rotate();
-    const change = a.send('update', `${DR}/primary/${command}`);
+    const change = a.send('update', `${DR}/primary/${command}`, body);
     await clock.advance(100);
     await b.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
     await sites.settle(b.write(`${DR}/secondary/promote`, { dr_operation_token: OPERATION_TOKEN }));
-    const { status } = await sites.settle(change);
-    assert.ok((await seenAt(a)).write >= 400);
+    const answer = await sites.settle(change);
+    const { status } = answer;
+    assert.equal((await seenAt(a)).write >= 400, !('force' in body));
     assert.match(await findings(b), /: p\/\./);
-    return { status, row: await a.vault.core.barrier.read(readRole) };
+    return { status, answer, row: await a.vault.core.barrier.read(readRole) };
   };
   const { row } = await fenceDuring('demote');
   assert.equal(row.mode === 'secondary' && row.formerPrimary?.wasFenced, true);
   const disabled = await fenceDuring('disable');
   assert.deepEqual([disabled.status, disabled.row.mode], [400, 'primary']);
+  const forced = await fenceDuring('disable', { force: true });
+  assert.match(JSON.stringify(forced.answer), /Two clusters take writes now/);
+});
+
+test('a cluster whose DR replication is being enabled does not join a performance replication set meanwhile', async () => {
+  const regions = new Regions();
+  const plugins = new MemoryPlugins();
+  const handle = () => regions.env.timers.sleep(25_000).then(() => ({}));
+  plugins.install('p', { type: 'secret', setup: () => ({ handle }) });
+  regions.pluginsOf = () => plugins;
+  const [a, b] = [await regions.add('a'), await regions.add('b')];
+  await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));
+  const token = await regions.activationToken(a, 'b');
+  await regions.settle(b.write('sys/plugins/catalog/secret/p', { command: 'p', sha256: MEMORY_SHA256 }));
+  await regions.settle(b.write('sys/mounts/p', { type: 'p' }));
+  const answers = [];
+  for (const send of [
+    () => b.send('read', 'p/slow'),
+    () => b.send('update', `${DR}/primary/enable`),
+    () => b.send('update', `${PERFORMANCE}/secondary/enable`, { token }),
+  ]) {
+    answers.push(send());
+    await regions.env.clock.advance(100);
+  }
+  const [, enabled, joined] = await regions.settle(Promise.all(answers));
+  assert.deepEqual([enabled?.status, joined?.status], [200, 400]);
+  assert.match(JSON.stringify(joined), /disable DR replication, join/);
 });
 
 test('a fenced performance primary begins no call and stores no shared write, and serves reads while it waits', async () => {

@@ -6,18 +6,20 @@ import type { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-/** Runs `enable`, which gives this cluster the DR role `as`. */
-export async function enablingDr(
+/** Runs `enable`, which gives this cluster the DR role `as`. Like joining a set, it may wait between its check and its commit. */
+export function enablingDr(
   roles: PerformanceRoleMachine,
   as: 'primary' | 'secondary',
   enable: () => Promise<Response>,
 ): Promise<Response> {
-  const { mode } = roles.row();
-  if (mode === 'bootstrapping') throw badRequest(PERFORMANCE_TEXT.drWhileJoining);
-  const response = await enable();
-  return as === 'primary' || mode === 'disabled'
-    ? response
-    : warned(response, PERFORMANCE_TEXT.drReplacesRole(mode));
+  return roles.betweenCommands(async () => {
+    const { mode } = roles.row();
+    if (mode === 'bootstrapping') throw badRequest(PERFORMANCE_TEXT.drWhileJoining);
+    const response = await enable();
+    return as === 'primary' || mode === 'disabled'
+      ? response
+      : warned(response, PERFORMANCE_TEXT.drReplacesRole(mode));
+  });
 }
 
 /** Runs `disable`. A cluster that leaves beside a DR primary is a copy of that one (`restore.ts`). */

@@ -137,9 +137,9 @@ export class PerformanceRoleMachine {
     );
   }
 
-  /** Resolves when the commands that have begun have ended. */
-  idle(): Promise<void> {
-    return this.#runner.command(async () => undefined);
+  /** Runs `work` after the commands that have begun, and before any other. */
+  betweenCommands<T>(work: () => Promise<T>): Promise<T> {
+    return this.#runner.command(work);
   }
 
   /** How the role `from` ends itself. */

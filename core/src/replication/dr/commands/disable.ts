@@ -8,7 +8,7 @@ import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
 import { detailOf } from '../facts/detail.ts';
-import { labelOf, servingFacts, servingOf } from '../facts/serving.ts';
+import { labelOf, type Serving, servingFacts, servingOf } from '../facts/serving.ts';
 import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
 import type { Plan } from '../plan.ts';
 import { COPY_NOTE } from '../restores.ts';
@@ -29,14 +29,14 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     let decision = decide();
     const checksSource = role === 'warm-standby' && !options.force;
     if (checksSource) await mustHaveStoppedSource(dr);
-    const beside = role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
+    let beside = successorOf(dr);
     const applied = dr.source.applied() ?? {};
     const plan: Plan = {
       transition: command,
       reason: 'replication disabled',
       async prepare() {
         // A primary may have been fenced while it waited for calls to external systems.
-        if (role === 'primary') decision = decide();
+        if (role === 'primary') [decision, beside] = [decide(), successorOf(dr)];
         if (checksSource) mustEnforceRestrictions(dr);
         if (mode === 'secondary') await endSync(dr);
       },
@@ -67,4 +67,9 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
       ...(role === 'warm-standby' ? stepsAfterStandby(applied) : []),
     );
   });
+}
+
+function successorOf(dr: Dr): Serving | undefined {
+  const role = dr.state.role();
+  return role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
 }
