@@ -3,13 +3,14 @@ import { test } from 'node:test';
 import { MemoryPressure } from './memory-pressure.ts';
 import { HEAP_GROWTH_FLAG, heapGrowthFlag } from './v8-flags.ts';
 
-function watched() {
+function watched(hasWorkers = false) {
   let [resident, heap] = [0, 0];
   const calls: string[] = [];
   let inUse = HEAP_GROWTH_FLAG;
   const pressure = new MemoryPressure({
     residentBytes: () => resident * 1024 * 1024,
     heapBytes: () => heap * 1024 * 1024,
+    hasWorkers: () => hasWorkers,
     setFlag(flag) {
       inUse = flag;
     },
@@ -45,6 +46,10 @@ test('a heap under heavy load may grow by 32 MiB, and a large one by a tenth', a
   const { under } = watched();
   assert.equal(await under(88, 10), heapGrowthFlag(25));
   assert.equal(await under(1000, 10), heapGrowthFlag(10));
+});
+
+test('an idle main thread does not tighten the heaps of request workers', async () => {
+  assert.equal(await watched(true).under(64, 0), HEAP_GROWTH_FLAG);
 });
 
 test('compiled code is loaded under the flags of the build', async () => {

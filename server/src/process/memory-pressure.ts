@@ -30,6 +30,8 @@ export type Runtime = {
   residentBytes(): number;
   /** The old generation of the main thread, with its garbage. */
   heapBytes(): number;
+  /** Request workers have heaps of their own, which the same flag governs. */
+  hasWorkers(): boolean;
   setFlag(flag: string): void;
   trim(): Promise<void>;
 };
@@ -65,7 +67,8 @@ export class MemoryPressure {
     const grown = heapBytes - this.#heapBytes;
     if (grown >= 0) this.#survivedBytes = (this.#survivedBytes + grown) / 2;
     this.#heapBytes = heapBytes;
-    const allowed = Math.min(GARBAGE_BYTES_MAX, (this.#survivedBytes * COLLECTION_INTERVAL_MS) / LOOK_MS);
+    const survives = (this.#survivedBytes * COLLECTION_INTERVAL_MS) / LOOK_MS;
+    const allowed = this.#runtime.hasWorkers() ? GARBAGE_BYTES_MAX : Math.min(GARBAGE_BYTES_MAX, survives);
     const percent = Math.round((100 * allowed) / heapBytes);
     return Math.min(HEAP_GROWTH_PERCENT_MAX, Math.max(GROWTH_PERCENT_MIN, percent));
   }
@@ -80,6 +83,10 @@ export function watchMemoryPressure(): void {
   // The launcher leaves the flags out for a Node.js that does not know them.
   if (!process.execArgv.includes(HEAP_GROWTH_FLAG)) return;
   let trim: ((keptBytes: number) => void) | undefined;
+  let hasWorkers = false;
+  process.on('worker', ({ threadName }) => {
+    hasWorkers ||= threadName === 'requests';
+  });
   const pressure = new MemoryPressure({
     residentBytes: process.memoryUsage.rss,
     heapBytes: () =>
@@ -87,6 +94,7 @@ export function watchMemoryPressure(): void {
         (sum, space) => sum + (space.space_name.startsWith('new_') ? 0 : space.space_used_size),
         0,
       ),
+    hasWorkers: () => hasWorkers,
     setFlag: setFlagsFromString,
     async trim() {
       trim ??= await import('koffi')

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { movesOf, placeOf, workersFor } from './balance.ts';
-import { hasSecondCore } from './free-cores.ts';
 import { planWorkers } from './plan.ts';
 
 const MIB = 1024 * 1024;
@@ -28,13 +27,11 @@ test('the default follows cores, memory and descriptors, and a setting overrides
   );
 });
 
-test('a second core is free unless other processes leave less than two', () => {
-  const after = (cores: number, ofOthers: number) =>
-    hasSecondCore(
-      { cores, now: 5000, ofHost: 700, ofProcess: 300 },
-      { cores, now: 6000, ofHost: 1800 + ofOthers, ofProcess: 1400 },
-    );
-  assert.deepEqual([after(2, 30), after(2, 200), after(4, 2000), after(4, 2500)], [true, false, true, false]);
+test('no more threads serve than cores are free, and writes need three', () => {
+  const among = (writeShare: number) =>
+    [1, 2, 3, 8].map((free) => workersFor(FOUR_CORES, { main: 32, workers: [], writeShare }, free));
+  assert.deepEqual(among(0), [0, 2, 3, 4]);
+  assert.deepEqual(among(1), [0, 0, 3, 4]);
 });
 
 test('a new connection goes to the thread with the least load', () => {

@@ -46,11 +46,13 @@ export function movesOf(plan: Plan, loads: Loads): PerThread {
   return { main: excess(main, weights.main), workers: workers.map((load) => excess(load, weights.worker)) };
 }
 
-/** How many workers are worth running for this many connections in use. */
-export function workersFor(plan: Plan, loads: Loads): number {
+/** How many workers are worth running for this many connections in use, and the cores that other processes leave free. */
+export function workersFor(plan: Plan, loads: Loads, freeCores: number = Number.POSITIVE_INFINITY): number {
   const connections = (loads.main + sum(loads.workers)) * Math.min(1, weightsOf(plan, loads).worker);
-  const threads = Math.floor(connections / CONNECTIONS_PER_THREAD_MIN);
-  return threads < 2 ? 0 : Math.min(plan.workersMax, plan.mainServes ? threads - 1 : threads);
+  const threads = Math.min(freeCores, Math.floor(connections / CONNECTIONS_PER_THREAD_MIN));
+  // By way of a worker, a write costs more than a second core gains.
+  const threadsMin = (loads.writeShare ?? 0) >= WRITE_SHARE_MAX ? 3 : 2;
+  return threads < threadsMin ? 0 : Math.min(plan.workersMax, plan.mainServes ? threads - 1 : threads);
 }
 
 /**

@@ -1,31 +1,78 @@
-/** How much of the host's CPU time other processes leave to this one. */
-import { cpus } from 'node:os';
+/** How many cores other processes leave to this one. */
+import { readFileSync } from 'node:fs';
+import { availableParallelism, cpus } from 'node:os';
 
 /** Times are in ms, and only grow. */
 export type CpuTimes = {
   readonly cores: number;
   readonly now: number;
-  readonly ofHost: number;
+  readonly ofCores: number;
   readonly ofProcess: number;
 };
 
+/** The ticks of one measurement. They double while the demand lasts, so that a short lull starts no worker. */
+const TICKS_MIN = 4;
+const TICKS_MAX = 64;
+/** A core counts as free when other processes take less than this part of it. */
+const TAKEN_PART_MAX = 0.1;
+
+export class FreeCores {
+  readonly #read: () => CpuTimes;
+  #measuring: { readonly since: CpuTimes; readonly ticks: number; left: number } | undefined;
+
+  constructor(read: () => CpuTimes = cpuTimes) {
+    this.#read = read;
+  }
+
+  /** Call it in each tick with a demand for more threads. Undefined unless a measurement ends with it. */
+  tick(): number | undefined {
+    const before = this.#measuring;
+    if (before !== undefined && --before.left > 0) return undefined;
+    const now = this.#read();
+    const ticks = before === undefined ? TICKS_MIN : Math.min(TICKS_MAX, 2 * before.ticks);
+    this.#measuring = { since: now, ticks, left: ticks };
+    if (before === undefined) return undefined;
+    const { since } = before;
+    const ofOthers = now.ofCores - since.ofCores - (now.ofProcess - since.ofProcess);
+    return Math.floor(now.cores - Math.max(0, ofOthers) / (now.now - since.now) + TAKEN_PART_MAX);
+  }
+
+  /** The demand has ended. */
+  reset(): void {
+    this.#measuring = undefined;
+  }
+}
+
 /** Work at a low priority gives way, and interrupts are mostly for this server's own traffic, so neither counts. */
-export function cpuTimes(): CpuTimes {
-  const all = cpus();
+function cpuTimes(): CpuTimes {
+  const cores = availableParallelism();
+  const allowed = allowedIn(cpus(), processStatus());
+  // Under a CPU quota, other processes run beside this one's share and not in it.
+  const shared = allowed.length > cores ? [] : allowed;
   const { user, system } = process.cpuUsage();
   return {
-    // A host that hides its cores tells of no other process either.
-    cores: all.length || Number.POSITIVE_INFINITY,
+    cores,
     now: performance.now(),
-    ofHost: all.reduce((sum, { times }) => sum + times.user + times.sys, 0),
+    ofCores: shared.reduce((sum, { times }) => sum + times.user + times.sys, 0),
     ofProcess: (user + system) / 1000,
   };
 }
 
-/** With less, a second thread serves no more requests than one: each request costs it a third more, and its cache is cold. */
-const FREE_CORES_MIN = 1.9;
+/** Those of `cores` that the CPU affinity in `status`, the text of /proc/self/status, allows. */
+export function allowedIn<Core>(cores: readonly Core[], status: string): readonly Core[] {
+  const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1];
+  if (list === undefined) return cores;
+  return list.split(',').flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return cores.slice(first, last + 1);
+  });
+}
 
-export function hasSecondCore(before: CpuTimes, after: CpuTimes): boolean {
-  const ofOthers = after.ofHost - before.ofHost - (after.ofProcess - before.ofProcess);
-  return after.cores - ofOthers / (after.now - before.now) >= FREE_CORES_MIN;
+function processStatus(): string {
+  try {
+    return readFileSync('/proc/self/status', 'latin1');
+  } catch {
+    // A sandbox hides it, or no descriptor is free.
+    return '';
+  }
 }

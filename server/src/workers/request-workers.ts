@@ -17,7 +17,7 @@ import type { Duplicate } from '../process/duplicate.ts';
 import type { MetricsRegistry } from '../process/metrics.ts';
 import { passingProblem } from '../storage/room.ts';
 import { CONNECTIONS_PER_THREAD_MIN, type Loads, movesOf, placeOf, workersFor } from './balance.ts';
-import { type CpuTimes, cpuTimes, hasSecondCore } from './free-cores.ts';
+import { FreeCores } from './free-cores.ts';
 import { LoadMeter, TICK_MS } from './load-meter.ts';
 import type { Plan } from './plan.ts';
 import type { Tick, WorkerStart } from './protocol.ts';
@@ -44,9 +44,8 @@ type State =
   | { readonly kind: 'loading' }
   | { readonly kind: 'running'; readonly duplicate: Duplicate };
 
-/** Workers are added when a thread is busy for this part of its time, in this many ticks in a row, and a second core is free. */
+/** Workers are added when a thread is busy for this part of its time, in each tick of a measurement of the free cores. */
 const SATURATED = 0.7;
-const SATURATED_TICKS = 3;
 /** Fewer requests in a tick say nothing about the load. */
 const ANSWERED_MIN = 32;
 /** A worker that has not answered this many ticks gets no connections; after that many it is replaced. */
@@ -67,12 +66,12 @@ export class RequestWorkers {
   readonly #deps: RequestWorkersDeps;
   readonly #log: Log;
   readonly #meter: LoadMeter;
+  readonly #freeCores = new FreeCores();
   readonly #workers = new Set<WorkerThread>();
   readonly #chains: SharedChains[] = [];
   #state: State = { kind: 'off' };
   #timer: NodeJS.Timeout | undefined;
   #wanted = 0;
-  #saturated: { readonly since: CpuTimes; ticks: number } | undefined;
   #mainLoad = 0;
   #writes = { headIndex: 0, share: 0 };
   #fetches = 0;
@@ -189,6 +188,7 @@ export class RequestWorkers {
   #watch(): void {
     if (this.#timer !== undefined) return;
     this.#meter.read();
+    this.#freeCores.reset();
     this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
   }
 
@@ -219,15 +219,11 @@ export class RequestWorkers {
       worker.tick({ nodeHeaders: nodeHeaders(), moves: ofWorker, isCrowded: pool.isFull() });
     }
     const busiest = Math.max(own.utilization, ...available.map((worker) => worker.report().utilization));
-    const count = busiest >= SATURATED && this.#areUseful() ? workersFor(this.#plan, loads) : 0;
-    void this.#want(this.#isDue(count > this.#wanted) ? count : 0);
-  }
-
-  /** The free cores are a mean over the whole time of the demand, because single ticks vary. */
-  #isDue(isNeeded: boolean): boolean {
-    this.#saturated = isNeeded ? (this.#saturated ?? { since: cpuTimes(), ticks: 0 }) : undefined;
-    if (this.#saturated === undefined || ++this.#saturated.ticks < SATURATED_TICKS) return false;
-    return hasSecondCore(this.#saturated.since, cpuTimes());
+    const isNeeded =
+      busiest >= SATURATED && this.#areUseful() && workersFor(this.#plan, loads) > this.#wanted;
+    if (!isNeeded) this.#freeCores.reset();
+    const freeCores = isNeeded ? this.#freeCores.tick() : undefined;
+    void this.#want(workersFor(this.#plan, loads, freeCores ?? 0));
   }
 
   /** A tick without load keeps the share, so that the next connections are placed as the last ones were. */

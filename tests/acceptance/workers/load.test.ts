@@ -7,14 +7,13 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { planWorkers, thisMachine } from '../../../server/src/workers/plan.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { get, put } from '../site.ts';
+import { type Cleanup, get, put, type Site } from '../site.ts';
 import { metricsOf, startPreloaded, startWithWorkers } from './server.ts';
 
-test('by default a worker starts only under load, and clients move to it without a failed request', async (t) => {
+/** Saturates a server with the default number of workers on `host`, until `isDone`. */
+async function underLoad(t: Cleanup, host: string, isDone: (site: Site) => Promise<boolean>): Promise<Site> {
   assert.ok(planWorkers(undefined, thisMachine()).workersMax > 0, 'this test needs two cores and 768 MiB');
-  const site = await startPreloaded(t, 'quiet-host.ts', {
-    launch: { env: { HOLDFAST_REQUEST_WORKERS: '' } },
-  });
+  const site = await startPreloaded(t, host, { launch: { env: { HOLDFAST_REQUEST_WORKERS: '' } } });
   // Hashing this secret for the audit log costs the server more than reading it costs a client.
   await put(
     site,
@@ -23,21 +22,34 @@ test('by default a worker starts only under load, and clients move to it without
   );
   assert.deepEqual((await metricsOf(site)).values('vault_core_worker_running'), []);
   const agent = new Agent({ ca: readFileSync(site.node.tls.caFile), keepAlive: true });
-  t.after(() => agent.destroy());
-  let isServed = false;
+  t.after(async () => agent.destroy());
+  let hasEnded = false;
   const clients = Array.from({ length: 16 }, async () => {
-    while (!isServed) await site.must('GET', 'secret/data/a', undefined, { agent });
+    while (!hasEnded) await site.must('GET', 'secret/data/a', undefined, { agent });
   });
-  const watching = until(
-    'a worker serves',
-    async () => (await metricsOf(site)).sum('vault_core_worker_served') > 16,
-  );
+  const watching = until(`the load on ${host} has its effect`, () => isDone(site));
   await Promise.all([
     ...clients,
     watching.finally(() => {
-      isServed = true;
+      hasEnded = true;
     }),
   ]);
+  return site;
+}
+
+test('by default a worker starts only under load, and clients move to it without a failed request', async (t) => {
+  await underLoad(
+    t,
+    'quiet-host.ts',
+    async (site) => (await metricsOf(site)).sum('vault_core_worker_served') > 16,
+  );
+});
+
+test('by default no worker starts while other processes take the cores', async (t) => {
+  const looks = ({ node }: Site) =>
+    readFileSync(node.logFile, 'utf8').split('looked at the cores').length - 1;
+  const site = await underLoad(t, 'busy-host.ts', async (one) => looks(one) >= 3);
+  assert.deepEqual((await metricsOf(site)).values('vault_core_worker_running'), []);
 });
 
 test('the main thread serves while the workers of a setting are slow to start', async (t) => {
