@@ -48,10 +48,11 @@ async function roleOf(call: RoleCall<typeof certLogin>): Promise<string> {
   return (await matchingRole(env, shown, roles, judge, memoryOf(instance), config)).name;
 }
 
-async function ask({ tx, view, fields, request, instance }: RoleCall<typeof certLogin>): Promise<Question> {
+async function ask(call: RoleCall<typeof certLogin>): Promise<Question> {
+  const { view, fields, request } = call;
   const shown = presented(request);
   const roles: NamedRole[] = [];
-  for (const name of fields.name ? [fields.name.toLowerCase()] : await candidateRoles(tx, instance, shown)) {
+  for (const name of fields.name ? [fields.name.toLowerCase()] : await candidateRoles(call, shown)) {
     const role = await getRole(view, name);
     if (role !== undefined) roles.push({ name, role });
   }

@@ -1,52 +1,92 @@
 /** Finds the roles that bear on a login, so that its cost does not grow with the others. */
-import { toBase64 } from '../../../base/bytes.ts';
-import { dataBytes, textsBytes } from '../../../base/footprint.ts';
+import { toBase64, utf8 } from '../../../base/bytes.ts';
+import { dataBytes } from '../../../base/footprint.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
-import type { MountInstance } from '../../../model/logical/instance.ts';
+import type { Context } from '../../../model/logical/context.ts';
 import { derive } from '../../../storage/barrier/derive.ts';
 import type { DerivedKind, ReadTx } from '../../../storage/barrier/store.ts';
 import type { Presented } from './matching.ts';
-import { certificatesIn, getRole, ROLES } from './role.ts';
+import { mayAllow, type NameIndex, nameIndexOf } from './name-index.ts';
+import { type AllowedNames, certificatesIn, getRole, ROLES } from './role.ts';
 
-/** Positions in `names`, by the keys of the roles' certificates. */
-type RoleIndex = { readonly names: readonly string[]; readonly positions: ReadonlyMap<string, number[]> };
+/** The roles that have the same PEM text, as positions in the names of all roles. */
+type Trust = {
+  readonly first: number;
+  readonly others: readonly number[];
+  readonly byName: NameIndex;
+};
+
+type RoleIndex = {
+  readonly names: readonly string[];
+  readonly trusts: readonly Trust[];
+  /** Positions in `trusts`, by the keys of their certificates. */
+  readonly byKey: ReadonlyMap<string, number[]>;
+};
+
+type Summary = { readonly pemHash: string; readonly keys: readonly string[]; readonly allowed: AllowedNames };
+
+type Place = Pick<Context, 'instance' | 'env'> & { readonly tx: ReadTx };
 
 const INDEX: DerivedKind<RoleIndex> = { name: 'cert-roles', bytesOf: dataBytes };
-const KEYS: DerivedKind<readonly string[]> = {
+const SUMMARY: DerivedKind<Summary | undefined> = {
   name: 'cert-role',
-  bytesOf: textsBytes,
+  bytesOf: dataBytes,
   replacesEntries: true,
 };
 
 /** Of a signature. Certificates that share them only make a role a candidate in vain. */
 const SIGNATURE_BYTES = 12;
 
-/** In the order of their names: each role that has one of the presented certificates, or a CA that may have issued one. */
+/**
+ * In the order of their names: each role that has one of the presented certificates, or a CA that may have issued one, and that
+ * may allow the client's names. The first role with each PEM text is there whatever it allows: its certificates are trust
+ * anchors, which decide the paths and the text of a refusal.
+ */
 export async function candidateRoles(
-  tx: ReadTx,
-  instance: MountInstance,
+  { tx, instance, env }: Place,
   { certificate, others }: Presented,
 ): Promise<readonly string[]> {
-  const { names, positions } = await derive(tx, INDEX, instance.prefix, (from) => indexOf(from, instance));
+  const { names, trusts, byKey } = await derive(tx, INDEX, instance.prefix, (from) =>
+    indexOf({ tx: from, instance, env }),
+  );
   const found = [certificate, ...others]
     .flatMap((one) => [ownKey(one), ...issuerKeys(one.issuer, one.authorityKeyId)])
-    .flatMap((key) => positions.get(key) ?? []);
-  return [...new Set(found)].sort((a, b) => a - b).flatMap((position) => names[position] ?? []);
+    .flatMap((key) => byKey.get(key) ?? []);
+  return [...new Set(found)]
+    .flatMap((at) => trusts[at] ?? [])
+    .flatMap((trust) => [trust.first, ...(mayAllow(trust.byName, certificate) ?? trust.others)])
+    .sort((a, b) => a - b)
+    .flatMap((position) => names[position] ?? []);
 }
 
-async function indexOf(tx: ReadTx, instance: MountInstance): Promise<RoleIndex> {
+async function indexOf({ tx, instance, env }: Place): Promise<RoleIndex> {
   const names = await (await instance.view(tx)).list(ROLES);
-  const positions = new Map<string, number[]>();
+  const byPem = new Map<
+    string,
+    { first: number; keys: readonly string[]; others: Map<number, AllowedNames> }
+  >();
   for (const [position, name] of names.entries()) {
-    const keys = await derive(tx, KEYS, instance.prefix + name, async (from) =>
-      keysOf((await getRole(await instance.view(from), name))?.certificate ?? ''),
-    );
-    for (const key of keys) {
-      if (!positions.has(key)) positions.set(key, []);
-      positions.get(key)?.push(position);
-    }
+    const summary = await derive(tx, SUMMARY, instance.prefix + name, async (from) => {
+      const role = await getRole(await instance.view(from), name);
+      if (role === undefined) return undefined;
+      const pemHash = toBase64(env.crypto.sha256(utf8(role.certificate)));
+      return { pemHash, keys: keysOf(role.certificate), allowed: role.allowed };
+    });
+    if (summary === undefined) continue;
+    const known = byPem.get(summary.pemHash);
+    if (known) known.others.set(position, summary.allowed);
+    else byPem.set(summary.pemHash, { first: position, keys: summary.keys, others: new Map() });
   }
-  return { names, positions };
+  const trusts: Trust[] = [];
+  const byKey = new Map<string, number[]>();
+  for (const { first, keys, others } of byPem.values()) {
+    for (const key of keys) {
+      if (!byKey.has(key)) byKey.set(key, []);
+      byKey.get(key)?.push(trusts.length);
+    }
+    trusts.push({ first, others: [...others.keys()], byName: nameIndexOf(others) });
+  }
+  return { names, trusts, byKey };
 }
 
 /** A role whose first certificate is no CA trusts only that one. */
