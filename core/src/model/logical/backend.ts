@@ -63,6 +63,8 @@ export type MigrationStep = { readonly moved: number; readonly cursor: string | 
 
 /** A token renewal. `instance` is that of the mount that issued the token. */
 export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'> & {
+  /** The transaction of `view`, for `derive`. */
+  readonly tx: ReadTx;
   /** The aliases of the external groups that the token's entity is in by this mount. Call it in the transaction. */
   readonly presentGroups: () => Promise<readonly string[]>;
   /** For `renewalCheck`: what the client asks for, or 0. */

@@ -22,8 +22,10 @@ import {
 } from '../../../base/x509/revocation-list.ts';
 import { wholeNumber } from '../../../base/x509/values.ts';
 import { writeInteger } from '../../../base/x509/write-values.ts';
+import type { MountInstance } from '../../../model/logical/instance.ts';
+import { derive } from '../../../storage/barrier/derive.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { DerivedKind, ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { type Asking, answerOf } from '../jose/answer.ts';
 
 export type Origin = {
@@ -138,12 +140,29 @@ export function deleteList(view: Tx, name: string, { groups }: Origin): void {
   for (const group of groups) view.delete(serialsKey(group, name));
 }
 
+/** The low 32 bits of each serial number of a group, in all lists. They rule out a certificate without a read of each list. */
+const ENDINGS: DerivedKind<Int32Array> = {
+  name: 'cert-serials',
+  bytesOf: ({ byteLength }) => ARRAY_BYTES + byteLength,
+  replacesEntries: true,
+};
+
+/** Memory of a typed array beside its elements, about. */
+const ARRAY_BYTES = 200;
+
 /** Whether one of `wanted` stands in any list. */
-export async function isListed(view: ReadTx, wanted: readonly bigint[]): Promise<boolean> {
+export async function isListed(
+  tx: ReadTx,
+  instance: MountInstance,
+  wanted: readonly bigint[],
+): Promise<boolean> {
   for (const one of wanted) {
     const group = groupOf(one);
-    for (const name of await view.list(`${SERIALS}${group}/`)) {
-      const serials = (await view.get(serialsKey(group, name))) ?? new Uint8Array(0);
+    const endings = await derive(tx, ENDINGS, instance.prefix + group, async (from) =>
+      endingsIn(await instance.view(from), group),
+    );
+    if (!endings.includes(Number(BigInt.asIntN(32, one)))) continue;
+    for await (const serials of serialsOfGroup(await instance.view(tx), group)) {
       for (const serial of eachSerial(serials)) {
         // Their last bytes tell most of them apart, which is much faster than making numbers.
         if (Number(one & 0xffn) === serial.at(-1) && wholeNumber(serial) === one) return true;
@@ -151,6 +170,24 @@ export async function isListed(view: ReadTx, wanted: readonly bigint[]): Promise
     }
   }
   return false;
+}
+
+async function* serialsOfGroup(view: ReadTx, group: string): AsyncGenerator<Bytes> {
+  for (const name of await view.list(`${SERIALS}${group}/`))
+    yield (await view.get(serialsKey(group, name))) ?? new Uint8Array(0);
+}
+
+async function endingsIn(view: ReadTx, group: string): Promise<Int32Array> {
+  const endings: number[] = [];
+  for await (const serials of serialsOfGroup(view, group)) {
+    for (const serial of eachSerial(serials)) {
+      // In two's complement, as `wholeNumber` reads it. The shifts drop all but the last four bytes.
+      let ending = (serial[0] ?? 0) < 0x80 ? 0 : -1;
+      for (const byte of serial) ending = (ending << 8) | byte;
+      endings.push(ending);
+    }
+  }
+  return Int32Array.from(endings);
 }
 
 /** All CRLs in DER, PEM, PKCS#7 or base64, as one list. Undefined when there is none, or when one is damaged. */

@@ -65,21 +65,25 @@ async function reach({ shown, roles, config }: Question, world: World): Promise<
     reasonOf,
     isRevoked: async (chain: Match['chain'], { ocsp }: Match['role']) => {
       const serials = chain.map(({ serial }) => serial);
-      if (await world.read((view) => isListed(view, serials))) return true;
+      if (await world.readAll((tx) => isListed(tx, world.instance, serials))) return true;
       return ocsp.enabled && isRevoked(world, chain, ocsp, memory, verdictsMax(config));
     },
   };
   return matchingRole(world.env, shown, roles, judge, memory, config);
 }
 
-async function handle({ view, request }: Call, { name, role, chain }: Match): Promise<Response> {
+async function handle(
+  { tx, view, instance, request }: Call,
+  { name, role, chain }: Match,
+): Promise<Response> {
   const now = await getRole(view, name);
   if (!sameJson(now, role)) {
     throw new Refusal(503, 'the role was changed during the login; try again');
   }
   const [certificate] = chain;
   const revoked = await isListed(
-    view,
+    tx,
+    instance,
     chain.map(({ serial }) => serial),
   );
   if (certificate === undefined || revoked) {

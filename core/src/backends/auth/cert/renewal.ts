@@ -38,7 +38,7 @@ export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
 export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
   view,
   token,
-  { env, request, instance },
+  { tx, env, request, instance },
 ) => {
   const name = token.metadata['cert_name'] ?? '';
   const role = await getRole(view, name);
@@ -52,7 +52,8 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
       reasonOf,
       isRevoked: (chain) =>
         isListed(
-          view,
+          tx,
+          instance,
           chain.map(({ serial }) => serial),
         ),
     };

@@ -81,6 +81,7 @@ function boundedIncrement(ms: number): number {
 
 function renewalAt({ tx, env, request, mounts }: Context, mount: MountEntry, entry: TokenEntry): RenewalCall {
   return {
+    tx,
     env,
     request,
     instance: mounts.of(mount),
