@@ -1,7 +1,8 @@
 /** The OCSP responder. As in Vault, a serial number of a known issuer is good unless it was revoked. */
 
 import { pkiOcspByGet, pkiOcspByPost } from '@holdfast/api/endpoints/pki-revocation';
-import { type Bytes, EMPTY, fromBase64Lines } from '../../../base/bytes.ts';
+import { type Bytes, EMPTY, fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
+import { dataBytes } from '../../../base/footprint.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
   isAskedOf,
@@ -12,14 +13,30 @@ import {
   statusResponse,
 } from '../../../base/x509/responder.ts';
 import { algorithmNamed } from '../../../base/x509/signature.ts';
-import { type Route, routes } from '../../../model/logical/context.ts';
+import { type Context, type Route, routes } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { derive } from '../../../storage/barrier/derive.ts';
+import type { DerivedKind } from '../../../storage/barrier/store.ts';
 import { type Authority, authorityFor, canSign } from './authority.ts';
-import { findIssuer, getCatalog, type Issuer, issuerCertificate, type Place } from './catalog.ts';
+import {
+  findIssuer,
+  getCatalog,
+  type Issuer,
+  issuerCertificate,
+  type Place,
+  type ReadPlace,
+} from './catalog.ts';
 import { crlConfig, isUnifiedAt, periodMs } from './crl-store.ts';
 import { rawAnswer, serialHex } from './encoding.ts';
 import { listedPrefixes, revokedIssuers } from './listed.ts';
 import { listedEntry } from './stored.ts';
+
+type Call = Pick<Context, 'tx' | 'view' | 'instance' | 'env'>;
+
+/** The IDs of the issuers in the order of the catalog, by the hashes that a request names them with. */
+type ByHashes = ReadonlyMap<string, readonly string[]>;
+
+const BY_HASHES: DerivedKind<ByHashes> = { name: 'ocsp-issuers', bytesOf: dataBytes };
 
 export const ocspRoutes: readonly Route[] = [
   ...routes(pkiOcspByPost, (path) => ({ update: (call) => respond(call, path, call.fields.req) })),
@@ -33,7 +50,7 @@ function answer(status: number, der: Bytes): Response {
   return { ...rawAnswer('application/ocsp-response', der), status };
 }
 
-async function respond(place: Place, path: string, encoded = ''): Promise<Response> {
+async function respond(place: Call, path: string, encoded = ''): Promise<Response> {
   const { view, env } = place;
   const config = await crlConfig.get(view);
   if (config.ocsp_disable) return answer(401, statusResponse('unauthorized'));
@@ -63,17 +80,37 @@ async function respond(place: Place, path: string, encoded = ''): Promise<Respon
 }
 
 /** The default issuer answers "unknown" for the certificates of strangers. */
-async function responderFor({ view, env }: Place, question: StatusQuestion): Promise<Issuer | undefined> {
+async function responderFor(
+  call: Call,
+  { hash, nameHash, keyHash }: StatusQuestion,
+): Promise<Issuer | undefined> {
+  const { tx, view, instance, env } = call;
   const catalog = await getCatalog(view);
-  const asked: Issuer[] = [];
-  const pace = paceOf(env);
-  for (const issuer of catalog.issuers) {
-    if (isAskedOf(env, question, await issuerCertificate(view, issuer))) asked.push(issuer);
-    await pace();
-  }
+  const byHashes = await derive(tx, BY_HASHES, instance.prefix + hash, async (from) =>
+    issuersByHashes({ view: await instance.view(from), env }, hash),
+  );
+  const asked = (byHashes.get(hashesKey(nameHash, keyHash)) ?? []).flatMap(
+    (id) => findIssuer(catalog, id) ?? [],
+  );
   return (asked.length > 0 ? asked : [findIssuer(catalog)]).find(
     (issuer) => issuer && canSign(catalog, issuer, 'ocsp-signing'),
   );
+}
+
+async function issuersByHashes({ view, env }: ReadPlace, hash: StatusQuestion['hash']): Promise<ByHashes> {
+  const found = new Map<string, readonly string[]>();
+  const pace = paceOf(env);
+  for (const issuer of (await getCatalog(view)).issuers) {
+    const { subject, keyBits } = await issuerCertificate(view, issuer);
+    const key = hashesKey(env.crypto.digest(hash, subject), env.crypto.digest(hash, keyBits));
+    found.set(key, [...(found.get(key) ?? []), issuer.id]);
+    await pace();
+  }
+  return found;
+}
+
+function hashesKey(nameHash: Bytes, keyHash: Bytes): string {
+  return `${toBase64(nameHash)} ${toBase64(keyHash)}`;
 }
 
 async function statusOf(
