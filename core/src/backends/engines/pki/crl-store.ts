@@ -118,7 +118,10 @@ export function listSigners(catalog: Catalog): readonly Issuer[] {
 
 /** Warnings for those of `issuers` that have their key, and whose authority still has no CRL. */
 export function missingListWarnings(catalog: Catalog, issuers: readonly Issuer[]): readonly string[] {
-  const listed = new Set(listSigners(catalog).map(authorityOf));
+  // An authority has one key, so the issuers of other keys need no search for theirs.
+  const keyHashes = new Set(issuers.map(({ keyHash }) => keyHash));
+  const related = catalog.issuers.filter(({ keyHash }) => keyHashes.has(keyHash));
+  const listed = new Set(listSigners({ ...catalog, issuers: related }).map(authorityOf));
   return issuers
     .filter((issuer) => !listed.has(authorityOf(issuer)) && keyOfIssuer(catalog, issuer) !== undefined)
     .map(
