@@ -14,6 +14,8 @@ import { CONNECTING_MS, type EmptyVault, type LocalVaultDeps } from './local-vau
 import { retried } from './retried.ts';
 
 const OPEN_RETRY_MS = 200;
+/** A restarted member hears from the leader within a heartbeat, so the first retries come sooner. */
+const FIRST_RETRY_MS = 25;
 const SEAL_ENTRIES_MS = 2000;
 const PROGRESS_MS = 500;
 
@@ -35,7 +37,10 @@ export async function openMemberNode(
   const vault = { ...deps.vault, raft: member.cluster, standIn: undefined };
   const problem = new FailureLog(env.clock, env.log.named('raft'));
   const track = trackerOf(env, 'open the Raft data', signal);
-  for (const since = env.clock.monotonic(); ; await env.timers.sleep(OPEN_RETRY_MS, signal)) {
+  const since = env.clock.monotonic();
+  const pauseMs = () =>
+    Math.min(OPEN_RETRY_MS, Math.max(FIRST_RETRY_MS, (env.clock.monotonic() - since) / 4));
+  for (; ; await env.timers.sleep(pauseMs(), signal)) {
     try {
       return await track(() =>
         host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal }),
