@@ -1,7 +1,8 @@
 /** Entries that Vault stores as protobuf, and the well-known types in them. */
 
 import { type Decoded, decode, type Schema } from '@holdfast/api/protobuf';
-import type { Bytes } from '../../base/bytes.ts';
+import { type Buffers, type Encodable, encodeWith } from '@holdfast/api/protobuf-writer';
+import { type Bytes, utf8 } from '../../base/bytes.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { Unconvertible } from './storage.ts';
 
@@ -28,6 +29,33 @@ export function messageOf<S extends Schema>(
       ? new Unconvertible('its entry is not the expected protobuf message')
       : error;
   }
+}
+
+const BUFFERS: Buffers<Bytes> = {
+  allocate: (size) => new Uint8Array(size),
+  byteLength: (text) => utf8(text).length,
+  write(buffer, text, at) {
+    const bytes = utf8(text);
+    buffer.set(bytes, at);
+    return bytes.length;
+  },
+};
+
+/** The inverse of `messageOf`. */
+export function encodeMessage<S extends Schema>(schema: S, message: Encodable<S>): Bytes {
+  return encodeWith(BUFFERS, schema, message);
+}
+
+/** A Timestamp from ms since 1970, or a Duration from ms. Neither is negative. */
+export function timeMessage(ms: number | undefined): Encodable<typeof TIME> | undefined {
+  return ms === undefined ? undefined : { seconds: Math.floor(ms / 1000), nanos: (ms % 1000) * NS_PER_MS };
+}
+
+/** The inverse of `pairsOf`. */
+export function pairMessages<V>(
+  map: Readonly<Record<string, V>> | null | undefined,
+): { key: string; value: V }[] {
+  return Object.entries(map ?? {}).map(([key, value]) => ({ key, value }));
 }
 
 /** A Timestamp in ms since 1970; undefined when it is absent or Go's zero time. */
