@@ -23,8 +23,8 @@ export const CORE_GROUPS: Readonly<Record<string, Group>> = {
   },
   node: { what: 'one node: wiring, unseal, role changes, seal' },
   convert: {
-    what: 'the data of Vault and OpenBao: restore, warm standby',
-    rows: ['standby', 'restore', 'run', 'converters', 'contract', 'source'],
+    what: 'the data of Vault and OpenBao: restore, warm standby, export',
+    rows: ['standby', 'restore export', 'run', 'converters', 'contract', 'source'],
   },
   requests: {
     what: 'routing, the pipeline, sys/*, request workers',

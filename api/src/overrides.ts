@@ -17,6 +17,8 @@ export const OVERRIDES = {
     'Overrides the refusal of a point before a rekey of this cluster, and keeps the current key shares. It excludes force. Risk: none beyond the restore itself.',
   acceptWindow:
     'Overrides the warning that the recovery window has shrunk, by accepting the present window. Risk: nothing is deleted, but nothing reminds you of the times that can no longer be restored.',
+  afterExport:
+    'Overrides the refusal to serve again after a completed export. Risk: while the target runs, both servers rotate and revoke, and what was written or revoked at the target is unknown here.',
   unload:
     'Overrides the refusal to unload a snapshot that is loading or in use. Risk: a running recovery stops partway, and must be repeated.',
 } as const;

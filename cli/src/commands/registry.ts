@@ -113,6 +113,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr token': () => import('./operator/dr/token.ts').then((m) => m.drToken),
   'operator dr topology': () => import('./operator/dr/history.ts').then((m) => m.drTopology),
   'operator dr verdict': () => import('./operator/dr/readiness.ts').then((m) => m.drVerdict),
+  'operator export': () => import('./operator/export.ts').then((m) => m.operatorExport),
   'operator generate-root': () => import('./operator/generate-root.ts').then((m) => m.generateRoot),
   'operator import': () => import('./operator/import.ts').then((m) => m.operatorImport),
   'operator init': () => import('./operator/init.ts').then((m) => m.operatorInit),

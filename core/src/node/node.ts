@@ -22,6 +22,7 @@ import type { HandlerTable } from '../requests/kernel/routing/handler-table.ts';
 import type { RequestWorkers } from '../requests/serving/request-workers.ts';
 import type { ServingScope } from '../requests/serving/serving-scope.ts';
 import { StandbyReads } from '../requests/serving/standby-reads.ts';
+import { isExported } from '../storage/ledger/features.ts';
 import type { WriteAccess } from '../storage/seal/control.ts';
 import { mustBeFinishedOrOwn } from '../storage/seal/self-init-marker.ts';
 import { type ClusterInfo, ensureIdentity, readClusterInfo } from './cluster-info.ts';
@@ -158,7 +159,8 @@ export class Node {
     this.#become({ kind: 'serving', cluster, since, role: await startRole(this.#deps) });
     const { core, gate, rateLimits, workers } = this.#deps;
     const scope = this.activeRole()?.serving;
-    if (scope) workers?.serve({ core, gate, rateLimits, scope, servesForMs: () => this.servesForMs() });
+    if (scope && !isExported(core.barrier.ledger))
+      workers?.serve({ core, gate, rateLimits, scope, servesForMs: () => this.servesForMs() });
   }
 
   /** Not awaited: sealing waits for the gate and for the command whose role change failed. */
@@ -174,6 +176,7 @@ export class Node {
     this.#core.ceremonies.generateRoot.cancel();
     this.#core.ceremonies.rekey.cancel();
     this.#core.ceremonies.recoveryRekey.cancel();
+    this.#core.exports?.roleEnded();
   }
 
   // Init, unseal and seal. The seal holds its mutex while it calls `unsealed` and `sealing`.

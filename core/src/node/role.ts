@@ -109,7 +109,7 @@ async function startServing(
   calls: OutsideCalls,
 ): Promise<ServingScope> {
   const { guard, keys } = core.replication;
-  const mayWrite = () => guard.mayWrite();
+  const mayWrite = () => guard.mayAct();
   return ServingScope.start({
     core,
     rateLimits,
@@ -145,7 +145,7 @@ function startJobs({ core, outside }: RoleDeps, { mounts }: ServingScope, calls:
     tokens: tokenDeps(core),
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
     backends,
-    mayWrite: () => replication.guard.mayWrite() && !calls.isStopping,
+    mayWrite: () => replication.guard.mayAct() && !calls.isStopping,
     cluster: jobCluster(core),
     awaitsRelease: (tx, uuid) => core.replication.performance.awaitsRelease(tx, uuid),
     mountDeps: () => mountDeps(core),

@@ -45,6 +45,7 @@ import { Seal } from '../storage/seal/seal.ts';
 import { SealMemory } from '../storage/seal/seal-memory.ts';
 import { Conversions } from './conversions.ts';
 import { NO_LOGGERS, type VaultDeps } from './deps.ts';
+import { Exports } from './exports.ts';
 import { leadershipOf, singleNodeMode } from './ha-mode.ts';
 import { Node } from './node.ts';
 import { PendingRestore } from './pending-restore.ts';
@@ -260,6 +261,9 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     backups,
     drills,
     conversions,
+    exports:
+      edge &&
+      new Exports(() => ({ core, edge, changeRole: (reason, commit) => node.changeRole(reason, commit) })),
     audit,
     ha,
     fitness,

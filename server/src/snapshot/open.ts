@@ -16,7 +16,11 @@ const SMALL_MEMBERS_MAX = 32;
 const PIECE_BYTES = 248 * 1024;
 
 /** The `ID` in the files that Holdfast packs. Vault and OpenBao write `bolt-snapshot`. */
-export const SNAPSHOT_ID = { own: 'holdfast-snapshot', files: 'vault-file-storage' } as const;
+export const SNAPSHOT_ID = {
+  own: 'holdfast-snapshot',
+  files: 'vault-file-storage',
+  raft: 'bolt-snapshot',
+} as const;
 
 /** What `meta.json` says. */
 export type SnapshotMeta = {

@@ -35,7 +35,7 @@ export type PackedFile = {
 export async function packSnapshot(
   archive: Archive,
   folder: string | undefined,
-  id: string = SNAPSHOT_ID.own,
+  id: string = archive.isForeign ? SNAPSHOT_ID.raft : SNAPSHOT_ID.own,
 ): Promise<PackedFile> {
   const file = await openNameless(folder ?? tmpdir()).catch(refuseWhenFull);
   try {

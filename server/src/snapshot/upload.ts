@@ -1,6 +1,7 @@
 /** A file that a client sends: taken as fast as it is used, and never held as a whole. */
 import { finished, PassThrough } from 'node:stream';
 import type { Endpoint } from '@holdfast/api';
+import { sysExportSnapshot } from '@holdfast/api/endpoints/sys-export';
 import { sysSnapshotLoad } from '@holdfast/api/endpoints/sys-snapshot-load';
 import {
   sysStorageRaftSnapshot,
@@ -23,6 +24,7 @@ export const SNAPSHOT_PATHS: ReadonlySet<string> = new Set(
     sysStorageRaftSnapshotConvert,
     sysStorageRaftSnapshotDryRun,
     sysSnapshotLoad,
+    sysExportSnapshot,
   ].map(({ path }: Endpoint) => `/v1/sys/${path}`),
 );
 

@@ -1,15 +1,45 @@
-/** What snapshot.test.ts asks of each file in `areas/`. All areas share one source, so each names its mounts after itself. */
+/** What snapshot.test.ts and export.test.ts ask of each file in `areas/`. All areas share one source, so each names its mounts after itself. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import type { ConversionFinding } from '@holdfast/api/conversion-report';
+import type { ExportReport } from '@holdfast/api/export-status';
 import type { Cleanup, Site } from '../../acceptance/site.ts';
 import type { SourceName } from './source.ts';
 
-/** By name. They run in order, after the source has stopped and Holdfast has restarted at its address. */
+/** By name. They run in order, after the source has stopped and the server with its data has restarted at its address. */
 export type Checks = Readonly<Record<string, (target: Site) => Promise<void>>>;
 
-export type Area = (
-  source: Site,
-  context: { readonly name: SourceName; readonly t: Cleanup },
-) => Promise<Checks>;
+type Context = { readonly name: SourceName; readonly t: Cleanup };
+
+/** In an export, `name` is the target. The source is that product too, or Holdfast. */
+type Export = {
+  readonly origin: 'peer' | 'holdfast';
+  /** Gives the text of a token to the export. In `areas/`, every token in a response is given. */
+  keep(token: string): void;
+  report(): ExportReport;
+};
+
+export type Area = (source: Site, context: Context & { readonly exported?: Export }) => Promise<Checks>;
+export type ExportArea = (source: Site, context: Context & { readonly exported: Export }) => Promise<Checks>;
+
+export function areasIn(folder: string): readonly string[] {
+  return readdirSync(new URL(folder, import.meta.url)).map((file) => file.replace(/\.ts$/, ''));
+}
+
+/** Those that the environment variable names, or all. */
+export function selected<T extends string>(variable: string, all: readonly T[]): readonly T[] {
+  const names = process.env[variable]?.split(',');
+  return (
+    names?.map(
+      (name) => all.find((one) => one === name) ?? assert.fail(`${variable} takes ${all.join(', ')}`),
+    ) ?? all
+  );
+}
+
+/** The texts of the findings that name `path`; '' without one. */
+export function findingAt(findings: readonly ConversionFinding[], path: string): string {
+  return findings.flatMap(({ paths, text }) => (paths.includes(path) ? [text] : [])).join('\n');
+}
 
 /**
  * Reads `paths` on the source now, and gives the check that Holdfast answers the same. Fields that

@@ -1,25 +1,15 @@
 /** Clients of a genuine Vault or OpenBao carry on after Holdfast has restored its snapshot. `SOURCES` and `AREAS` select by name. */
-import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { startSite } from '../../acceptance/site.ts';
-import type { Area, Checks } from './area.ts';
+import { type Area, areasIn, type Checks, selected } from './area.ts';
 import { restoreInto, SOURCES, saveSnapshot, startSource } from './source.ts';
 
-const AREAS = readdirSync(new URL('areas', import.meta.url)).map((file) => file.replace(/\.ts$/, ''));
-
-function selected<T extends string>(variable: string, all: readonly T[]): readonly T[] | undefined {
-  return process.env[variable]
-    ?.split(',')
-    .map((name) => all.find((one) => one === name) ?? assert.fail(`${variable} takes ${all.join(', ')}`));
-}
-
-for (const name of selected('SOURCES', SOURCES) ?? SOURCES) {
+for (const name of selected('SOURCES', SOURCES)) {
   test(`the snapshot of ${name}`, async (t) => {
     const source = await startSource(t, name);
     const checks = new Map<string, Checks>();
-    for (const area of selected('AREAS', AREAS) ?? AREAS) {
+    for (const area of selected('AREAS', areasIn('areas'))) {
       const fill: Area = (await import(`./areas/${area}.ts`)).default;
       checks.set(area, await fill(source, { name, t }));
     }

@@ -49,7 +49,9 @@ export async function sourceCli({ node, rootToken }: Site, args: readonly string
 /** Gives the path of the file. */
 export async function saveSnapshot(source: Site): Promise<string> {
   const file = join(source.node.folder, 'source.snap');
-  await sourceCli(source, ['operator', 'raft', 'snapshot', 'save', file]);
+  const args = ['operator', 'raft', 'snapshot', 'save', file];
+  if (source.node.launch.program !== undefined) await sourceCli(source, args);
+  else assert.equal((await source.cli(args)).status, 0);
   return file;
 }
 

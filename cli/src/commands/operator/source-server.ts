@@ -1,7 +1,7 @@
-/** The token and the TLS settings for a Vault or OpenBao server that is imported, or that a warm standby follows. */
+/** The token and the TLS settings for a Vault or OpenBao server that is imported, followed by a warm standby, or exported to. */
 import { pastedText } from '@holdfast/api/text';
 import { type TlsFiles, tlsFiles } from '../../client/tls-files.ts';
-import type { Call } from '../../command.ts';
+import type { BaseCall, Call } from '../../command.ts';
 import { variable } from '../../environment.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
@@ -39,15 +39,24 @@ export function sourceTls({ flags: given }: SourceCall, skipVerify = false): Tls
   });
 }
 
+export function sourceToken(call: SourceCall): Promise<string> {
+  return tokenFor('source', call, call.flags['source-token-file']);
+}
+
 /** From a file, a variable or a prompt: an argument would show in the process list. */
-export async function sourceToken({ flags: given, host, nonInteractive }: SourceCall): Promise<string> {
-  if (given['source-token-file'] !== '') return credentialIn(given['source-token-file']);
-  const instead = 'Set VAULT_SOURCE_TOKEN, or use -source-token-file.';
-  const token = variable(host.env, 'SOURCE_TOKEN');
+export async function tokenFor(
+  server: 'source' | 'target',
+  { host, nonInteractive }: BaseCall,
+  file: string,
+): Promise<string> {
+  if (file !== '') return credentialIn(file);
+  const name = server === 'source' ? 'SOURCE_TOKEN' : 'TARGET_TOKEN';
+  const instead = `Set VAULT_${name}, or use -${server}-token-file.`;
+  const token = variable(host.env, name);
   if (token) return pastedText(token);
   if (nonInteractive || !host.stdin.isTerminal)
-    throw new Failure(1, `A token for the source server is required. ${instead}`);
-  const text = 'Token for the source server (will be hidden): ';
+    throw new Failure(1, `A token for the ${server} server is required. ${instead}`);
+  const text = `Token for the ${server} server (will be hidden): `;
   return pastedText(await askHidden(host, { text, to: 'stderr', what: 'the token', instead }));
 }
 

@@ -10,7 +10,7 @@ import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
 import { putOwn } from '../../replication/skeleton/rows.ts';
 import { readState } from '../../storage/archive/read.ts';
-import { entriesIn, writeState } from '../../storage/archive/write.ts';
+import { entriesIn, estimatedBytes, writeState } from '../../storage/archive/write.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
 import { type BackupDeps, type Copy, type CopyAnswer, type CopyQuestion, edgeOf } from '../deps.ts';
@@ -28,9 +28,6 @@ export type DrillOrder = {
   readonly holdMs: number;
   readonly from: Request;
 };
-
-/** A usual entry with its key, for the room that the copy needs. */
-const ENTRY_BYTES = 512;
 
 export class Drill {
   readonly id: string;
@@ -109,7 +106,7 @@ export class Drill {
   async #rehearse(): Promise<void> {
     const { env, barrier } = this.#deps;
     await this.#noteVerdict();
-    const bytes = entriesIn(barrier.ledger) * ENTRY_BYTES;
+    const bytes = estimatedBytes(barrier.ledger);
     const blocked = () => {
       this.#found.blocked_calls += 1;
     };

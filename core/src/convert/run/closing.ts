@@ -9,8 +9,9 @@ import { mountByAccessorInCluster, storeMount } from '../../model/mounts/table.t
 import type { Item, Section } from '../contract/converter.ts';
 import { type Closes, closesWith } from '../converters/absence.ts';
 import { Unconvertible, Unreachable } from '../source/storage.ts';
+import { TEXT_CHARACTERS_MAX } from './finding-list.ts';
 import type { Attempt } from './item/attempt.ts';
-import { type Finding, TEXT_CHARACTERS_MAX } from './report.ts';
+import type { Finding } from './report.ts';
 
 export type Converting = Extract<Section, { readonly convert: unknown }>;
 

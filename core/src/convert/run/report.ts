@@ -1,7 +1,8 @@
 /** Adds up the findings of all items, in bounded memory. */
-import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Product } from '../contract/converter.ts';
 import { exclusionOf } from './exclusions.ts';
+import { FindingList } from './finding-list.ts';
 
 export type Finding = readonly [path: string, text: string];
 
@@ -27,11 +28,8 @@ export type ReportedMount = { readonly path: string; readonly type: string };
 type Counts = ReportedMount & { converted: number; excluded: number; failed: number };
 
 const MOUNTS_MAX = 1000;
-export const TEXT_CHARACTERS_MAX = 600;
 const BLOCKED_PATHS_MAX = 100;
 const NOTED_PATHS_MAX = 5;
-/** Of all blockers, and of all notes. */
-const LIST_CHARACTERS_MAX = 128 * 1024;
 
 export function noFindings(): Findings {
   return { converted: 0, excluded: [], notes: [], blockers: [] };
@@ -104,41 +102,5 @@ export class Report {
     const counts = this.#mounts.get(mount.path) ?? { ...mount, converted: 0, excluded: 0, failed: 0 };
     this.#mounts.set(mount.path, counts);
     return counts;
-  }
-}
-
-class FindingList {
-  omitted = 0;
-  readonly #pathsMax: number;
-  readonly #merged = new Map<string, { readonly text: string; count: number; readonly paths: string[] }>();
-  #room = LIST_CHARACTERS_MAX;
-
-  constructor(pathsMax: number) {
-    this.#pathsMax = pathsMax;
-  }
-
-  add(mount: ReportedMount, path: string, whole: string): void {
-    const text = whole.slice(0, TEXT_CHARACTERS_MAX);
-    const name = `${mount.path}\n${text}`;
-    const known = this.#merged.get(name);
-    if (known === undefined) {
-      if (this.#takeRoom(text.length + path.length))
-        this.#merged.set(name, { text, count: 1, paths: [path] });
-      else this.omitted += 1;
-    } else if (!known.paths.includes(path)) {
-      known.count += 1;
-      if (known.paths.length < this.#pathsMax && this.#takeRoom(path.length)) known.paths.push(path);
-    }
-  }
-
-  all(): readonly ConversionFinding[] {
-    return [...this.#merged.values()];
-  }
-
-  /** The first finding always has room. */
-  #takeRoom(characters: number): boolean {
-    if (this.#room <= 0) return false;
-    this.#room -= characters;
-    return true;
   }
 }

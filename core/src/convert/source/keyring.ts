@@ -3,9 +3,11 @@
  * Version 2 authenticates the entry's key too, so it does not open as version 1 or in another place.
  */
 
+import { assert } from '../../base/assert.ts';
 import { dataViewOf } from '../../base/binary.ts';
-import { type Bytes, EMPTY, fromBase64, wipe } from '../../base/bytes.ts';
+import { type Bytes, concat, EMPTY, fromBase64, wipe } from '../../base/bytes.ts';
 import type { AeadKey, Crypto } from '../../base/crypto.ts';
+import type { Entropy } from '../../base/env.ts';
 import { fieldOf, textAt } from '../../base/parsed.ts';
 import { slabUtf8 } from '../../base/slab.ts';
 import { damaged, jsonIn, WRAPPED_ROOT_KEY } from './seal-entries.ts';
@@ -53,6 +55,16 @@ export class Keyring {
     );
   }
 
+  /** Under the latest term. */
+  encrypt(entropy: Entropy, key: string, plaintext: Bytes): Bytes {
+    const term = Math.max(...this.#keys.keys());
+    const termKey = this.#keys.get(term);
+    assert(termKey !== undefined, 'a wiped keyring encrypts nothing');
+    const head = Uint8Array.of(term >>> 24, term >>> 16, term >>> 8, term, 2);
+    const nonce = entropy.bytes(NONCE_BYTES);
+    return concat(head, nonce, termKey.seal(nonce, plaintext, slabUtf8(key)));
+  }
+
   wipe(): void {
     for (const key of this.terms.values()) wipe(key);
     this.#keys.clear();
@@ -72,6 +84,12 @@ export function rootKeyIn(unwrapped: Bytes): Bytes {
 /** Nonce, ciphertext and tag without associated data, as a Shamir seal writes them. */
 export function decryptWith(crypto: Crypto, key: Bytes, sealed: Bytes): Bytes | undefined {
   return key.length === KEY_BYTES ? openGcm(crypto.aeadKey(key), sealed, EMPTY) : undefined;
+}
+
+/** The inverse of `decryptWith`. */
+export function encryptWith(crypto: Crypto, entropy: Entropy, key: Bytes, plaintext: Bytes): Bytes {
+  const nonce = entropy.bytes(NONCE_BYTES);
+  return concat(nonce, crypto.aeadKey(key).seal(nonce, plaintext, EMPTY));
 }
 
 function openGcm(key: AeadKey, sealed: Bytes, aad: Bytes): Bytes | undefined {

@@ -1,6 +1,7 @@
 /** A snapshot with its keys. An entry is decrypted when it is read, and only in memory. Of `core/keyring` it shows only the settings. */
 
 import type { Spool } from '../../backup/spool.ts';
+import { assert } from '../../base/assert.ts';
 import { type Bytes, sameValue, utf8, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
@@ -97,7 +98,14 @@ export class OpenSource implements SourceStorage {
   /** Of the root barrier, which encrypts the batch tokens of all namespaces. */
   termKeys(): ReadonlyMap<number, Bytes> {
     this.#mustBeOpen('');
-    return this.#keyrings.of('')?.terms ?? new Map();
+    return this.keyring().terms;
+  }
+
+  /** Of the root barrier. */
+  keyring(): Keyring {
+    const keyring = this.#keyrings.of('');
+    assert(keyring !== undefined, 'the root namespace of an open source has a keyring');
+    return keyring;
   }
 
   /** Opening one may add its sealed children. */

@@ -129,6 +129,11 @@ export class Stored {
     return Object.fromEntries(names.map((name) => [name, this.raw(name)]));
   }
 
+  /** As it was stored. It takes no field. */
+  all(): Json {
+    return this.#fields;
+  }
+
   mustBeTaken(): void {
     const left = this.#left();
     if (left.length > 0)

@@ -31,6 +31,7 @@ import type { SealControl } from '../../storage/seal/control.ts';
 import type { InFlight, WorkerRequests } from './bulkheads/in-flight.ts';
 import type { ConversionControl } from './conversions.ts';
 import type { EventBus } from './events/bus.ts';
+import type { ExportControl } from './exports.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
 /** What the tenants of one thread share. */
@@ -122,6 +123,8 @@ export interface Core {
   readonly drills: Drills;
   /** Absent where there is no scratch storage, as in a drill's own copy. */
   readonly conversions?: ConversionControl | undefined;
+  /** The same. */
+  readonly exports?: ExportControl | undefined;
   readonly audit: AuditBroker;
   /** Absent in a kernel without a node. */
   readonly fitness?: Pick<Fitness, 'causes' | 'doubts'>;

@@ -5,6 +5,7 @@
  * A catch-up reads the head of the WAL and the DR role row together, because that row is in no WAL entry. After a change of a role
  * or of a keyring, requests go to the active node until the next `refresh` has loaded it.
  */
+
 import { type Bytes, EMPTY, equalConstantTime } from '../../base/bytes.ts';
 import type { Outside } from '../../base/outside.ts';
 import { NotActive } from '../../base/refusal.ts';
@@ -13,6 +14,7 @@ import type { Follower } from '../../model/ha/state.ts';
 import { StoredNotes } from '../../replication/dr/keys/stored-notes.ts';
 import { ROLE_KEY as DR_ROLE_KEY } from '../../replication/dr/rows.ts';
 import { loadProgress } from '../../replication/performance/rows.ts';
+import { isExported } from '../../storage/ledger/features.ts';
 import type { ReadSource } from '../kernel/consistency/standby-read.ts';
 import { type Core, roleState } from '../kernel/core.ts';
 import type { RateLimits } from '../kernel/quotas/rate-limits.ts';
@@ -152,8 +154,9 @@ export class StandbyReads implements ReadSource {
   }
 
   #obstacle(): string | undefined {
-    const { replication, ha, conversions, fitness } = this.#deps.core;
+    const { barrier, replication, ha, conversions, fitness } = this.#deps.core;
     if (conversions?.isPending()) return 'a snapshot is being restored';
+    if (isExported(barrier.ledger)) return 'the data was exported';
     if (this.#loaded === undefined || ha.database.isUnreachable())
       return 'it cannot catch up with the storage';
     if (this.#state.kind !== 'serving' || roleState(replication) !== 'active')

@@ -4,6 +4,7 @@ import { parseBool } from '@holdfast/api/values';
 import { Refusal } from '../../base/refusal.ts';
 import { LOCAL_CAUSES } from '../../model/ha/fitness.ts';
 import type { Json } from '../../model/logical/request.ts';
+import { isExported } from '../../storage/ledger/features.ts';
 import { isAwaitingData } from '../../storage/seal/awaiting-data.ts';
 import { type Core, clusterState, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import { autoSealFields, fitnessFields, storageFields } from './seal-status.ts';
@@ -91,6 +92,7 @@ function clusterPassesFor(core: Core, state: NodeState): NodeState {
   const cluster = clusterState(core);
   if (cluster === 'dr-secondary' && core.replication.forwarding.overlaps()) return 'active';
   if (cluster === 'active' && isAwaitingData(core.barrier.ledger)) return 'sealed';
+  if (cluster === 'active' && isExported(core.barrier.ledger)) return 'fenced';
   return isOutOfService(core, state) ? 'fenced' : cluster;
 }
 
@@ -156,6 +158,7 @@ function healthJson(core: Core, standing: Standing): Json {
     ...(open && core.replication.performance.roles.isFenced() && { replication_performance_fenced: true }),
     ...(isOutOfService(core, state) && { write_lease_lapsed: true }),
     ...(open && isAwaitingData(core.barrier.ledger) && { awaiting_data: true }),
+    ...(open && isExported(core.barrier.ledger) && { exported: true }),
     ...storageFields(core),
     ...fitnessFields(core),
     ...raftFields(core, standing),

@@ -22,6 +22,11 @@ import { configStateSanitizedRoute } from './config/state/sanitized.ts';
 import { configUiHeaderRoute, configUiHeadersRoute } from './config/ui/headers.ts';
 import { decodeTokenRoute } from './decode-token.ts';
 import { eventsSubscribeRoute } from './events/subscribe.ts';
+import { exportCompleteRoute } from './export/complete.ts';
+import { exportSnapshotRoute } from './export/snapshot.ts';
+import { exportStartRoute } from './export/start.ts';
+import { exportUpdateRoute } from './export/update.ts';
+import { exportRoute } from './export.ts';
 import { featuresRoute } from './features.ts';
 import { generateRootAttemptRoute, generateRootTokenAttemptRoute } from './generate-root/attempt.ts';
 import { generateRootTokenUpdateRoute, generateRootUpdateRoute } from './generate-root/update.ts';
@@ -114,6 +119,11 @@ export const systemRoutes: readonly Route[] = served(SERVING, [
   configUiHeaderRoute,
   configUiHeadersRoute,
   decodeTokenRoute,
+  exportCompleteRoute,
+  exportRoute,
+  exportSnapshotRoute,
+  exportStartRoute,
+  exportUpdateRoute,
   featuresRoute,
   generateRootAttemptRoute,
   generateRootTokenAttemptRoute,

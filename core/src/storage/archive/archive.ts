@@ -20,6 +20,8 @@ export type ArchiveSummary = {
 
 /** A snapshot on its way out. */
 export type Archive = {
+  /** It is for Vault or OpenBao, and not a snapshot of Holdfast. */
+  readonly isForeign?: true;
   /** To be read once. Throws when the data is damaged or replaced meanwhile: then there is no snapshot. */
   readonly state: AsyncIterable<Bytes>;
   /** Known when `state` has ended. */

@@ -154,6 +154,14 @@ export async function* writeIncrement(
   }
 }
 
+/** A usual entry with its key. */
+const ENTRY_BYTES = 512;
+
+/** The room that a copy of the data needs, about. */
+export function estimatedBytes(ledger: Reading): number {
+  return entriesIn(ledger) * ENTRY_BYTES;
+}
+
 /** The number of replicated entries. */
 export function entriesIn(ledger: Reading): number {
   return REPLICATED_CLASSES.reduce((sum, keyClass) => sum + (ledger.node(keyClass, '')?.count ?? 0), 0);

@@ -18,6 +18,7 @@ export type Feature =
   | 'local-auto-failover'
   | 'local-awaiting-data'
   | 'local-ended-items'
+  | 'local-exported'
   | 'local-imported-tokens'
   | 'local-ip-bound-tokens'
   | 'local-metadata-cas'
@@ -51,6 +52,7 @@ export const FEATURES: readonly Feature[] = [
   'local-auto-failover',
   'local-awaiting-data',
   'local-ended-items',
+  'local-exported',
   'local-imported-tokens',
   'local-ip-bound-tokens',
   'local-metadata-cas',
@@ -71,6 +73,11 @@ export const FEATURES: readonly Feature[] = [
   'rate-limit-scopes',
   'root-key-rotation',
 ];
+
+/** The data has moved to Vault or OpenBao, so this cluster serves no client, and rotates and revokes nothing. */
+export function isExported(ledger: { features(): Features }): boolean {
+  return ledger.features().includes('local-exported');
+}
 
 export const FEATURES_PREFIX: Key = 'shared/core/features/';
 

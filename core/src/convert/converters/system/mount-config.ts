@@ -6,7 +6,13 @@ import type { LockoutOptions, MountConfig } from '../../../model/mounts/mount.ts
 import type { Stored } from '../../source/stored.ts';
 
 /** By Vault's numbers. */
-const TOKEN_TYPES = ['default-service', 'service', 'batch', 'default-service', 'default-batch'];
+export const TOKEN_TYPES: readonly string[] = [
+  'default-service',
+  'service',
+  'batch',
+  'default-service',
+  'default-batch',
+];
 
 /** Holdfast lacks them, and the import's rule says what that means. */
 const UNSUPPORTED = [

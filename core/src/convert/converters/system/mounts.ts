@@ -53,7 +53,7 @@ export type TablesCall = CatalogCall &
 type Place = Omit<SourceNamespace, 'mounts'>;
 
 /** Every Vault 2.0 has this mount. */
-const AGENT_REGISTRY = 'agent_registry';
+export const AGENT_REGISTRY = 'agent_registry';
 
 const TAINTED =
   'the mount was being disabled or moved; exclude it if it was being disabled, or else take a snapshot after the move. If that is stuck, run "lease revoke -force -prefix" for the mount on the source server, and repeat it';
@@ -241,7 +241,10 @@ function tuned(
   return { ...entry, config };
 }
 
-function prefixOf({ prefix }: Place, { table, uuid }: MountEntry): string {
+export function prefixOf(
+  { prefix }: Pick<Place, 'prefix'>,
+  { table, uuid }: Pick<MountEntry, 'table' | 'uuid'>,
+): string {
   return `${prefix}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
 }
 

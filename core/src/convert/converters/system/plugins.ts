@@ -36,7 +36,7 @@ export type CatalogCall = Reporter &
 
 export const PLUGIN_CATALOG = 'core/plugin-catalog/';
 
-const PINNED = 'pinned/';
+export const PINNED = 'pinned/';
 /** OpenBao resolves this version at each start of the plugin. Here it becomes a fixed one. */
 const LATEST = 'latest';
 

@@ -5,6 +5,8 @@ const WAY_OUT = 'Reconnect the secondaries, or continue without them: "holdfast 
 const IN_DOUBT = 'This cluster has stored the write, and a failover may lose it';
 
 export const SAFETY_TEXT = {
+  heldForExport:
+    'this cluster is exporting its data to Vault or OpenBao, and takes no writes meanwhile. The request did nothing',
   leaseLapsed: (granted: number, required: number) =>
     `the write lease of this primary has lapsed: ${granted} of ${required} required secondaries renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
   witnessedLeaseLapsed: `the write lease of this primary has lapsed: neither the secondaries nor the witness renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,

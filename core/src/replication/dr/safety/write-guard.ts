@@ -13,6 +13,7 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { Wakeup } from '../../../base/wakeup.ts';
 import { durabilityText, synchronousMounts } from '../../../model/mounts/durability.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import { isExported } from '../../../storage/ledger/features.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { SessionView } from '../primary/session-view.ts';
@@ -79,6 +80,7 @@ export class WriteGuard {
   /** The level at which the present shortage was reported. */
   #reported: 'warn' | 'error' | undefined;
   #ending = false;
+  #isHeld = false;
   /** Monotonic. Until then a synchronous write waits for the demoted primary, rather than use the suspension. */
   #expectedUntil = Number.NEGATIVE_INFINITY;
 
@@ -88,10 +90,10 @@ export class WriteGuard {
     this.settings = deps.settings;
   }
 
-  /** The configuration or automatic failover asks something of every write. Otherwise only a mount can. */
+  /** The configuration, automatic failover or an export asks something of every write. Otherwise only a mount can. */
   get guardsAll(): boolean {
     const { durability, writeLease } = this.settings;
-    return durability > 0 || writeLease !== undefined || this.#failover() !== undefined;
+    return durability > 0 || writeLease !== undefined || this.#failover() !== undefined || this.#isHeld;
   }
 
   /** `stop_reads`: reads need the write lease too. */
@@ -114,6 +116,7 @@ export class WriteGuard {
   /** Before a commit. Uncovered 503 when it could not be acknowledged. */
   async admit(demands: readonly Demand[]): Promise<void> {
     const { clock, metrics } = this.#deps.env;
+    if (this.#isHeld) throw new Uncovered(503, SAFETY_TEXT.heldForExport);
     const wanted = this.wanted(demands);
     if (wanted > 0 && this.suspension() !== undefined) {
       await this.#waiters.until(
@@ -242,6 +245,40 @@ export class WriteGuard {
     return this.lease()?.state !== 'lapsed';
   }
 
+  /** Whether jobs may run, and external systems may be called. */
+  mayAct(): boolean {
+    return !this.#isHeld && !isExported(this.#deps.barrier.ledger) && this.mayWrite();
+  }
+
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
+  /** For an export: refuses writes and pauses jobs until the result is called. Call it in a role change, so that none is under way. */
+  hold(): () => void {
+    this.#isHeld = true;
+    return () => {
+      this.#isHeld = false;
+    };
+  }
+
+  /** Whether every DR secondary that could be promoted has the head on its disk, in the time that a synchronous write waits. */
+  async awaitAllSecondaries(): Promise<boolean> {
+    const { barrier, sessions, settings } = this.#deps;
+    if (!this.#isPrimary()) return true;
+    const { index } = barrier.ledger.head();
+    const wanted = await this.#listPromotable();
+    const haveIt = () =>
+      wanted.every((id) => holding(sessions(), index).some(({ clusterId }) => clusterId === id));
+    await this.#waiters.until(haveIt, settings.durabilityTimeoutMs);
+    return haveIt();
+  }
+
+  async #listPromotable(): Promise<readonly string[]> {
+    const known = await this.#deps.barrier.read(listSecondaries);
+    return [...new Set(known.filter(({ proves }) => proves).map(({ usedBy = '' }) => usedBy))];
+  }
+
   lease(): WriteLease | undefined {
     const [failover, { writeLease }] = [this.#failover(), this.settings];
     const ttlMs = (failover ?? writeLease)?.ttlMs;
@@ -337,8 +374,7 @@ export class WriteGuard {
   /** Counts the secondaries that have finished their first copy, after one has come or gone. */
   async recount(): Promise<void> {
     if (this.settings.writeLease === undefined && !this.#deps.hasWitness && !this.#failover()) return;
-    const known = await this.#deps.barrier.read(listSecondaries);
-    this.#promotable = [...new Set(known.filter(({ proves }) => proves).map(({ usedBy = '' }) => usedBy))];
+    this.#promotable = await this.#listPromotable();
     this.wake();
   }
 

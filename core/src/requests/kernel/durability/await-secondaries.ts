@@ -55,10 +55,13 @@ export async function admitWrites(pass: Pass): Promise<void> {
   if (pass.admitted === undefined && isGuarded(pass)) await admit(pass);
 }
 
-/** A 503 says that nothing was written. That is wrong once the intent is stored, and perhaps carried out. */
+/** A 503 says that nothing was written. That is wrong once the intent is stored, and perhaps carried out. Otherwise it names an export that is the cause. */
 export function afterIntent(pass: Pass, failure: unknown): unknown {
-  if (!pass.intended || !(failure instanceof Uncovered) || failure.status !== 503) return failure;
-  return new Uncovered(504, SAFETY_TEXT.interrupted);
+  if (!(failure instanceof Uncovered) || failure.status !== 503) return failure;
+  if (pass.intended) return new Uncovered(504, SAFETY_TEXT.interrupted);
+  return !pass.isOnWorker && pass.core.replication.guard.isHeld
+    ? new Uncovered(503, SAFETY_TEXT.heldForExport)
+    : failure;
 }
 
 function isGuarded(pass: Pass): boolean {

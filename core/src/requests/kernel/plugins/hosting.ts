@@ -25,7 +25,7 @@ export function hostingOf(core: Core, calls: OutsideCalls): Hosting {
     env: core.env,
     store: keys.awaiting(core.store),
     admittedStore: keys.awaiting(core.store, { hasActed: () => true }),
-    mayWrite: () => guard.mayWrite(),
+    mayWrite: () => guard.mayAct(),
     apiAddress: core.config.apiAddress,
     admits: async (mount) =>
       (await core.barrier.ledger.hasRoom()) &&

@@ -3,6 +3,7 @@
 import { NeedsWriter, NotActive, NotServing, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
 import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
+import { isExported } from '../../../storage/ledger/features.ts';
 import { type Core, roleState } from '../core.ts';
 import type { Pass } from '../matrix/pass.ts';
 import {
@@ -18,6 +19,8 @@ export const NO_SUCCESSOR =
   'this cluster has switched over to another one, and cannot reach it. The request did nothing: try again';
 export const OUT_OF_SERVICE =
   'the write lease of this primary has lapsed, and "stop_reads" is set: it serves no requests. Check whether a secondary was promoted. Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
+export const EXPORTED =
+  'the data of this cluster was exported to Vault or OpenBao, and it serves no requests: use that server. If that one is stopped for good, "holdfast operator export -cancel -force" makes this cluster serve again';
 
 /** How long a request waits for a new primary's first write lease, or for a renewal at the witness. */
 const FIRST_GRANT_MS_MAX = 3000;
@@ -40,6 +43,8 @@ export function routingFacts(core: Core, isWorker = false, servesReads = false):
     cluster: node === 'standby' ? roleState(core.replication) : node,
     isWorker,
     isRestoring,
+    // Request workers do not run then.
+    isExported: !isWorker && isExported(core.barrier.ledger),
     servesReads,
   };
 }
@@ -97,6 +102,8 @@ function refusalFor(core: Core, reason: RefusalReason): Refusal {
       return new NotServing(503, core.replication.fencedText());
     case 'active':
       return new Refusal(400, 'this path is not available on an active cluster');
+    case 'exported':
+      return new NotServing(503, EXPORTED);
     case 'lease-lapsed':
       return new NotServing(
         503,

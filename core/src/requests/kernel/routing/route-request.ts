@@ -47,9 +47,11 @@ export type RoutingFacts = {
   readonly successor?: SuccessorPort | 'unreachable' | undefined;
   /** `stop_reads` is set and the write lease has lapsed, so another cluster may have newer data. */
   readonly leaseLapsed?: boolean;
+  /** The data has moved to Vault or OpenBao. */
+  readonly isExported?: boolean;
 };
 
-export type RefusalReason = ClusterState | 'lease-lapsed' | 'successor-unreachable';
+export type RefusalReason = ClusterState | 'exported' | 'lease-lapsed' | 'successor-unreachable';
 
 /** This thread authorizes, audits and answers the request. */
 export type Admitted =
@@ -128,6 +130,7 @@ function routeOnMainThread(request: RoutedRequest, facts: RoutingFacts): Routing
   if (facts.isRestoring && request.declaration?.duringRestore) return SERVE;
   const states = request.declaration?.states ?? ACTIVE_ONLY;
   if (!states.includes(cluster)) return refuse(cluster);
+  if (facts.isExported && !isClusterLocal(request)) return refuse('exported');
   if (facts.leaseLapsed && node === 'active' && needsWriteLease(request)) return refuse('lease-lapsed');
   const { target, operation } = request;
   if (!facts.isPerformanceSecondary || target === undefined || operation === undefined) return SERVE;
@@ -139,7 +142,7 @@ function routeOnMainThread(request: RoutedRequest, facts: RoutingFacts): Routing
 
 function suitsStandby(request: RoutedRequest, facts: RoutingFacts): boolean {
   const { path, declaration, operation, target } = request;
-  if (operation === undefined || request.needsActiveNode) return false;
+  if (operation === undefined || request.needsActiveNode || facts.isExported) return false;
   if (target !== undefined) return isLocalRead(target, operation, facts);
   if (path.startsWith('sys/')) return declaration?.onStandbyNode === 'serve';
   return operation === 'read' || operation === 'list' || operation === 'update';

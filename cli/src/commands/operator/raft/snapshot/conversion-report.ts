@@ -53,11 +53,11 @@ export function section(title: string, lines: readonly string[]): readonly strin
   return lines.length === 0 ? [] : [[title, ...lines.map(printable)].join('\n  ')];
 }
 
-function more(count: number): readonly string[] {
+export function more(count: number): readonly string[] {
   return count > 0 ? [`and ${count} more`] : [];
 }
 
 /** The users of the source chose the paths. */
-function printable(value: string | number): string {
+export function printable(value: string | number): string {
   return String(value).replace(/\p{Cc}/gu, (character) => encodeURIComponent(character));
 }

@@ -92,7 +92,7 @@ function askKey(
 }
 
 /** Writes a message unless it repeats the last one. */
-function messagesTo({ stderr }: Host): (message: string) => void {
+export function messagesTo({ stderr }: Host): (message: string) => void {
   let last = '';
   return (message) => {
     if (message !== last) stderr.write(`${message}\n`);

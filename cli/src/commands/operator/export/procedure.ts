@@ -1,0 +1,173 @@
+/** The steps of an export: dry run, preparation of the target, key shares, reading, handover, verification. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { EXPORT_SILENCE_MS, type ExportReport, type ExportStatus } from '@holdfast/api/export-status';
+import { pastedText } from '@holdfast/api/text';
+import { messageOf } from '@holdfast/api/values';
+import type { Client } from '../../../client/client.ts';
+import type { ExitCode } from '../../../command.ts';
+import { Failure, orFail } from '../../../failure.ts';
+import { wrap } from '../../../output/wrap.ts';
+import { credentialIn } from '../source-server.ts';
+import { collectShares } from './control.ts';
+import { handOver } from './handover.ts';
+import { printExport } from './report.ts';
+import { awaitEndOf, EXPORT_PATH, readStatus, type Session, send } from './session.ts';
+import {
+  awaitRestored,
+  openTarget,
+  prepareTarget,
+  type Target,
+  takeSnapshot,
+  tokenAccessor,
+} from './target.ts';
+import { compare, type Reading, readAll } from './verification.ts';
+
+type Options = {
+  readonly isDryRun: boolean;
+  readonly isPartial: boolean;
+  readonly tokens: readonly string[];
+};
+
+/** What is known when this cluster has stopped serving. */
+type Exported = {
+  readonly status: ExportStatus;
+  readonly accessor: string;
+  readonly readings: readonly Reading[];
+  /** Why the target has not confirmed the restore. */
+  readonly doubt: string | undefined;
+};
+
+const PROGRESS_MS = 5000;
+/** For a target that may never have got the whole snapshot. */
+const DOUBTFUL_MS_MAX = 60_000;
+const UNDO_ATTEMPTS = 10;
+const UNDO_PAUSE_MS = 2000;
+
+/** Blank lines and comments are skipped. */
+export function tokensIn(file: string): readonly string[] {
+  const lines = credentialIn(file)
+    .split(/\r\n?|\n/)
+    .map(pastedText);
+  return lines.filter((line) => line !== '' && !line.startsWith('#'));
+}
+
+export async function exportTo(session: Session, targetClient: Client, options: Options): Promise<ExitCode> {
+  const { terminal, host } = session;
+  // Before anybody types a key: it fails without a root token.
+  const before = await readStatus(session);
+  if (before.exported) throw new Failure(2, `Error: ${before.message}.`);
+  const target = await openTarget(session, targetClient);
+  const tried = await read(
+    session,
+    (await prepare(session, target, { ...options, isDryRun: true })).nonce,
+    'Dry run',
+  );
+  const obstacle = tried.report === undefined ? tried.message : obstacleIn(tried.report, options.isPartial);
+  if (options.isDryRun || obstacle !== undefined || tried.report === undefined) {
+    printExport(terminal, tried);
+    if (!options.isDryRun) terminal.error(`Nothing was exported: ${obstacle}.`);
+    return obstacle === undefined ? 0 : 2;
+  }
+  await prepareTarget(session, target, tried.report, options.isPartial);
+  const prepared = await prepare(session, target, options);
+  const { status, accessor, readings, doubt } = await withUndo(session, prepared.nonce, async () => {
+    await collectShares(session, prepared);
+    return transfer(session, target, prepared.nonce);
+  });
+  host.stderr.write('This cluster has stopped serving. Waiting for the target to load the data.\n');
+  if (!(await awaitRestored(target, accessor, doubt === undefined ? undefined : DOUBTFUL_MS_MAX)))
+    throw new Failure(
+      2,
+      `${doubt ?? 'The target has taken the snapshot'}\n\n${wrap(`The target does not serve the data yet. ${wayBack(session)}`)}`,
+    );
+  const checks = status.report?.checks ?? [];
+  host.stderr.write(`Verifying ${checks.length} reads on the target.\n`);
+  const verification = compare(checks, readings, await readAll(target.client, checks));
+  const message = `the export has completed: ${target.client.addressText} has the data, and this cluster serves no clients. Move the clients, then stop both sites of this cluster`;
+  printExport(terminal, { ...status, state: 'completed', exported: true, message }, verification);
+  if (verification.differences.length === 0) return 0;
+  terminal.error(wrap(`The verification has found differences. ${wayBack(session)}`));
+  return 2;
+}
+
+function obstacleIn({ blockers, losses }: ExportReport, isPartial: boolean): string | undefined {
+  if (blockers.length > 0) return 'correct the blockers';
+  return losses.length > 0 && !isPartial ? 'correct the losses, or accept them with -partial' : undefined;
+}
+
+async function prepare(
+  session: Session,
+  target: Target,
+  { isDryRun, isPartial, tokens }: Options,
+): Promise<ExportStatus> {
+  return send<ExportStatus>(session, '', {
+    target_address: target.client.addressText,
+    target_snapshot: await takeSnapshot(target),
+    target_keys: target.keys,
+    target_plugins: target.plugins,
+    tokens,
+    dry_run: isDryRun,
+    partial: isPartial,
+  });
+}
+
+function read(session: Session, nonce: string, what: string): Promise<ExportStatus> {
+  let shown = Number.NEGATIVE_INFINITY;
+  return awaitEndOf(session, nonce, 'exporting', ({ items }) => {
+    if (Date.now() - shown < PROGRESS_MS) return;
+    shown = Date.now();
+    session.host.stderr.write(`${what}: ${items} items read.\n`);
+  });
+}
+
+async function transfer(session: Session, target: Target, nonce: string): Promise<Exported> {
+  session.host.stderr.write('Stopping writes, rotation and revocation.\n');
+  await send(session, 'start', { nonce });
+  const status = await read(session, nonce, 'Export');
+  if (status.state !== 'ready') {
+    if (status.report !== undefined) printExport(session.terminal, status);
+    throw new Failure(2, `Error: ${status.message}.`);
+  }
+  // A step that fails reports it.
+  const heartbeat = setInterval(() => void readStatus(session).catch(() => undefined), EXPORT_SILENCE_MS / 6);
+  try {
+    const accessor = await orFail('Error reading the token store', tokenAccessor(session.client));
+    const readings = await readAll(session.client, status.report?.checks ?? []);
+    const handover = await handOver(session, target, nonce);
+    return { status, accessor, readings, doubt: handover.kind === 'unknown' ? handover.reason : undefined };
+  } finally {
+    clearInterval(heartbeat);
+  }
+}
+
+/** `work` fails only while the target is certainly empty, so this cluster may serve again. */
+async function withUndo(session: Session, nonce: string, work: () => Promise<Exported>): Promise<Exported> {
+  try {
+    return await work();
+  } catch (error) {
+    const outcome = await undo(session, nonce);
+    if (error instanceof Failure)
+      throw new Failure(error.code, `${error.message.trimEnd()}\n\n${wrap(outcome)}`);
+    throw error;
+  }
+}
+
+async function undo(session: Session, nonce: string): Promise<string> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const status = await readStatus(session);
+      // A node that has taken over knows no nonce, and may have the marker of this export.
+      if (status.nonce === nonce || status.nonce === '')
+        await session.client.delete(EXPORT_PATH, { force: 'true' });
+      return 'The export is cancelled: the target has none of the data, and this cluster serves as before.';
+    } catch (error) {
+      if (attempt === UNDO_ATTEMPTS)
+        return `The target has none of the data. The export could not be cancelled (${messageOf(error).split('\n').at(-1)}). It ends by itself, unless sys/health shows "exported": then run "${session.program} operator export -cancel -force".`;
+      await pause(UNDO_PAUSE_MS);
+    }
+  }
+}
+
+function wayBack({ program }: Session): string {
+  return `Read the log of the target. To return to this cluster, stop the target for good, and run "${program} operator export -cancel -force".`;
+}

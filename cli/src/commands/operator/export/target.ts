@@ -1,0 +1,150 @@
+/** The Vault or OpenBao server that gets an export. */
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ExportReport } from '@holdfast/api/export-status';
+import { isObject } from '@holdfast/api/values';
+import type { Client } from '../../../client/client.ts';
+import { Failure, orFail, RequestError } from '../../../failure.ts';
+import { requireKeyShare } from '../../../input/hidden.ts';
+import { mapOf, parseTree, textOf } from '../../../output/tree.ts';
+import { mustAllowPrompt } from './control.ts';
+import type { Session } from './session.ts';
+
+export type Target = {
+  readonly client: Client;
+  readonly keys: readonly string[];
+  /** The built-in ones, each as `kind/name`. */
+  readonly plugins: readonly string[];
+};
+
+export const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
+
+/** The storage of earlier versions lacks fields that carry restrictions. */
+const OLDEST = { Vault: [2, 0], OpenBao: [2, 7] } as const;
+/** That of an empty server has about 20 KB. */
+const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;
+/** A server loads every lease and entity before it serves. */
+const RESTORED_MS_MAX = 15 * 60_000;
+const POLL_MS = 100;
+
+/** Checks the target, and asks for its unseal keys. */
+export async function openTarget(session: Session, client: Client): Promise<Target> {
+  const seal = await orFail('Error reading the status of the target', client.json('GET', 'sys/seal-status'));
+  const refuse = (reason: string) =>
+    new Failure(2, `The target ${client.addressText} cannot take an export: ${reason}.`);
+  if (seal.get('initialized') !== true || seal.get('sealed') !== false)
+    throw refuse('initialize and unseal it first');
+  if (seal.get('storage_type') !== 'raft') throw refuse('it must use Raft storage');
+  if (seal.get('recovery_seal') === true)
+    throw refuse(
+      'it has an auto seal. Initialize it with a Shamir seal, and migrate its seal after the export',
+    );
+  const token = await orFail(
+    'Error checking the token of the target',
+    dataOf(client, 'auth/token/lookup-self'),
+  );
+  if (!(Array.isArray(token['policies']) && token['policies'].includes('root')))
+    throw refuse('the token is not a root token');
+  const { detailed } = await orFail(
+    'Error reading the plugins of the target',
+    dataOf(client, 'sys/plugins/catalog'),
+  );
+  const builtIn = (Array.isArray(detailed) ? detailed : [])
+    .filter(isObject)
+    .filter((one) => one['builtin'] === true);
+  const version = textOf(seal.get('version'));
+  const problem = whyUnsupported(
+    version,
+    builtIn.map((one) => String(one['version'])),
+  );
+  if (problem !== undefined) throw refuse(problem);
+  mustAllowPrompt(session);
+  const [keys, threshold] = [[] as string[], Number(seal.get('t'))];
+  while (keys.length < threshold)
+    keys.push(
+      await requireKeyShare(
+        session.host,
+        `Unseal Key ${keys.length + 1}/${threshold} of the target (will be hidden): `,
+        `Too few unseal keys of the target: the input ended after ${keys.length} of ${threshold}. Give different keys, one on each line.`,
+      ),
+    );
+  return { client, keys, plugins: builtIn.map((one) => `${one['type']}/${one['name']}`) };
+}
+
+/** Each product names itself in the versions of its built-in plugins. */
+function whyUnsupported(version: string, pluginVersions: readonly string[]): string | undefined {
+  const isOf = (suffix: string) => pluginVersions.some((one) => one.endsWith(suffix));
+  const product = isOf('+builtin.bao') ? 'OpenBao' : isOf('+builtin.vault') ? 'Vault' : undefined;
+  if (product === undefined) return 'it is neither Vault nor OpenBao';
+  if (version.includes('+ent'))
+    return 'the storage of Vault Enterprise is not supported. Export to the Community edition, and upgrade that';
+  const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10));
+  const [majorMin, minorMin] = OLDEST[product];
+  if (major > majorMin || (major === majorMin && minor >= minorMin)) return undefined;
+  return `it runs ${product} ${version}, which would ignore some restrictions. Use ${product} ${majorMin}.${minorMin} or later`;
+}
+
+/** In base64. */
+export async function takeSnapshot({ client }: Target): Promise<string> {
+  const response = await orFail(
+    'Error taking a snapshot of the target',
+    client.transfer('GET', SNAPSHOT_PATH),
+  );
+  let bytes = 0;
+  const bounded = Readable.from(response).map((piece: Buffer) => {
+    bytes += piece.length;
+    if (bytes > SNAPSHOT_BYTES_MAX)
+      throw new Failure(2, 'The target is not empty. Export to a server that was just initialized.');
+    return piece;
+  });
+  return (await buffer(bounded)).toString('base64');
+}
+
+/** With `isPartial`, a write that the target refuses becomes a loss of the export. */
+export async function prepareTarget(
+  { terminal }: Session,
+  { client }: Target,
+  { preparations }: ExportReport,
+  isPartial: boolean,
+): Promise<void> {
+  for (const { path, body } of preparations) {
+    try {
+      await client.write(path, mapOf(parseTree(JSON.stringify(body))));
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      const text = `The target has refused ${path}: ${error.message}`;
+      if (!isPartial)
+        throw new Failure(
+          2,
+          `${text}\n\nNothing was exported. Correct that, or accept the loss with -partial.`,
+        );
+      terminal.warn(text);
+    }
+  }
+}
+
+/** The accessor of the token store. It differs between two servers until one has the data of the other. */
+export async function tokenAccessor(client: Client): Promise<string> {
+  const { accessor } = await dataOf(client, 'sys/auth/token');
+  return String(accessor);
+}
+
+/** Whether the target has come to serve the export. It answers a restore before it has loaded the data. */
+export async function awaitRestored(
+  { client }: Target,
+  accessor: string,
+  msMax: number = RESTORED_MS_MAX,
+): Promise<boolean> {
+  for (const end = Date.now() + msMax; Date.now() < end; await pause(POLL_MS)) {
+    const found = await tokenAccessor(client).catch((error: unknown) => {
+      if (!(error instanceof RequestError)) throw error;
+    });
+    if (found === accessor) return true;
+  }
+  return false;
+}
+
+async function dataOf(client: Client, path: string): Promise<Readonly<Record<string, unknown>>> {
+  return JSON.parse((await client.request('GET', path)).body).data ?? {};
+}

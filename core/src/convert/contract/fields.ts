@@ -1,0 +1,70 @@
+/**
+ * Turns a document of Holdfast into one of Go, with a decision for each field. The type checker asks for one when a field is added
+ * to the stored type. A stored field without one may be a restriction, so it fails the item.
+ */
+import { ZERO_TIME } from '../../base/time.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { Unconvertible } from '../source/storage.ts';
+
+/** The target's name for the same value, a function that gives the target's fields, or why no field of its own is needed. */
+export type Decision<V> = string | ((value: V) => Json) | { readonly omitted: string };
+
+type FieldName<T> = T extends unknown ? keyof T : never;
+type FieldValue<T, Name> = T extends unknown ? (Name extends keyof T ? T[Name] : undefined) : never;
+
+/** For a union, those of all its members. */
+export type Decisions<T> = { readonly [Name in FieldName<T>]: Decision<FieldValue<T, Name>> };
+
+const NS_PER_MS = 1e6;
+/** Just below the longest `time.Duration`. */
+const NS_MAX = 9e18;
+
+/** A function is called for an absent field too. */
+export function fieldsOf<T extends object>(document: T, decisions: NoInfer<Decisions<T>>): Json {
+  const values: Json = { ...document } as Json;
+  const unknown = Object.keys(values).filter(
+    (name) => !Object.hasOwn(decisions, name) && isSet(values[name]),
+  );
+  if (unknown.length > 0)
+    throw new Unconvertible(
+      `the export does not know the stored field ${unknown.join(', ')}, and the item could be less restricted without it`,
+    );
+  const fields = {};
+  // Each decision gets the value of its own field.
+  for (const [name, decision] of Object.entries(decisions as Readonly<Record<string, Decision<unknown>>>)) {
+    if (typeof decision === 'function') Object.assign(fields, decision(values[name]));
+    else if (typeof decision === 'string') Object.assign(fields, { [decision]: values[name] });
+  }
+  return fields;
+}
+
+/** A restriction that the target would ignore: the item fails if the field is set. */
+export function refused(reason: string): (value: unknown) => Json {
+  return (value) => {
+    if (isSet(value)) throw new Unconvertible(reason);
+    return {};
+  };
+}
+
+/** From ms to a `time.Duration`. */
+export function asDuration(name: string): (ms: number | undefined) => Json {
+  return (ms) => ({ [name]: durationOf(ms) });
+}
+
+/** From ms since 1970 to a `time.Time`. */
+export function asTime(name: string): (ms: number | undefined) => Json {
+  return (ms) => ({ [name]: goTimeOf(ms) });
+}
+
+export function durationOf(ms = 0): number {
+  return Math.min(Math.round(ms) * NS_PER_MS, NS_MAX);
+}
+
+/** Go's zero time for undefined. */
+export function goTimeOf(ms: number | undefined): string {
+  return ms === undefined ? ZERO_TIME : new Date(ms).toISOString();
+}
+
+function isSet(value: unknown): boolean {
+  return typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value);
+}

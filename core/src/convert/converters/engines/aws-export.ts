@@ -1,0 +1,3 @@
+import type { Exporter } from '../../contract/exporter.ts';
+
+export const awsEngineExporter: Exporter = { sections: () => [] };

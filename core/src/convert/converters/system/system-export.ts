@@ -1,0 +1,8 @@
+/** The inverse of `system.ts`. */
+import type { Exporter } from '../../contract/exporter.ts';
+import { AUDIT_EXPORTS } from './audit-export.ts';
+import { PLUGIN_EXPORTS } from './plugins-export.ts';
+
+export const systemExporter: Exporter = {
+  sections: ({ entry }) => (entry.namespace === undefined ? [...PLUGIN_EXPORTS, ...AUDIT_EXPORTS] : []),
+};

@@ -1,0 +1,110 @@
+/**
+ * Keeps this cluster from changing what an export reads, and takes it out of service afterwards.
+ *
+ * While the export reads, the hold is in memory, so it ends with the process, the role or the export. Only `complete` stores anything:
+ * the feature `local-exported`, which DR secondaries replicate, and which an older version refuses to open.
+ */
+import { badRequest, Refusal } from '../../base/refusal.ts';
+import { familyOf } from '../../model/logical/key-table.ts';
+import { systemKeys } from '../../requests/system/storage-keys.ts';
+import { type Feature, featureKey } from '../../storage/ledger/features.ts';
+import type { ExportDeps } from './deps.ts';
+
+const MARKER: Feature = 'local-exported';
+/** The class `cluster` includes them, although an export reads them. */
+const TABLES = /^(?:shared|local)\/core\/(?:mounts|auth|namespaces\/)/;
+
+const CHANGED = 'a put-back, recovery or restore has changed the data while it was read';
+const NOT_REPLICATED =
+  'a DR secondary has not confirmed that it stops too. Reconnect it or revoke it, and export again';
+
+export class Hold {
+  readonly #deps: ExportDeps;
+  readonly #releases: (() => void)[] = [];
+  #hasChanged = false;
+  #isOwnChange = false;
+  #isReleased = false;
+
+  constructor(deps: ExportDeps) {
+    this.#deps = deps;
+  }
+
+  /** Refusal 400 if `complete` could not stop every node and DR secondary now. */
+  async check(): Promise<void> {
+    const { store, replication } = this.#deps.core;
+    if (replication.performance.mode() === 'secondary')
+      throw badRequest('a performance secondary cannot export: export from its primary');
+    const blockers = await store.read((tx) => replication.versionGate.blockers(tx, MARKER));
+    if (blockers.length > 0)
+      throw badRequest(
+        `an export must stop every node and DR secondary, but ${blockers.join('; ')}. Upgrade and start them, or remove them`,
+      );
+  }
+
+  /** The role change lets calls to external systems and their writes finish first. */
+  begin(): Promise<void> {
+    const { barrier, replication } = this.#deps.core;
+    return this.#changeRole('an export stops writes', async () => {
+      if (this.#isReleased) return;
+      this.#releases.push(
+        replication.guard.hold(),
+        barrier.ledger.onChange((keys) => {
+          for (const key of keys) this.#hasChanged ||= isExportedKey(key);
+        }),
+      );
+    });
+  }
+
+  /** Some operations of operators do not pass the write guard. */
+  mustBeUnchanged(): void {
+    if (this.#hasChanged) throw badRequest(CHANGED);
+  }
+
+  /** When it resolves, neither site serves, rotates or revokes. When it rejects, the marker is gone, unless the node has lost its role. */
+  async complete(): Promise<void> {
+    const { store, replication } = this.#deps.core;
+    await this.#changeRole('an export completes', async () => {
+      if (this.#isReleased) throw badRequest('the export has ended');
+      this.mustBeUnchanged();
+      await store.transact((tx) => replication.versionGate.use(tx, MARKER));
+    });
+    if (await replication.guard.awaitAllSecondaries()) return;
+    await this.#changeRole('an export has failed', () => deleteMarker(this.#deps));
+    throw new Refusal(400, NOT_REPLICATED);
+  }
+
+  /** Whether the role change that has just been committed was this hold's. */
+  takeOwnChange(): boolean {
+    const isOwn = this.#isOwnChange;
+    this.#isOwnChange = false;
+    return isOwn;
+  }
+
+  release(): void {
+    this.#isReleased = true;
+    for (const release of this.#releases.splice(0)) release();
+  }
+
+  #changeRole(reason: string, commit: () => Promise<void>): Promise<void> {
+    return this.#deps.changeRole(reason, async () => {
+      await commit();
+      this.#isOwnChange = true;
+    });
+  }
+}
+
+/** After a completed export. */
+export async function serveAgain(deps: ExportDeps): Promise<void> {
+  await deps.changeRole('a completed export is cancelled', () => deleteMarker(deps));
+  deps.core.env.log
+    .named('export')
+    .write('warn', 'this cluster serves again after a completed export; its target must stay stopped');
+}
+
+function deleteMarker({ core }: ExportDeps): Promise<void> {
+  return core.store.transact(async (tx) => tx.delete(featureKey(MARKER)));
+}
+
+function isExportedKey(key: string): boolean {
+  return !key.startsWith('own/') && (TABLES.test(key) || familyOf(systemKeys, key)?.class !== 'cluster');
+}

@@ -1,0 +1,174 @@
+/** One item of an export. What it writes and reports is kept until it has succeeded. */
+import type { ExportCheck } from '@holdfast/api/export-status';
+import { type Bytes, utf8 } from '../../base/bytes.ts';
+import { namespacePath } from '../../base/namespace.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { mountRequestPath } from '../../model/mounts/mount.ts';
+import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { ExportedMount, ExportedNamespace, ExportItem, TargetValue } from '../contract/exporter.ts';
+import { Unconvertible } from '../source/storage.ts';
+import type { MountIndex } from './mounts.ts';
+import type { TargetWrite } from './output.ts';
+import type { FindingKind } from './report.ts';
+
+export type Effect =
+  | ({ readonly kind: 'write' } & TargetWrite)
+  | { readonly kind: 'exported'; readonly mount: ExportedMount }
+  | { readonly kind: 'check'; readonly mount: ExportedMount; readonly check: ExportCheck }
+  | { readonly kind: 'preparation'; readonly path: string; readonly body: Json }
+  | { readonly kind: 'left-out-mount'; readonly mount: ExportedMount; readonly text: string }
+  | {
+      /** `failed`: the part at `path` has thrown. */
+      readonly kind: FindingKind | 'failed';
+      readonly mount: ExportedMount;
+      readonly path: string;
+      readonly text: string;
+    };
+
+/** What all items of one mount share. */
+export type Place = {
+  readonly mount: ExportedMount;
+  readonly tx: ReadTx;
+  readonly view: ReadTx;
+  readonly constants: Map<string, Promise<unknown>>;
+};
+
+export type ItemDeps = Pick<ExportItem, 'env' | 'config' | 'target' | 'now' | 'isDryRun' | 'tokenTexts'> & {
+  readonly mounts: MountIndex;
+  /** From the root of the cluster. */
+  readonly leftOut: Set<string>;
+  placeOf(mount: ExportedMount): Promise<Place>;
+};
+
+export class Item implements ExportItem {
+  readonly name: string;
+  readonly value: Bytes;
+  readonly mount: ExportedMount;
+  readonly tx: ReadTx;
+  readonly view: ReadTx;
+  readonly env: ExportItem['env'];
+  readonly config: ExportItem['config'];
+  readonly target: ExportItem['target'];
+  readonly now: number;
+  readonly isDryRun: boolean;
+  readonly tokenTexts: readonly string[];
+  readonly #deps: ItemDeps;
+  readonly #constants: Place['constants'];
+  readonly #effects: Effect[];
+
+  constructor(deps: ItemDeps, place: Place, effects: Effect[], name: string, value: Bytes) {
+    this.name = name;
+    this.value = value;
+    this.mount = place.mount;
+    this.tx = place.tx;
+    this.view = place.view;
+    this.env = deps.env;
+    this.config = deps.config;
+    this.target = deps.target;
+    this.now = deps.now;
+    this.isDryRun = deps.isDryRun;
+    this.tokenTexts = deps.tokenTexts;
+    this.#deps = deps;
+    this.#constants = place.constants;
+    this.#effects = effects;
+  }
+
+  json<T>(): T {
+    return parseJsonEntry<T>(this.value);
+  }
+
+  put(key: string, value: TargetValue): void {
+    const bytes =
+      value instanceof Uint8Array ? value : utf8(typeof value === 'string' ? value : JSON.stringify(value));
+    this.#effects.push({ kind: 'write', key: this.#keyOf(key), value: bytes });
+  }
+
+  append(key: string, part: Bytes): void {
+    this.#effects.push({ kind: 'write', key: this.#keyOf(key), value: part, isPart: true });
+  }
+
+  once<T>(name: string, make: () => T | Promise<T>): Promise<T> {
+    const value = this.#constants.get(name) ?? (async () => make())();
+    this.#constants.set(name, value);
+    // A name stands for one type.
+    return value as Promise<T>;
+  }
+
+  async part(path: string, work: () => Promise<void>): Promise<boolean> {
+    const before = this.#effects.length;
+    try {
+      await work();
+      this.#effects.push({ kind: 'exported', mount: this.mount });
+      return true;
+    } catch (error) {
+      if (!(error instanceof Unconvertible)) throw error;
+      this.#effects.length = before;
+      this.#deps.leftOut.add(this.#pathOf(path));
+      this.#report('failed', path, error.message);
+      return false;
+    }
+  }
+
+  note(path: string, text: string): void {
+    this.#report('notes', path, text);
+  }
+
+  lose(path: string, reason: string): void {
+    this.#report('losses', path, reason);
+  }
+
+  needsLogin(client: string, text: string): void {
+    this.#effects.push({ kind: 'logins', mount: this.mount, path: client, text });
+  }
+
+  prepare(path: string, body: Json): void {
+    this.#effects.push({ kind: 'preparation', path, body });
+  }
+
+  leaveOutMount(mount: ExportedMount, text: string): void {
+    this.#effects.push({ kind: 'left-out-mount', mount, text });
+  }
+
+  isLeftOut(path: string): boolean {
+    return this.#deps.leftOut.has(this.#pathOf(path));
+  }
+
+  verify(path: string, { except = [], exact = false }: Parameters<ExportItem['verify']>[1] = {}): void {
+    const namespace = path.startsWith('/') ? '' : namespacePath(this.mount.entry.namespace);
+    const check = { namespace, path: this.#pathOf(path).slice(namespace.length), except, exact };
+    this.#effects.push({ kind: 'check', mount: this.mount, check });
+  }
+
+  mountOf(path: string, within?: ExportedNamespace): ExportedMount | undefined {
+    return this.#deps.mounts.mountOf((within ?? this.mount.entry).namespace, path);
+  }
+
+  mountByAccessor(accessor: string): ExportedMount | undefined {
+    return this.#deps.mounts.mountByAccessor(accessor);
+  }
+
+  namespaceOf(id: string): ExportedNamespace | undefined {
+    return this.#deps.mounts.namespaceOf(id);
+  }
+
+  namespaces(): readonly ExportedNamespace[] {
+    return this.#deps.mounts.namespaces;
+  }
+
+  async at(mount: ExportedMount): Promise<ExportItem> {
+    return new Item(this.#deps, await this.#deps.placeOf(mount), this.#effects, this.name, this.value);
+  }
+
+  #report(kind: FindingKind | 'failed', path: string, text: string): void {
+    this.#effects.push({ kind, mount: this.mount, path: this.#pathOf(path), text });
+  }
+
+  #keyOf(key: string): string {
+    return key.startsWith('/') ? key.slice(1) : this.mount.prefix + key;
+  }
+
+  #pathOf(path: string): string {
+    return path.startsWith('/') ? path.slice(1) : mountRequestPath(this.mount.entry) + path;
+  }
+}

@@ -1,0 +1,303 @@
+/**
+ * One export or dry run, between the requests that drive it. It lives in the memory of the active node, and belongs to no request.
+ *
+ * Invariants:
+ * - No snapshot leaves before a quorum of key holders has consented, and only the token that prepared the export gets it.
+ * - Every end but `completed` releases the hold, so the cluster serves as before.
+ */
+import {
+  EXPORT_SILENCE_MS,
+  type ExportAttempt,
+  type ExportReport,
+  type ExportState,
+  type ExportStatus,
+} from '@holdfast/api/export-status';
+import { messageOf } from '@holdfast/api/values';
+import { assert } from '../../base/assert.ts';
+import { type Bytes, equalConstantTime, utf8 } from '../../base/bytes.ts';
+import type { Log } from '../../base/env.ts';
+import { uuid } from '../../base/ids.ts';
+import { Mutex } from '../../base/mutex.ts';
+import { paceOf } from '../../base/pace.ts';
+import { badRequest, deniedByPolicy } from '../../base/refusal.ts';
+import { createScope } from '../../base/scope.ts';
+import type { ExportRequest, ExportSteps } from '../../requests/kernel/exports.ts';
+import type { Archive } from '../../storage/archive/archive.ts';
+import { estimatedBytes } from '../../storage/archive/write.ts';
+import { ScratchRows } from '../run/output/scratch-rows.ts';
+import type { ExportDeps } from './deps.ts';
+import { Hold } from './hold.ts';
+import { NO_OUTPUT, type Output, ScratchOutput } from './output.ts';
+import { Quorum } from './quorum.ts';
+import { runExport } from './run.ts';
+import { type OpenTarget, openTarget } from './target.ts';
+import { TEXT } from './texts.ts';
+
+/** How long key holders and the operator may take until the start, ms. */
+const PREPARED_MS_MAX = 3_600_000;
+const WATCH_MS = 1000;
+const LOGGED_ITEMS = 100_000;
+
+export class ExportJob implements ExportSteps {
+  readonly #deps: ExportDeps;
+  readonly #request: Pick<ExportRequest, 'operator' | 'targetAddress' | 'isDryRun' | 'isPartial'>;
+  readonly #target: OpenTarget;
+  readonly #quorum: Quorum;
+  readonly #hold: Hold;
+  readonly #nonce: string;
+  readonly #log: Log;
+  readonly #scope = createScope();
+  readonly #cleanup = new AsyncDisposableStack();
+  /** Its operator's steps, the shares and a cancellation take turns. */
+  readonly #steps = new Mutex();
+  #tokenTexts: readonly string[];
+  #state: Exclude<ExportState, 'none'> = 'awaiting-keys';
+  #failure = '';
+  #items = 0;
+  #report: ExportReport | undefined;
+  #output: ScratchOutput | undefined;
+  #wasSent = false;
+  #isCompleting = false;
+  /** Monotonic. */
+  #operatorSeen: number;
+  #ended: Promise<void> | undefined;
+
+  private constructor(
+    deps: ExportDeps,
+    request: ExportRequest,
+    target: OpenTarget,
+    quorum: Quorum,
+    hold: Hold,
+  ) {
+    const { env } = deps.core;
+    const { operator, targetAddress, isDryRun, isPartial } = request;
+    this.#deps = deps;
+    this.#request = { operator, targetAddress, isDryRun, isPartial };
+    this.#tokenTexts = request.tokenTexts;
+    this.#target = this.#cleanup.adopt(target, (it) => it.close());
+    this.#quorum = quorum;
+    this.#hold = hold;
+    this.#nonce = uuid(env.entropy);
+    this.#log = env.log.named(isDryRun ? 'export.dry-run' : 'export');
+    this.#operatorSeen = env.clock.monotonic();
+  }
+
+  /** Refusal 400 for a cluster or a target with which it cannot succeed. */
+  static async prepare(deps: ExportDeps, request: ExportRequest): Promise<ExportJob> {
+    const { core, edge } = deps;
+    const hold = new Hold(deps);
+    await hold.check();
+    const quorum = await Quorum.of(core);
+    const job = new ExportJob(deps, request, await openTarget(core.env, edge, request), quorum, hold);
+    job.#log.write('warn', 'an export was prepared', { target: request.targetAddress });
+    if (request.isDryRun) job.#read(async () => NO_OUTPUT);
+    else
+      job.#scope.run(
+        () => job.#watchOperator(),
+        (error) => void job.#fail(messageOf(error)),
+      );
+    return job;
+  }
+
+  hasNonce(nonce: string): boolean {
+    return equalConstantTime(utf8(nonce), utf8(this.#nonce));
+  }
+
+  /** Whether another export must wait for it. One that its operator has left need not be waited for. */
+  isInUse(): boolean {
+    return this.#ended === undefined && (this.#isCompleting || this.#silenceMs() < EXPORT_SILENCE_MS);
+  }
+
+  /** It names no path, because its reader has no token. */
+  attempt(): ExportAttempt {
+    return {
+      nonce: this.#nonce,
+      state: this.#state,
+      message: TEXT.state(this.#state, this.#request.isDryRun),
+      target_address: this.#request.targetAddress,
+      progress: this.#quorum.progress(),
+      required: this.#quorum.required,
+    };
+  }
+
+  status(operator: string): Omit<ExportStatus, 'exported'> {
+    if (operator === this.#request.operator) this.#operatorSeen = this.#deps.core.env.clock.monotonic();
+    return {
+      ...this.attempt(),
+      ...(this.#state === 'failed' && { message: TEXT.failed(this.#failure, this.#request.isDryRun) }),
+      dry_run: this.#request.isDryRun,
+      items: this.#items,
+      ...(this.#report && { report: this.#report }),
+    };
+  }
+
+  submit(share: Bytes, remoteAddress: string): Promise<void> {
+    return this.#steps.run(async () => {
+      this.#mustBe('awaiting-keys');
+      const isMet = await this.#quorum.submit(share, remoteAddress);
+      this.#mustBe('awaiting-keys');
+      this.#log.write('warn', 'a key share was submitted for the export', { remote_address: remoteAddress });
+      if (isMet) this.#become('authorized');
+    });
+  }
+
+  start(operator: string): Promise<void> {
+    return this.#steps.run(async () => {
+      this.#admit(operator, 'authorized');
+      await this.#hold.check();
+      this.#admit(operator, 'authorized');
+      this.#read(async () => {
+        const { core, edge } = this.#deps;
+        const scratch = this.#cleanup.adopt(
+          await edge.scratch(estimatedBytes(core.barrier.ledger), 'rows'),
+          (it) => it.discard(),
+        );
+        const rows = new ScratchRows(scratch.engine, await scratch.engine.acquire());
+        this.#output = new ScratchOutput(rows, this.#target.keyring, core.env.entropy);
+        await this.#hold.begin();
+        return this.#output;
+      });
+    });
+  }
+
+  archive(operator: string): Archive {
+    this.#admit(operator, 'ready');
+    const { index, term } = this.#target.snapshot;
+    this.#log.write('warn', 'sending the snapshot of the export');
+    return {
+      isForeign: true,
+      state: this.#snapshotState(),
+      // The target keeps its own Raft configuration.
+      summary: () => ({ index, term, nodeId: 'holdfast', nodeAddress: '' }),
+      seal: (sums) => {
+        // Otherwise the key is wiped.
+        this.#mustBe('ready');
+        this.#wasSent = true;
+        return this.#target.seal(sums);
+      },
+    };
+  }
+
+  complete(operator: string): Promise<void> {
+    return this.#steps.run(async () => {
+      this.#admit(operator, 'ready');
+      if (!this.#wasSent) throw badRequest(TEXT.notSent);
+      this.#isCompleting = true;
+      try {
+        await this.#hold.complete();
+      } catch (error) {
+        await this.#fail(messageOf(error));
+        throw error;
+      }
+      await this.#end('completed');
+    });
+  }
+
+  cancel(): Promise<void> {
+    return this.#steps.run(() => this.#fail(TEXT.cancelled));
+  }
+
+  roleEnded(): void {
+    // While it completes, the stored marker decides.
+    if (this.#hold.takeOwnChange()) return;
+    if (this.#isCompleting) this.#hold.release();
+    else void this.#fail(TEXT.abandoned);
+  }
+
+  #read(open: () => Promise<Output>): void {
+    const { core } = this.#deps;
+    const { isDryRun, isPartial } = this.#request;
+    this.#become('exporting');
+    const progress = (items: number) => {
+      this.#items = items;
+      if (items % LOGGED_ITEMS === 0) this.#log.write('info', 'exporting', { items });
+    };
+    this.#scope.run(
+      async (signal) => {
+        const output = await open();
+        const report = await runExport({
+          core,
+          target: this.#target,
+          isDryRun,
+          tokenTexts: this.#tokenTexts,
+          output,
+          signal,
+          progress,
+        });
+        this.#tokenTexts = [];
+        this.#report = report;
+        if (isDryRun) return void this.#end('completed');
+        if (report.blockers.length > 0) throw badRequest(TEXT.blocked);
+        if (report.losses.length > 0 && !isPartial) throw badRequest(TEXT.needsPartial);
+        await this.#output?.joinParts(paceOf(core.env));
+        this.#hold.mustBeUnchanged();
+        if (!signal.aborted) this.#become('ready');
+      },
+      (error) => void this.#fail(messageOf(error)),
+    );
+  }
+
+  async *#snapshotState(): AsyncGenerator<Bytes> {
+    assert(this.#output !== undefined, 'an export that is ready has its output');
+    this.#mustBe('ready');
+    for await (const piece of this.#output.state(
+      this.#target.snapshot.spool.scan(''),
+      paceOf(this.#deps.core.env),
+    )) {
+      yield piece;
+      this.#mustBe('ready');
+    }
+  }
+
+  async #watchOperator(): Promise<void> {
+    const { clock, timers } = this.#deps.core.env;
+    for (const prepared = clock.monotonic(); ; await timers.sleep(WATCH_MS, this.#scope.signal)) {
+      const holds = this.#state === 'exporting' || this.#state === 'ready';
+      if (!holds && clock.monotonic() - prepared > PREPARED_MS_MAX) throw badRequest(TEXT.expired);
+      if (holds && !this.#isCompleting && this.#silenceMs() > EXPORT_SILENCE_MS)
+        throw badRequest(TEXT.silent);
+    }
+  }
+
+  #silenceMs(): number {
+    return this.#deps.core.env.clock.monotonic() - this.#operatorSeen;
+  }
+
+  #admit(operator: string, state: ExportState): void {
+    if (operator !== this.#request.operator) throw deniedByPolicy(TEXT.otherToken);
+    this.#operatorSeen = this.#deps.core.env.clock.monotonic();
+    this.#mustBe(state);
+  }
+
+  #mustBe(state: ExportState): void {
+    if (this.#state !== state || this.#request.isDryRun) throw badRequest(this.attempt().message);
+  }
+
+  #become(state: Exclude<ExportState, 'none'>): void {
+    this.#state = state;
+    const text =
+      state === 'failed' ? TEXT.failed(this.#failure, this.#request.isDryRun) : this.attempt().message;
+    this.#log.write(this.#request.isDryRun ? 'info' : 'warn', text);
+  }
+
+  #fail(cause: string): Promise<void> {
+    this.#failure ||= cause;
+    return this.#end('failed');
+  }
+
+  /** The first end counts. It never rejects. */
+  #end(state: 'completed' | 'failed'): Promise<void> {
+    if (this.#ended !== undefined) return this.#ended;
+    this.#become(state);
+    this.#hold.release();
+    this.#quorum.clear();
+    this.#tokenTexts = [];
+    this.#ended = this.#scope
+      .end()
+      .then(() => this.#cleanup.disposeAsync())
+      .catch((error: unknown) =>
+        this.#log.write('warn', 'failed to remove the scratch data', { reason: messageOf(error) }),
+      );
+    return this.#ended;
+  }
+}

@@ -1,0 +1,104 @@
+/** The entries of an export, in scratch storage. Each value is encrypted under the target's keyring before it is written. */
+import { assert } from '../../base/assert.ts';
+import { type Bytes, concat } from '../../base/bytes.ts';
+import type { Entropy } from '../../base/env.ts';
+import { foldersAbove } from '../../base/folders.ts';
+import type { Pace } from '../../base/pace.ts';
+import { encodeMessages, type Message } from '../../storage/archive/message.ts';
+import type { Write } from '../../storage/engine/engine.ts';
+import { compareKeys } from '../../storage/engine/key-order.ts';
+import { rowsBelow, type ScratchRows } from '../run/output/scratch-rows.ts';
+import type { Keyring } from '../source/keyring.ts';
+
+export type TargetWrite = { readonly key: string; readonly value: Bytes; readonly isPart?: true };
+
+export interface Output {
+  write(writes: readonly TargetWrite[]): Promise<void>;
+  /** Of a mount that is left out after some of its items were written. */
+  drop(prefix: string): void;
+}
+
+/** For a dry run. */
+export const NO_OUTPUT: Output = { write: async () => undefined, drop: () => undefined };
+
+const ENTRIES = 'entry/';
+/** Then the key, a zero, and a serial number. */
+const PARTS = 'part/';
+const SERIAL_DIGITS = 12;
+/** Arguments of one call. */
+const JOINED_MAX = 4096;
+
+export class ScratchOutput implements Output {
+  readonly #rows: ScratchRows;
+  readonly #keyring: Keyring;
+  readonly #entropy: Entropy;
+  readonly #dropped = new Set<string>();
+  #parts = 0;
+
+  constructor(rows: ScratchRows, keyring: Keyring, entropy: Entropy) {
+    this.#rows = rows;
+    this.#keyring = keyring;
+    this.#entropy = entropy;
+  }
+
+  write(writes: readonly TargetWrite[]): Promise<void> {
+    return this.#rows.write(writes.map((write) => this.#rowOf(write)));
+  }
+
+  drop(prefix: string): void {
+    this.#dropped.add(prefix);
+  }
+
+  /** After the last write: makes one entry of the parts of each key. */
+  async joinParts(pace: Pace): Promise<void> {
+    let [key, parts]: [string, Bytes[]] = ['', []];
+    const store = () => this.write(parts.length > 0 ? [{ key, value: concat(...parts.splice(0)) }] : []);
+    for await (const page of this.#rows.pages(rowsBelow(PARTS))) {
+      for (const row of page) {
+        const next = row.key.slice(PARTS.length, -SERIAL_DIGITS - 1);
+        if (next !== key) await store();
+        key = next;
+        const part = this.#keyring.decrypt(key, row.value);
+        assert(part !== undefined, 'the scratch storage returns what was written');
+        if (parts.push(part) === JOINED_MAX) parts = [concat(...parts)];
+      }
+      await pace();
+    }
+    await store();
+  }
+
+  /** The state of a snapshot: these entries, and those of `initial` that they do not replace. Both are in key order. */
+  async *state(initial: Iterable<Message>, pace: Pace): AsyncGenerator<Bytes> {
+    const own = [...initial].reverse();
+    for await (const page of this.#rows.pages(rowsBelow(ENTRIES))) {
+      const piece: Message[] = [];
+      for (const { key, value } of page) {
+        const name = key.slice(ENTRIES.length);
+        if (this.#isDropped(name)) continue;
+        for (
+          let next = own.at(-1);
+          next !== undefined && compareKeys(next.name, name) <= 0;
+          next = own.at(-1)
+        ) {
+          if (next.name !== name) piece.push(next);
+          own.pop();
+        }
+        piece.push({ name, value });
+      }
+      yield encodeMessages(piece);
+      await pace();
+    }
+    yield encodeMessages(own.reverse());
+  }
+
+  #isDropped(key: string): boolean {
+    return this.#dropped.size > 0 && foldersAbove(key).some((folder) => this.#dropped.has(folder));
+  }
+
+  #rowOf({ key, value, isPart }: TargetWrite): Write {
+    return {
+      key: isPart ? `${PARTS}${key}\0${String(this.#parts++).padStart(SERIAL_DIGITS, '0')}` : ENTRIES + key,
+      value: this.#keyring.encrypt(this.#entropy, key, value),
+    };
+  }
+}

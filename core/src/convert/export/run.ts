@@ -1,0 +1,216 @@
+/** One pass over the data of this cluster: the items of each mount, then the tables with the mounts that have arrived. */
+import type { ExportReport } from '@holdfast/api/export-status';
+import { type Bytes, EMPTY } from '../../base/bytes.ts';
+import type { Signal } from '../../base/env.ts';
+import { type Pace, paceOf } from '../../base/pace.ts';
+import { Fault, Refusal } from '../../base/refusal.ts';
+import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
+import { mountRequestPath } from '../../model/mounts/mount.ts';
+import { mountView } from '../../model/mounts/split-view.ts';
+import type { Core } from '../../requests/kernel/core.ts';
+import { keyTableOf } from '../../requests/system/storage-keys.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
+import type { ReadTx, Store } from '../../storage/barrier/store.ts';
+import type { ExportedMount, ExportItem, ExportSection } from '../contract/exporter.ts';
+import { exporterOf } from '../converters/exporters.ts';
+import {
+  exportMountRow,
+  exportTables,
+  type PlannedMount,
+  planTables,
+} from '../converters/system/tables-export.ts';
+import { Unconvertible } from '../source/storage.ts';
+import { type Effect, Item, type ItemDeps, type Place } from './item.ts';
+import { MountIndex } from './mounts.ts';
+import type { Output, TargetWrite } from './output.ts';
+import { Report } from './report.ts';
+
+export type RunInput = Pick<ExportItem, 'target' | 'isDryRun' | 'tokenTexts'> & {
+  readonly core: Pick<Core, 'env' | 'config' | 'store' | 'backends'>;
+  readonly output: Output;
+  readonly signal: Signal;
+  /** Gets the number of entries that were read. */
+  readonly progress: (entries: number) => void;
+};
+
+type Exporting = Exclude<ExportSection, { readonly skipped: string }>;
+type Step = Pick<Exporting, 'keys' | 'ifLeftOut'>;
+
+/** After the secrets engines and auth methods, whose absence their items must know. */
+const BUILT_IN_ORDER = ['system', 'identity', 'token', 'cubbyhole'];
+const PAGE_KEYS = 64;
+
+export async function runExport(input: RunInput): Promise<ExportReport> {
+  const { core, target, signal } = input;
+  const turn = paceOf(core.env);
+  const pace = () => (signal.aborted ? Promise.reject(signal.reason) : turn());
+  const tx = withShortReads(core.store);
+  const namespaces = await planTables({ env: core.env, store: core.store, tx, pace, target, exporterOf });
+  return new Run(input, tx, pace, new MountIndex(namespaces)).export();
+}
+
+class Run {
+  readonly #input: RunInput;
+  readonly #tx: ReadTx;
+  readonly #pace: Pace;
+  readonly #deps: ItemDeps;
+  readonly #report = new Report();
+  readonly #places = new Map<ExportedMount, Place>();
+  #entries = 0;
+
+  constructor(input: RunInput, tx: ReadTx, pace: Pace, mounts: MountIndex) {
+    const { core, target, isDryRun, tokenTexts } = input;
+    this.#input = input;
+    this.#tx = tx;
+    this.#pace = pace;
+    this.#deps = {
+      env: core.env,
+      config: core.config,
+      target,
+      now: core.env.clock.now(),
+      isDryRun,
+      tokenTexts,
+      mounts,
+      leftOut: new Set(),
+      placeOf: (mount) => this.#placeOf(mount),
+    };
+  }
+
+  async export(): Promise<ExportReport> {
+    const mounts = this.#deps.mounts.namespaces.flatMap((namespace) => namespace.mounts);
+    const phaseOf = ({ entry }: ExportedMount) => BUILT_IN_ORDER.indexOf(entry.type);
+    for (const mount of mounts.toSorted((a, b) => phaseOf(a) - phaseOf(b))) await this.#mount(mount);
+    const system = this.#deps.mounts.mountOf(undefined, 'sys');
+    if (system === undefined) throw new Fault('the cluster has no system mount');
+    await this.#item(system, { keys: 'tables', ifLeftOut: 'everything' }, exportTables);
+    return this.#report.finish(this.#input.target.product);
+  }
+
+  async #mount(mount: ExportedMount): Promise<void> {
+    this.#report.count(mount, 0);
+    await this.#item(mount, { keys: 'start', ifLeftOut: 'mount' }, async (item) => {
+      await exportMountRow(item);
+      await mount.exporter?.start?.(item);
+    });
+    const sections = mount.exporter?.sections(mount) ?? [];
+    for (const section of sections) {
+      if ('skipped' in section) continue;
+      const { path } = section;
+      const work = (item: ExportItem) =>
+        path ? item.part(path(item.name), () => section.export(item)) : section.export(item);
+      for await (const [key, value] of this.#entriesOf(mount, section, sections)) {
+        if (mount.exporter === undefined) return;
+        await this.#item(mount, section, work, key.slice(section.keys.length), value);
+        this.#input.progress(++this.#entries);
+      }
+    }
+  }
+
+  async *#entriesOf(
+    mount: ExportedMount,
+    { keys }: Exporting,
+    sections: readonly ExportSection[],
+  ): AsyncGenerator<readonly [string, Bytes]> {
+    const { view } = await this.#placeOf(mount);
+    const inner = sections
+      .map((other) => other.keys)
+      .filter((other) => other !== keys && other.startsWith(keys));
+    const isOwn = (key: string) =>
+      !inner.some((other) => (other.endsWith('/') ? key.startsWith(other) : key === other));
+    const isFolder = keys.endsWith('/');
+    for (let page = isFolder ? await view.scan(keys, PAGE_KEYS) : [keys]; page.length > 0; ) {
+      for (const key of page.filter(isOwn)) {
+        const value = await view.get(key);
+        if (value !== undefined) yield [key, value];
+      }
+      await this.#pace();
+      page = isFolder && page.length === PAGE_KEYS ? await view.scan(keys, PAGE_KEYS, page.at(-1)) : [];
+    }
+  }
+
+  async #item(
+    mount: ExportedMount,
+    step: Step,
+    work: (item: ExportItem) => Promise<unknown>,
+    name = '',
+    value: Bytes = EMPTY,
+  ): Promise<void> {
+    await this.#pace();
+    const effects: Effect[] = [];
+    try {
+      await work(new Item(this.#deps, await this.#placeOf(mount), effects, name, value));
+    } catch (error) {
+      if (!(error instanceof Unconvertible)) throw this.#withoutValues(mount, step, error);
+      effects.length = 0;
+      effects.push({ kind: 'failed', mount, path: mountRequestPath(mount.entry), text: error.message });
+    }
+    const writes: TargetWrite[] = [];
+    for (const effect of effects) {
+      if (effect.kind === 'write') writes.push(effect);
+      else if (effect.kind === 'exported') this.#report.count(effect.mount, 1);
+      else if (effect.kind === 'check') this.#report.offer(effect.mount, step.keys, effect.check);
+      else if (effect.kind === 'preparation') this.#report.prepare(effect.path, effect.body);
+      else if (effect.kind === 'left-out-mount') this.#leaveOut(effect.mount, effect.text);
+      else if (effect.kind === 'failed') this.#fail(effect.mount, step, effect.path, effect.text);
+      else this.#report.add(effect.kind, effect.mount, effect.path, effect.text);
+    }
+    await this.#input.output.write(writes);
+  }
+
+  #fail(mount: ExportedMount, { ifLeftOut }: Step, path: string, reason: string): void {
+    if (ifLeftOut === 'nothing') this.#report.add('losses', mount, path, `not exported: ${reason}`);
+    else if (ifLeftOut === 'everything') this.#report.add('blockers', mount, path, reason);
+    else
+      this.#leaveOut(
+        mount,
+        path === mountRequestPath(mount.entry) ? reason : `it would grant more without ${path}: ${reason}`,
+      );
+  }
+
+  /** A namespace cannot do without a built-in mount. */
+  #leaveOut(mount: PlannedMount, reason: string): void {
+    const path = mountRequestPath(mount.entry);
+    if (SINGLETON_TYPES.has(mount.entry.type)) {
+      this.#report.add('blockers', mount, path, reason);
+      return;
+    }
+    mount.exporter = undefined;
+    this.#input.output.drop(mount.prefix);
+    this.#report.add('losses', mount, path, `the mount is not exported: ${reason}`);
+  }
+
+  /** The message of a parser may quote a stored value. */
+  #withoutValues({ entry }: ExportedMount, { keys }: Step, error: unknown): unknown {
+    if (error instanceof Refusal || error instanceof Fault || this.#input.signal.aborted) return error;
+    const place = `${mountRequestPath(entry)} (${keys})`;
+    const frames =
+      error instanceof Error ? error.stack?.split('\n').filter((line) => /^ {4}at /.test(line)) : undefined;
+    this.#deps.env.log
+      .named('export')
+      .write('error', 'failed to export an item', { place, stack: frames?.join('\n') ?? '' });
+    return new Fault(`an internal error occurred at an item of ${place}; the server log has its place`);
+  }
+
+  async #placeOf(mount: ExportedMount): Promise<Place> {
+    const known = this.#places.get(mount);
+    if (known !== undefined) return known;
+    const { entry } = mount;
+    const tx = inNamespace(this.#tx, entry.namespace);
+    const view = SINGLETON_TYPES.has(entry.type)
+      ? tx
+      : await mountView(tx, entry, keyTableOf(this.#input.core.backends, entry)?.localPaths);
+    const place = { mount, tx, view, constants: new Map() };
+    this.#places.set(mount, place);
+    return place;
+  }
+}
+
+/** Each read is a transaction of its own. One for the whole export would remember every key, and a dry run would never pass its validation. */
+function withShortReads(store: Store): ReadTx {
+  return {
+    get: (...args) => store.read((tx) => tx.get(...args)),
+    parsed: (...args) => store.read((tx) => tx.parsed(...args)),
+    list: (...args) => store.read((tx) => tx.list(...args)),
+    scan: (...args) => store.read((tx) => tx.scan(...args)),
+  };
+}

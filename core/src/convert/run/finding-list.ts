@@ -1,0 +1,43 @@
+/** Findings of one kind, in bounded memory. Those of one mount with equal texts are merged. */
+import type { ConversionFinding } from '@holdfast/api/conversion-report';
+
+export const TEXT_CHARACTERS_MAX = 600;
+const LIST_CHARACTERS_MAX = 128 * 1024;
+
+export class FindingList {
+  omitted = 0;
+  readonly #pathsMax: number;
+  readonly #merged = new Map<string, { readonly text: string; count: number; readonly paths: Set<string> }>();
+  #room: number;
+
+  /** `pathsMax` is for each text of a mount, and `charactersMax` for the whole list. */
+  constructor(pathsMax: number, charactersMax: number = LIST_CHARACTERS_MAX) {
+    this.#room = charactersMax;
+    this.#pathsMax = pathsMax;
+  }
+
+  add(mount: { readonly path: string }, path: string, whole: string): void {
+    const text = whole.slice(0, TEXT_CHARACTERS_MAX);
+    const name = `${mount.path}\n${text}`;
+    const known = this.#merged.get(name);
+    if (known === undefined) {
+      if (this.#takeRoom(text.length + path.length))
+        this.#merged.set(name, { text, count: 1, paths: new Set([path]) });
+      else this.omitted += 1;
+    } else if (!known.paths.has(path)) {
+      known.count += 1;
+      if (known.paths.size < this.#pathsMax && this.#takeRoom(path.length)) known.paths.add(path);
+    }
+  }
+
+  all(): readonly ConversionFinding[] {
+    return [...this.#merged.values()].map(({ text, count, paths }) => ({ text, count, paths: [...paths] }));
+  }
+
+  /** The first finding always has room. */
+  #takeRoom(characters: number): boolean {
+    if (this.#room <= 0) return false;
+    this.#room -= characters;
+    return true;
+  }
+}

@@ -1,0 +1,39 @@
+/** Exports to Vault or OpenBao, as the handlers see them. `node/exports.ts` implements it. */
+import type { ExportAttempt, ExportStatus } from '@holdfast/api/export-status';
+import type { Bytes } from '../../base/bytes.ts';
+import type { Archive } from '../../storage/archive/archive.ts';
+
+export type ExportRequest = {
+  /** The ID of the root token that prepares it. */
+  readonly operator: string;
+  readonly targetAddress: string;
+  readonly targetSnapshot: Bytes;
+  /** They are wiped. */
+  readonly targetKeys: readonly Bytes[];
+  /** Each as `kind/name`. */
+  readonly targetPlugins: readonly string[];
+  readonly tokenTexts: readonly string[];
+  readonly isDryRun: boolean;
+  readonly isPartial: boolean;
+};
+
+/** The steps of one export. */
+export interface ExportSteps {
+  attempt(): ExportAttempt;
+  submit(share: Bytes, remoteAddress: string): Promise<void>;
+  /** These three are for its operator alone. */
+  start(operator: string): Promise<void>;
+  archive(operator: string): Archive;
+  complete(operator: string): Promise<void>;
+}
+
+export interface ExportControl {
+  prepare(request: ExportRequest): Promise<void>;
+  status(operator: string): ExportStatus;
+  /** Refusal 400 unless `nonce` is that of the latest export. */
+  byNonce(nonce: string): ExportSteps;
+  /** With `force`, a cluster whose export has completed serves again. */
+  cancel(force: boolean): Promise<void>;
+  /** No export outlives the role in which it began. */
+  roleEnded(): void;
+}

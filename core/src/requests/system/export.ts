@@ -1,0 +1,39 @@
+import { sysExport } from '@holdfast/api/endpoints/sys-export';
+import { fromBase64 } from '../../base/bytes.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { NO_CONTENT } from '../../model/logical/request.ts';
+import { decodeShare } from '../../storage/seal/share-text.ts';
+import { systemRoute } from '../kernel/core.ts';
+import { exportsOf, operatorOf } from './export/access.ts';
+
+/** Key holders read it on a terminal. */
+const ADDRESS = /^https?:\/\/[!-~]{1,255}$/;
+
+export const exportRoute = systemRoute(sysExport, {
+  read: async (context) => ({ data: exportsOf(context).status(operatorOf(context)) }),
+  async update(context) {
+    const { fields } = context;
+    const [operator, exports] = [operatorOf(context), exportsOf(context)];
+    const targetSnapshot = fromBase64(fields.target_snapshot);
+    if (!ADDRESS.test(fields.target_address))
+      throw badRequest('target_address must be an HTTP or HTTPS address');
+    if (!targetSnapshot?.length)
+      throw badRequest('target_snapshot must be a snapshot of the target, in base64');
+    await exports.prepare({
+      operator,
+      targetAddress: fields.target_address,
+      targetSnapshot,
+      targetKeys: (fields.target_keys ?? []).map(decodeShare),
+      targetPlugins: fields.target_plugins ?? [],
+      tokenTexts: fields.tokens ?? [],
+      isDryRun: fields.dry_run,
+      isPartial: fields.partial,
+    });
+    return { data: exports.status(operator) };
+  },
+  async delete(context) {
+    operatorOf(context);
+    await exportsOf(context).cancel(context.fields.force);
+    return NO_CONTENT;
+  },
+});

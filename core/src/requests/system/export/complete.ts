@@ -1,0 +1,12 @@
+import { sysExportComplete } from '@holdfast/api/endpoints/sys-export';
+import { systemRoute } from '../../kernel/core.ts';
+import { exportsOf, operatorOf } from './access.ts';
+
+export const exportCompleteRoute = systemRoute(sysExportComplete, {
+  async update(context) {
+    const operator = operatorOf(context);
+    const steps = exportsOf(context).byNonce(context.fields.nonce);
+    await steps.complete(operator);
+    return { data: steps.attempt() };
+  },
+});

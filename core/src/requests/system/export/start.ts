@@ -1,0 +1,12 @@
+import { sysExportStart } from '@holdfast/api/endpoints/sys-export';
+import { systemRoute } from '../../kernel/core.ts';
+import { exportsOf, operatorOf } from './access.ts';
+
+export const exportStartRoute = systemRoute(sysExportStart, {
+  async update(context) {
+    const operator = operatorOf(context);
+    const steps = exportsOf(context).byNonce(context.fields.nonce);
+    await steps.start(operator);
+    return { data: steps.attempt() };
+  },
+});

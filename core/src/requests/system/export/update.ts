@@ -1,0 +1,17 @@
+import { sysExportUpdate } from '@holdfast/api/endpoints/sys-export';
+import { wipe } from '../../../base/bytes.ts';
+import { decodeShare } from '../../../storage/seal/share-text.ts';
+import { systemRoute } from '../../kernel/core.ts';
+import { exportsOf } from './access.ts';
+
+export const exportUpdateRoute = systemRoute(sysExportUpdate, {
+  async update(context) {
+    const { fields, request } = context;
+    const steps = exportsOf(context).byNonce(fields.nonce);
+    if (fields.key !== '') {
+      const share = decodeShare(fields.key);
+      await steps.submit(share, request.remoteAddress).finally(() => wipe(share));
+    }
+    return { data: steps.attempt() };
+  },
+});

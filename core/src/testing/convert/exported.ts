@@ -1,0 +1,94 @@
+/** Exports a site in memory, and converts the result again. */
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import type { ConversionFinding } from '@holdfast/api/conversion-report';
+import type { ExportReport } from '@holdfast/api/export-status';
+import { concat, EMPTY } from '../../base/bytes.ts';
+import { createScope } from '../../base/scope.ts';
+import type { Product } from '../../convert/contract/converter.ts';
+import type { Output } from '../../convert/export/output.ts';
+import { runExport } from '../../convert/export/run.ts';
+import type { Site } from '../sites.ts';
+import { type Converted, converted } from './converted.ts';
+import { TestSource } from './source.ts';
+
+type Options = {
+  readonly product?: Product;
+  readonly tokenTexts?: readonly string[];
+  readonly isDryRun?: boolean;
+};
+
+export type Exported = {
+  readonly report: ExportReport;
+  /** The plaintext storage of the target. */
+  readonly target: TestSource;
+} & Readonly<Record<'blockers' | 'losses' | 'logins' | 'notes', readonly string[]>>;
+
+const NOT_IN_OPENBAO = /^(?:aws|github|ldap|openldap)$/;
+
+/** An empty cluster, to be filled through `call`. */
+export function emptyCluster(
+  t: TestContext,
+  options: Parameters<typeof converted>[2] = {},
+): Promise<Converted> {
+  return converted(t, new TestSource(), options);
+}
+
+/** Each finding is `path: text`. */
+export async function exported(
+  site: Site,
+  { product = 'vault', tokenTexts = [], isDryRun = false }: Options = {},
+): Promise<Exported> {
+  const [initial, target] = [emptyTarget(product), emptyTarget(product)];
+  // OpenBao has an entry for each row.
+  if (product === 'openbao') for (const table of ['core/mounts', 'core/auth']) target.delete(table);
+  const output: Output = {
+    async write(writes) {
+      for (const { key, value, isPart } of writes)
+        target.put(key, isPart ? concat((await target.get(key)) ?? EMPTY, value) : value);
+    },
+    drop(prefix) {
+      for (const { key } of [...target.scan(prefix)]) target.delete(key);
+    },
+  };
+  const report = await runExport({
+    core: site.vault.core,
+    target: { product, initial, has: (_kind, name) => product === 'vault' || !NOT_IN_OPENBAO.test(name) },
+    output,
+    tokenTexts,
+    isDryRun,
+    signal: createScope().signal,
+    progress: () => undefined,
+  });
+  const { blockers, losses, logins, notes } = report;
+  return {
+    report,
+    target,
+    blockers: linesOf(blockers),
+    losses: linesOf(losses),
+    logins: linesOf(logins),
+    notes: linesOf(notes),
+  };
+}
+
+/** The cluster that a restore of the export gives, on the same clock. It fails if the export has blockers. */
+export async function roundTrip(
+  t: TestContext,
+  { site, env }: Converted,
+  options: Options = {},
+): Promise<Exported & { readonly back: Converted }> {
+  const result = await exported(site, options);
+  assert.deepEqual(result.blockers, []);
+  return { ...result, back: await converted(t, result.target, { env }) };
+}
+
+function emptyTarget(product: Product): TestSource {
+  const target = new TestSource();
+  target.product = product;
+  target.put('sys/token/salt', 'the salt of the target');
+  return target;
+}
+
+function linesOf(findings: readonly ConversionFinding[]): readonly string[] {
+  return findings.flatMap(({ paths, text }) => paths.map((path) => `${path}: ${text}`));
+}
