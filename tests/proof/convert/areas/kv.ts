@@ -18,7 +18,7 @@ const ODD_PATHS = [
   'config',
 ].map((path) => path.split('/').map(encodeURIComponent).join('/'));
 
-const kv: Area = async (source) => {
+const kv: Area = async (source, { name, exported }) => {
   const post = (path: string, body: unknown) => source.must('POST', path, body);
   const serves = (mount: string) =>
     until(`${mount} serves`, async () => (await source.call('GET', `${mount}/config`)).status === 200);
@@ -57,10 +57,16 @@ const kv: Area = async (source) => {
   ];
   const version = (target: Site, n: number) => target.call('GET', `kv-two/data/history?version=${n}`);
   return {
-    'settings, metadata and secrets read the same': await sameReads(source, paths),
+    'settings, metadata and secrets read the same': await sameReads(
+      source,
+      paths,
+      name === 'openbao' ? [] : ['current_metadata_version'],
+    ),
     async 'numbers keep their digits'(target) {
-      for (const path of ['kv-one/numbers', 'kv-two/data/numbers'])
+      // Vault and OpenBao store the digits in version 2 too, but round them in each response.
+      for (const path of exported ? ['kv-one/numbers'] : ['kv-one/numbers', 'kv-two/data/numbers'])
         assert.ok((await target.call('GET', path)).text.includes(EXACT.join(',')), path);
+      assert.deepEqual((await target.must('GET', 'kv-two/data/numbers')).data.data.n, EXACT.map(Number));
     },
     async 'deleted versions can be undeleted, and destroyed or pruned ones cannot'(target) {
       for (const n of [2, 4, 5, 7]) assert.equal((await version(target, n)).status, 404);

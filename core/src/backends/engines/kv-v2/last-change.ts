@@ -13,7 +13,7 @@ export type LastChange =
   | { readonly operation: 'data-patch' | 'data-delete' | 'metadata-write' | 'metadata-patch' }
   | { readonly operation: VersionOperation; readonly versions: readonly number[] };
 
-type Noted = History & { readonly lastChange?: (LastChange & { readonly crc: number }) | undefined };
+export type Noted = History & { readonly lastChange?: (LastChange & { readonly crc: number }) | undefined };
 
 const crc32 = crcOf(0xedb88320);
 

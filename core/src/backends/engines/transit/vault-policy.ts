@@ -58,7 +58,10 @@ const NS_PER_MS = 1_000_000n;
 export type Stored = { readonly key: Key; readonly versions: Versions };
 
 /** `versions` are all that are there, also those that may not be used now. */
-export function* toVault(env: Env, { key, versions }: Stored): Steps<Json> {
+export function* toVault(
+  env: Env,
+  { key, versions }: Stored,
+): Steps<Record<'policy' | 'archived_keys', Json>> {
   const entries = yield* converting(versions, (version) => entryOf(env, key, version));
   const usable = [...entries].filter(([number]) => number >= key.minDecryptionVersion);
   const archived = Array.from(

@@ -16,14 +16,14 @@ import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf } from '../../source/stored.ts';
 
 /** The fields from 400 on are OpenBao's. */
-const CONFIG = {
+export const CONFIG = {
   maxVersions: [1, 'int'],
   casRequired: [2, 'bool'],
   deleteVersionAfter: [3, () => TIME],
   metadataCasRequired: [400, 'bool'],
 } as const;
 
-const VERSION = {
+export const VERSION = {
   createdTime: [1, () => TIME],
   deletionTime: [2, () => TIME],
   destroyed: [3, 'bool'],
@@ -31,7 +31,7 @@ const VERSION = {
   deletedBy: [5, 'bytes'],
 } as const;
 
-const AUTHOR = {
+export const AUTHOR = {
   actor: [1, 'string'],
   operation: [2, 'string'],
   entity_id: [3, 'string'],
@@ -42,7 +42,7 @@ const NUMBERED_VERSION = { number: [1, 'int'], version: [2, () => VERSION] } as 
 
 const PATH_ONLY = { path: [1, 'string'] } as const;
 
-const METADATA = {
+export const METADATA = {
   ...PATH_ONLY,
   versions: [2, () => NUMBERED_VERSION, 'repeated'],
   currentVersion: [3, 'int'],
@@ -59,17 +59,20 @@ const METADATA = {
 } as const;
 
 /** The times that count are those in the metadata. */
-const DOCUMENT = { data: [1, 'bytes'], createdTime: [2, 'ignored'], deletionTime: [3, 'ignored'] } as const;
+export const DOCUMENT = {
+  data: [1, 'bytes'],
+  createdTime: [2, 'ignored'],
+  deletionTime: [3, 'ignored'],
+} as const;
 
-const UPGRADE = { startedTime: [1, () => TIME], isDone: [2, 'bool'] } as const;
+export const UPGRADE = { startedTime: [1, () => TIME], isDone: [2, 'bool'] } as const;
 
 const NO_DATA = 'the source has no data for a version of this secret, so that version arrives as destroyed';
 
 const VERSION_1: readonly Section[] = [
   {
     entries: '',
-    // With a leading slash it would count from the namespace.
-    path: (name) => name.replace(/^\//, '%2F'),
+    path: version1Path,
     convert: async (item) => item.view.put(V1_PREFIX + item.name, await documentOf(item, item.value)),
   },
 ];
@@ -80,6 +83,11 @@ export const kvConverter: Converter = {
   // A mount with `leased_passthrough` gives leases that revoke nothing.
   lease: async () => undefined,
 };
+
+/** With a leading slash it would count from the namespace. */
+export function version1Path(name: string): string {
+  return name.replace(/^\//, '%2F');
+}
 
 function version2(root: string): readonly Section[] {
   return [
@@ -150,8 +158,12 @@ async function versionAt(
 ): Promise<Bytes | undefined> {
   const salt = await source.get(`${root}salt`);
   if (salt === undefined) throw new Unconvertible('the mount has no salt, so its versions cannot be found');
-  const name = toHex(env.crypto.sha256(utf8(`${text(salt)}${path}|${number}`)));
-  return source.get(`${root}versions/${name.slice(0, 3)}/${name.slice(3)}`);
+  return source.get(root + saltedVersionKey(env, text(salt), path, number));
+}
+
+export function saltedVersionKey(env: Item['env'], salt: string, path: string, number: string): string {
+  const name = toHex(env.crypto.sha256(utf8(`${salt}${path}|${number}`)));
+  return `versions/${name.slice(0, 3)}/${name.slice(3)}`;
 }
 
 /** The upgrade from version 1 has not reached this secret. The mount serves nothing meanwhile, so it has no other version. */
@@ -165,7 +177,7 @@ async function finishUpgrade(item: Item, root: string): Promise<void> {
 }
 
 /** Vault files the metadata under the path without empty segments, and keeps in it the spelling of the first write. */
-function cleaned(path: string): string {
+export function cleaned(path: string): string {
   return path.replace(/\/{2,}/g, '/').replace(/^\/|\/$/g, '');
 }
 
