@@ -229,7 +229,7 @@ async function removeAt(ids: Tx, uuid: string, hash: string): Promise<void> {
   if (secretId !== undefined) removeSecretId(ids, { uuid }, { hash, secretId });
 }
 
-function idKey(roleUuid: string, hash: string): string {
+export function idKey(roleUuid: string, hash: string): string {
   return `${SECRET_IDS}${roleUuid}/id/${hash}`;
 }
 

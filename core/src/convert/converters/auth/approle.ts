@@ -9,6 +9,7 @@ import { keyedHash, putRole, putSalt, type Role } from '../../../backends/auth/a
 import { addSecretId, type SecretId, secretIdsOf } from '../../../backends/auth/approle/secret-id.ts';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, concat, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
 import { uuidText } from '../../../base/ids.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
@@ -20,8 +21,9 @@ import { gatedTokenSettings } from './token-fields.ts';
 type Link = Pick<Role, 'name' | 'uuid' | 'localSecretIds'>;
 type Folders = { readonly secretIds: string; readonly accessors: string };
 
-const SHARED: Folders = { secretIds: 'secret_id/', accessors: 'accessor/' };
-const LOCAL: Folders = { secretIds: 'secret_id_local/', accessors: 'accessor_local/' };
+export const SHARED: Folders = { secretIds: 'secret_id/', accessors: 'accessor/' };
+export const LOCAL: Folders = { secretIds: 'secret_id_local/', accessors: 'accessor_local/' };
+export const TWINS = { policies: 'policies', period: 'period' };
 
 export const approleConverter: Converter = {
   sections: () => [
@@ -60,7 +62,7 @@ async function convertRole(item: Item): Promise<void> {
     secretIdBoundCidrs: loginCidrs(stored),
     secretIdNumUses: stored.number('secret_id_num_uses'),
     secretIdTtlMs: stored.ms('secret_id_ttl'),
-    ...(await gatedTokenSettings(item, stored, { policies: 'policies', period: 'period' })),
+    ...(await gatedTokenSettings(item, stored, TWINS)),
   };
   await putRole(item.view, env, role, undefined);
   putJson(item.links, linkKey(item, folder), link);
@@ -136,5 +138,10 @@ function linkKey({ mount }: Item, folder: string): string {
 
 async function indexEntry({ source, env }: Item, index: string, id: string): Promise<Bytes | undefined> {
   const salt = await source.get('salt');
-  return salt && source.get(index + toHex(env.crypto.sha256(concat(salt, utf8(id)))));
+  return salt && source.get(index + saltedId(env, salt, id));
+}
+
+/** The name of a role ID or an accessor in its index. */
+export function saltedId(env: Env, salt: Bytes, id: string): string {
+  return toHex(env.crypto.sha256(concat(salt, utf8(id))));
 }

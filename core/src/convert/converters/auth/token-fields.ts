@@ -10,12 +10,12 @@ import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 
 /** The stored name of each deprecated field that the method has. It counts while its `token_` twin is empty. */
-type Twins<Old extends OldTokenField> = { readonly [name in Old]?: string };
+export type Twins<Old extends OldTokenField> = { readonly [name in Old]?: string };
 
 type TokenSettings<Old> = { readonly token: TokenParameters; readonly oldNames: readonly Old[] };
 
 /** By their stored numbers. */
-const TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
+export const TOKEN_TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
 
 /** As a backend stores them. `oldNames` are the deprecated fields that a read shows. */
 export function tokenSettings<Old extends OldTokenField>(
@@ -79,7 +79,7 @@ function isGiven(value: number | readonly string[]): boolean {
 
 /** AppRole stored the name before Vault 1.2. */
 function typeOf(stored: unknown): TokenParameters['type'] {
-  const type = TYPES.find((name, number) => name === stored || number === (stored || 0));
+  const type = TOKEN_TYPES.find((name, number) => name === stored || number === (stored || 0));
   if (type === undefined) throw new Unconvertible('its token type is unknown');
   return type;
 }

@@ -7,7 +7,7 @@ import type { Stored } from '../../source/stored.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { gatedTokenSettings } from './token-fields.ts';
 
-const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };
+export const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };
 
 export const userpassConverter: Converter = {
   sections: () => [{ entries: 'user/', path: (name) => `users/${name}`, convert: convertUser }],
