@@ -1,0 +1,31 @@
+/** The automated rotation of a mount's own credential. Neither Vault Community nor OpenBao has it, so no field is written. */
+import type { Schedule } from '../../../backends/accounts/schedule.ts';
+import type { ExportItem } from '../../contract/exporter.ts';
+import { fieldsOf } from '../../contract/fields.ts';
+
+/** The fields of a read that differ on the target. */
+export const ROTATION_FIELDS: readonly string[] = [
+  'rotation_period',
+  'rotation_schedule',
+  'rotation_window',
+  'disable_automated_rotation',
+];
+
+const LACKING = { omitted: 'the target has no scheduled root rotation' };
+
+/** `path` is the API path of the configuration. `isSuspended` is its `disable_automated_rotation`. */
+export function reportRootSchedule(
+  item: ExportItem,
+  path: string,
+  schedule: Schedule,
+  isSuspended: boolean,
+): void {
+  fieldsOf(schedule, { periodMs: LACKING, cron: LACKING, windowMs: LACKING, since: LACKING });
+  if (schedule.periodMs === 0 && schedule.cron === '') return;
+  if (isSuspended) item.note(path, 'its suspended rotation schedule is dropped, because the target has none');
+  else
+    item.lose(
+      path,
+      'the target does not rotate the root credential on a schedule; call rotate-root from a scheduled job instead',
+    );
+}
