@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import type { Site } from '../../../acceptance/site.ts';
-import type { Area } from '../area.ts';
+import { type Area, findingAt } from '../area.ts';
 import { mountEngine, revoke } from '../engine.ts';
 
 const CA_ROLE = {
@@ -34,7 +34,7 @@ const CA_ROLE = {
 };
 const TOTP_SECRET = { text: '12345678901234567890', base32: 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ' };
 
-const sshAndTotp: Area = async (source, { name }) => {
+const sshAndTotp: Area = async (source, { name, exported }) => {
   const ssh = await mountEngine(source, 'ssh', 'ssh');
   const totp = await mountEngine(source, 'totp', 'totp');
   const { public_key } = await ssh.write(source, 'config/ca', { key_type: 'ed25519' });
@@ -46,7 +46,7 @@ const sshAndTotp: Area = async (source, { name }) => {
     allowed_users: 'ops',
   });
   const sshPaths = await ssh.fill({
-    'roles/full': { ...CA_ROLE, issuer_ref: 'second' },
+    'roles/full': { ...CA_ROLE, ...(name === 'openbao' && { issuer_ref: 'second' }) },
     'roles/anywhere': { key_type: 'otp', default_user: 'ops' },
     'roles/otp': {
       key_type: 'otp',
@@ -58,7 +58,7 @@ const sshAndTotp: Area = async (source, { name }) => {
     },
     'config/zeroaddress': { roles: 'anywhere' },
   });
-  const password = () => source.must('POST', 'ssh/creds/otp', { ip: '10.1.2.3', username: 'dev' });
+  const password = (site = source) => site.must('POST', 'ssh/creds/otp', { ip: '10.1.2.3', username: 'dev' });
   const [unused, spent, leased] = [await password(), await password(), await password()];
   await ssh.write(source, 'verify', { otp: spent.data.key });
   await source.must('POST', 'sys/policies/acl/ssh', {
@@ -93,7 +93,10 @@ const sshAndTotp: Area = async (source, { name }) => {
   });
 
   return {
-    'SSH roles and CAs read the same': await ssh.sameReads([...sshPaths, ...issuerPaths]),
+    'SSH roles and CAs read the same': await ssh.sameReads(
+      [...sshPaths, ...issuerPaths],
+      name === 'openbao' ? [] : ['allow_commas_in_identity_templates'],
+    ),
     // Holdfast does not show an issuer_ref of "default".
     'an SSH role with defaults reads the same': await ssh.sameReads(['roles/plain'], ['issuer_ref']),
     'TOTP keys read the same': await totp.sameReads(totpPaths),
@@ -109,11 +112,15 @@ const sshAndTotp: Area = async (source, { name }) => {
       assert.equal(await signsFromList(target), signedFromList);
     },
     async 'a one-time password works once, and ends with its lease'(target) {
-      assert.deepEqual(await ssh.write(target, 'verify', { otp: unused.data.key }), {
+      // Holdfast has only the hash of a password, so an export cannot carry it.
+      if (exported) assert.match(findingAt(exported.report().logins, 'ssh/creds/otp'), /one-time passwords/);
+      const otp = (exported ? await password(target) : unused).data.key;
+      assert.deepEqual(await ssh.write(target, 'verify', { otp }), {
         ip: '10.1.2.3',
         role_name: 'otp',
         username: 'dev',
       });
+      await ssh.refuses(target, 'verify', { otp }, /OTP not found/);
       await revoke(target, leased);
       for (const { data } of [unused, spent, leased])
         await ssh.refuses(target, 'verify', { otp: data.key }, /OTP not found/);

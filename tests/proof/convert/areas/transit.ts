@@ -103,6 +103,20 @@ const transit: Area = async (source, { name }) => {
       await write(target, 'keys/trimmed/config', { min_decryption_version: 2 });
       for (const ciphertext of byVersion.slice(2)) await decrypts(target, 'trimmed', ciphertext);
     },
+    async 'every key rotates, and its old version stays valid'(target) {
+      for (const key of new Set([...ciphers, ...signers, 'hmac', 'convergent', 'imported']))
+        assert.equal((await write(target, `keys/${key}/rotate`)).latest_version, 2, key);
+      for (const key of [...ciphers, 'convergent', 'imported']) {
+        await decrypts(target, key, ciphertexts.get(key));
+        await decrypts(target, key, await encrypt(target, key));
+      }
+      await refuses(target, 'keys/imported-hmac/rotate', {}, /does not allow rotation/);
+      await write(target, 'keys/trimmed/rotate');
+      await write(target, 'keys/trimmed/config', { min_decryption_version: 5 });
+      await write(target, 'keys/trimmed/trim', { min_available_version: 3 });
+      await write(target, 'keys/trimmed/config', { min_decryption_version: 3 });
+      for (const ciphertext of byVersion.slice(3)) await decrypts(target, 'trimmed', ciphertext);
+    },
     async 'a key that was wrapped for the source can be imported'(target) {
       await write(target, 'keys/late/import', { ciphertext: wrapped });
       await decrypts(target, 'late', ciphertexts.get('open'));

@@ -165,7 +165,7 @@ function extensionsOf({ role, identity }: Application, asked: Options): Options 
 const FLAG = /^(?:permit-(?:pty|user-rc|(?:X11|agent|port)-forwarding)|(?:no-touch|verify)-required)$/;
 
 /** YAML and Terraform users write a flag as true or false. */
-function withFlags(options: Options): Options {
+export function withFlags(options: Options): Options {
   const entries = Object.entries(options).flatMap(([name, value]) => {
     if (!FLAG.test(name) || value === '') return [[name, value]];
     const isSet = parseBool(value);

@@ -4,7 +4,7 @@ import { route } from '../../../model/logical/context.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { userError } from './failure.ts';
 
-type Cache = { readonly size: number };
+export type Cache = { readonly size: number };
 
 const ENTRY = 'config/cache';
 export const CACHE_SIZE_MIN = 10;

@@ -4,7 +4,7 @@ import { route } from '../../../model/logical/context.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
-type Config = { readonly disableUpsert: boolean };
+export type Config = { readonly disableUpsert: boolean };
 
 const ENTRY = 'config/keys';
 

@@ -122,7 +122,8 @@ function entryOf(env: Env, key: Key, version: KeyVersion): Json {
   return {
     ...NO_ENTRY,
     ...(version.secret !== undefined && { key: version.secret }),
-    hmac_key: version.hmacKey,
+    // Go takes an empty text for a key of no bytes, with which anybody could compute a valid HMAC.
+    hmac_key: version.hmacKey || null,
     time: shownTime(version, 'creationTime'),
     creation_time: Math.floor(version.creationTime / 1000),
     convergent_version: version.convergentVersion ?? 0,

@@ -5,11 +5,24 @@ import { inTurns, paceOf } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 
-/** The two entries are the two halves of a backup. `fields` replace those of its policy, and `root` precedes both keys. */
-export async function putKeyPolicy(item: ExportItem, stored: Stored, fields: Json, root = ''): Promise<void> {
+/** The scheme of convergent encryption that new keys get. */
+export const CONVERGENT_VERSION = 3;
+
+/**
+ * The two entries are the two halves of a backup. `fields` replace those of its policy, and `root` precedes both keys.
+ * Gives the size of the larger entry in bytes.
+ */
+export async function putKeyPolicy(
+  item: ExportItem,
+  stored: Stored,
+  fields: Json,
+  root = '',
+): Promise<number> {
   const pace = paceOf(item.env);
-  const { policy, archived_keys } = await inTurns(toVault(item.env, stored), pace);
-  const { name } = stored.key;
-  item.put(`${root}policy/${name}`, await inTurns(jsonText({ ...policy, ...fields }), pace));
-  item.put(`${root}archive/${name}`, await inTurns(jsonText(archived_keys), pace));
+  const backup = await inTurns(toVault(item.env, stored), pace);
+  const policy = await inTurns(jsonText({ ...backup.policy, ...fields }), pace);
+  const archive = await inTurns(jsonText(backup.archived_keys), pace);
+  item.put(`${root}policy/${stored.key.name}`, policy);
+  item.put(`${root}archive/${stored.key.name}`, archive);
+  return Math.max(policy.length, archive.length);
 }

@@ -8,7 +8,7 @@ import type { AeadKey, MacKey } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { putKeyPolicy } from './key-policy-export.ts';
+import { CONVERGENT_VERSION, putKeyPolicy } from './key-policy-export.ts';
 import { saltedVersionKey } from './kv.ts';
 
 type Folder = {
@@ -22,7 +22,6 @@ type Folder = {
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
-const CONVERGENT_VERSION = 3;
 /** In the order of Go's `big.Int`. */
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 /** As many as a double holds exactly. */

@@ -12,12 +12,13 @@ import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 import { dropSwitches, sha256Hex, storedAt, written } from './entries.ts';
 
-const PRIVATE_KEY = 'config/ca_private_key';
-const PUBLIC_KEY = 'config/ca_public_key';
+export const PRIVATE_KEY = 'config/ca_private_key';
+export const PUBLIC_KEY = 'config/ca_public_key';
 /** Early versions of Vault stored the two keys here, as plain text. */
 const OLD_PRIVATE_KEY = 'config/ca_bundle';
 const OLD_PUBLIC_KEY = 'public_key';
-const MIGRATION_LOG = 'config/migrationLog';
+export const MIGRATION_LOG = 'config/migrationLog';
+export const OTP_SECRET_TYPE = 'secret_otp_type';
 
 const TEMPLATE_SWITCHES = ['allowed_users_template', 'allowed_domains_template', 'default_user_template'];
 
@@ -103,7 +104,7 @@ async function convertZeroAddress(item: Item): Promise<void> {
 
 /** Only the lease has the password itself, from which Holdfast's key follows. A password that was used has no entry. */
 async function convertPassword(item: Item, { internal, expireTime }: SourceLease): Promise<Json> {
-  if (internal.text('secret_type') !== 'secret_otp_type')
+  if (internal.text('secret_type') !== OTP_SECRET_TYPE)
     throw new Unconvertible('Holdfast cannot remove a dynamic SSH key from its host');
   const otp = internal.text('otp');
   const entry = entryOf(item.env, otp);

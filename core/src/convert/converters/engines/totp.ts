@@ -3,7 +3,7 @@ import type { Converter } from '../../contract/converter.ts';
 import { written } from './entries.ts';
 
 /** By their stored numbers. */
-const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
+export const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
 
 export const totpConverter: Converter = {
   sections: () => [

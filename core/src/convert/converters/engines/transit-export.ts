@@ -1,3 +1,139 @@
-import type { Exporter } from '../../contract/exporter.ts';
+/** The inverse of `transit.ts`. The two entries of a key are the halves of its backup, so the writer of backups builds them. */
+import type { Cache } from '../../../backends/engines/transit/cache-config.ts';
+import type { Config } from '../../../backends/engines/transit/config-keys.ts';
+import { blankKey } from '../../../backends/engines/transit/create.ts';
+import {
+  KEYS,
+  type Key,
+  type KeyVersion,
+  type Versions,
+  versionsFrom,
+} from '../../../backends/engines/transit/key.ts';
+import { HMAC_KEY_BYTES_MIN } from '../../../backends/engines/transit/key-type.ts';
+import type { WrappingKey } from '../../../backends/engines/transit/wrapping-key.ts';
+import { toBase64 } from '../../../base/bytes.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { Exporter, ExportItem } from '../../contract/exporter.ts';
+import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { CONVERGENT_VERSION, putKeyPolicy } from './key-policy-export.ts';
+import { TYPES, WRAPPING_KEY } from './transit.ts';
 
-export const transitExporter: Exporter = { sections: () => [] };
+const AS_IN_BACKUP = { omitted: 'the writer of backups gives its field' };
+/** The default `max_entry_size` of the target's storage. It limits writes, and not a restore. */
+const TARGET_ENTRY_BYTES_MAX = 1024 * 1024;
+
+export const transitExporter: Exporter = {
+  sections: () => [
+    { keys: 'config/keys', path: () => 'config/keys', export: exportConfig, ifLeftOut: 'mount' },
+    { keys: 'config/cache', path: () => 'cache-config', export: exportCache, ifLeftOut: 'nothing' },
+    { keys: KEYS, path: (name) => `keys/${name}`, export: exportKey, ifLeftOut: 'nothing' },
+    { keys: 'version/', skipped: 'read with their key' },
+    { keys: 'wrapping-key', path: () => 'wrapping_key', export: exportWrappingKey, ifLeftOut: 'nothing' },
+  ],
+};
+
+async function exportConfig(item: ExportItem): Promise<void> {
+  item.put('config/keys', fieldsOf(item.json<Config>(), { disableUpsert: 'disable_upsert' }));
+  item.verify('config/keys');
+}
+
+async function exportCache(item: ExportItem): Promise<void> {
+  item.put('config/cache', fieldsOf(item.json<Cache>(), { size: 'size' }));
+  item.verify('cache-config');
+}
+
+async function exportKey(item: ExportItem): Promise<void> {
+  const path = `keys/${item.name}`;
+  const key = item.json<Key>();
+  const fields = policyOf(item, key);
+  const versions = await versionsFrom(item.view, key, Math.max(1, key.minAvailableVersion));
+  if (!versions.has(key.latestVersion) && !item.isDryRun)
+    throw new Unconvertible('its latest version is missing');
+  checkVersions(item, key, versions);
+  if ((await putKeyPolicy(item, { key, versions }, fields)) > TARGET_ENTRY_BYTES_MAX)
+    item.note(
+      path,
+      'all its versions work, but the target cannot rotate or change it until you raise max_entry_size there; or trim it before the export',
+    );
+  item.verify(path);
+}
+
+function policyOf({ target: { product } }: ExportItem, key: Key): Json {
+  return fieldsOf(key, {
+    type(type) {
+      const number = TYPES[product].indexOf(type);
+      if (number >= 0) return { type: number };
+      throw new Unconvertible(
+        `only OpenBao has the key type ${type}; encrypt its data with a key of another type before the export`,
+      );
+    },
+    softDeleted:
+      product === 'openbao'
+        ? 'soft_deleted'
+        : refused(
+            'only OpenBao has soft deletion, so the key would be usable again; restore it or delete it',
+          ),
+    autoRotatePeriodMs: asDuration('auto_rotate_period'),
+    name: AS_IN_BACKUP,
+    derived: AS_IN_BACKUP,
+    kdf: AS_IN_BACKUP,
+    convergent: AS_IN_BACKUP,
+    convergentVersion: AS_IN_BACKUP,
+    exportable: AS_IN_BACKUP,
+    allowPlaintextBackup: AS_IN_BACKUP,
+    deletionAllowed: AS_IN_BACKUP,
+    latestVersion: AS_IN_BACKUP,
+    minAvailableVersion: AS_IN_BACKUP,
+    minDecryptionVersion: AS_IN_BACKUP,
+    minEncryptionVersion: AS_IN_BACKUP,
+    keySize: AS_IN_BACKUP,
+    imported: AS_IN_BACKUP,
+    allowImportedRotation: AS_IN_BACKUP,
+    backupInfo: AS_IN_BACKUP,
+    restoreInfo: AS_IN_BACKUP,
+  });
+}
+
+/** Versions below `min_decryption_version` are out of use, so what the target cannot do with them is no loss. */
+function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
+  const findings = new Map<string, 'lose' | 'note'>();
+  for (const [number, version] of versions) {
+    const found = (text: string, isTrue: boolean) => {
+      if (isTrue) findings.set(text, number < key.minDecryptionVersion ? 'note' : 'lose');
+      return {};
+    };
+    fieldsOf<KeyVersion>(version, {
+      recovered: (recovered = []) =>
+        found(
+          'its recovered keys are not exported; rewrap their ciphertexts before the export',
+          recovered.length > 0,
+        ),
+      convergentVersion: (scheme = key.convergentVersion) =>
+        found(
+          'OpenBao refuses key versions with convergent encryption of version 1 or 2; encrypt their data with a newer key before the export',
+          item.target.product === 'openbao' && key.convergent && scheme < CONVERGENT_VERSION,
+        ),
+      creationTime: AS_IN_BACKUP,
+      asMigrated: AS_IN_BACKUP,
+      hmacKey: AS_IN_BACKUP,
+      secret: AS_IN_BACKUP,
+      privateKey: AS_IN_BACKUP,
+      publicKey: AS_IN_BACKUP,
+      certificates: AS_IN_BACKUP,
+    });
+  }
+  for (const [text, kind] of findings) item[kind](`keys/${key.name}`, text);
+}
+
+/** The target keeps it as a key of its own, and would upgrade one without an HMAC key. */
+async function exportWrappingKey(item: ExportItem): Promise<void> {
+  const version = {
+    ...fieldsOf(item.json<WrappingKey>(), { privateKey: 'privateKey', publicKey: 'publicKey' }),
+    creationTime: item.now,
+    hmacKey: toBase64(item.env.entropy.bytes(HMAC_KEY_BYTES_MIN)),
+  };
+  const blank = blankKey({ name: WRAPPING_KEY, type: 'rsa-4096', derived: false, convergent: false });
+  await putKeyPolicy(item, { key: { ...blank, latestVersion: 1 }, versions: new Map([[1, version]]) }, {});
+  item.verify('wrapping_key');
+}

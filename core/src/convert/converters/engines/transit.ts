@@ -28,7 +28,7 @@ const SHARED_TYPES = [
 ] as const;
 
 /** By their stored numbers. Vault's 10 is a managed key. */
-const TYPES: Readonly<Record<Product, readonly (KeyType | undefined)[]>> = {
+export const TYPES: Readonly<Record<Product, readonly (KeyType | undefined)[]>> = {
   vault: [...SHARED_TYPES, undefined, 'hmac'],
   openbao: [...SHARED_TYPES, 'hmac', 'xchacha20-poly1305'],
 };
@@ -52,6 +52,8 @@ const SETTINGS = [
   'backup_info',
 ];
 
+export const WRAPPING_KEY = 'import/wrapping-key';
+
 export const transitConverter: Converter = {
   sections: () => [
     {
@@ -69,7 +71,7 @@ export const transitConverter: Converter = {
       convert: convertKey,
       readRest: ({ source, name }) => source.get(`archive/${name}`),
     },
-    { entries: 'policy/import/wrapping-key', path: () => 'wrapping_key', convert: convertWrappingKey },
+    { entries: `policy/${WRAPPING_KEY}`, path: () => 'wrapping_key', convert: convertWrappingKey },
     { entries: 'archive/', skipped: 'read with its key' },
   ],
 };
@@ -108,7 +110,7 @@ async function convertKey(item: Item): Promise<void> {
 }
 
 async function convertWrappingKey(item: Item): Promise<void> {
-  const { key, versions } = await readKey(item, item.stored(), 'import/wrapping-key');
+  const { key, versions } = await readKey(item, item.stored(), WRAPPING_KEY);
   const { privateKey, publicKey } = versions.get(key.latestVersion) ?? {};
   if (!privateKey || !publicKey) throw new Unconvertible('it is not a key pair');
   putWrappingKey(item.view, { privateKey, publicKey });

@@ -1,0 +1,157 @@
+/** A role of the SSH secrets engine. Holdfast reads its lists and flags more leniently than the target, so they are normalized. */
+import { DEFAULT_REF, findIssuer, getIssuers, type Issuers } from '../../../backends/engines/ssh/issuer.ts';
+import type { Options } from '../../../backends/engines/ssh/openssh/certificate.ts';
+import { type CaRole, itemsOf, type OtpRole, type Role } from '../../../backends/engines/ssh/role.ts';
+import { withFlags } from '../../../backends/engines/ssh/terms.ts';
+import { lowerUuid } from '../../../base/ids.ts';
+import { Refusal } from '../../../base/refusal.ts';
+import { goDuration } from '../../../base/time.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { ExportItem } from '../../contract/exporter.ts';
+import { durationOf, fieldsOf } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+
+/** The target upgrades a role of an earlier version. */
+const ROLE_VERSIONS = { vault: 3, openbao: 4 } as const;
+
+const NORMALIZED = [
+  'cidr_list',
+  'exclude_cidr_list',
+  'allowed_critical_options',
+  'allowed_extensions',
+  'default_critical_options',
+  'default_extensions',
+  'issuer_ref',
+];
+
+/** The templates whose value is an ID that the server has generated. */
+const ID_TEMPLATE =
+  /\{\{\s*identity\.(?:entity|entity\.aliases\.[^.{}]+|groups\.(?:names|ids)\.[^.{}]+)\.id\s*\}\}/g;
+
+export async function exportRole(item: ExportItem): Promise<void> {
+  const role = item.json<Role>();
+  const stored: Json = role;
+  const fields =
+    role.key_type === 'otp' ? otpFieldsOf(role) : caFieldsOf(item, role, await getIssuers(item.view));
+  item.put(`roles/${item.name}`, { ...fields, role_version: ROLE_VERSIONS[item.target.product] });
+  const except = NORMALIZED.filter((name) => JSON.stringify(fields[name]) !== JSON.stringify(stored[name]));
+  item.verify(`roles/${item.name}`, { except });
+}
+
+function otpFieldsOf(role: OtpRole): Json {
+  return fieldsOf(role, {
+    key_type: 'key_type',
+    default_user: 'default_user',
+    allowed_users: 'allowed_users',
+    port: 'port',
+    cidr_list: (list) => ({ cidr_list: rangesOf(list) }),
+    exclude_cidr_list: (list) => ({ exclude_cidr_list: rangesOf(list) }),
+  });
+}
+
+function caFieldsOf(item: ExportItem, role: CaRole, issuers: Issuers): Json {
+  return fieldsOf(role, {
+    key_type: 'key_type',
+    algorithm_signer: 'algorithm_signer',
+    allow_bare_domains: 'allow_bare_domains',
+    allow_host_certificates: 'allow_host_certificates',
+    allow_subdomains: 'allow_subdomains',
+    allow_user_certificates: 'allow_user_certificates',
+    allow_user_key_ids: 'allow_user_key_ids',
+    allowed_domains: 'allowed_domains',
+    allowed_domains_template: 'allowed_domains_template',
+    allowed_user_key_lengths: 'allowed_user_key_types_lengths',
+    allowed_users: 'allowed_users',
+    allowed_users_template: 'allowed_users_template',
+    default_extensions_template: 'default_extensions_template',
+    default_user: 'default_user',
+    default_user_template: 'default_user_template',
+    key_id_format: 'key_id_format',
+    allowed_critical_options: (list) => ({ allowed_critical_options: namesOf(list) }),
+    allowed_extensions: (list) => ({ allowed_extensions: namesOf(list) }),
+    default_critical_options: (options) => ({ default_critical_options: flagsOf(options) }),
+    default_extensions: (options) => ({ default_extensions: flagsOf(options) }),
+    ttl: (seconds) => ({ ttl: goDuration(seconds * 1000) }),
+    max_ttl: (seconds) => ({ max_ttl: goDuration(seconds * 1000) }),
+    not_before_duration: (seconds) => ({ not_before_duration: durationOf(seconds * 1000) }),
+    allow_empty_principals: () => emptyPrincipalsOf(item, role),
+    allow_commas_in_identity_templates: () => commasOf(item, role),
+    issuer_ref: (ref = DEFAULT_REF) => issuerRefOf(item, issuers, ref),
+  });
+}
+
+/** The lists of principals of the types of certificate that the role signs. */
+function principalLists(role: CaRole): readonly ('allowed_users' | 'allowed_domains')[] {
+  return [
+    ...(role.allow_user_certificates ? (['allowed_users'] as const) : []),
+    ...(role.allow_host_certificates ? (['allowed_domains'] as const) : []),
+  ];
+}
+
+function emptyPrincipalsOf(item: ExportItem, role: CaRole): Json {
+  const allowsAll = principalLists(role).some((list) => role[list] === '*');
+  if (item.target.product === 'openbao' && allowsAll && !role.allow_empty_principals)
+    item.note(
+      `roles/${item.name}`,
+      'it allows every principal, so OpenBao also signs a certificate without principals, despite allow_empty_principals',
+    );
+  return { allow_empty_principals: role.allow_empty_principals };
+}
+
+/** A template in `default_user` grants nothing, because its names must be allowed too. */
+function commasOf(item: ExportItem, role: CaRole): Json {
+  const allows = role.allow_commas_in_identity_templates ?? false;
+  const isRestricted =
+    !allows &&
+    principalLists(role).some(
+      (list) => role[`${list}_template`] && role[list].replace(ID_TEMPLATE, '').includes('{{'),
+    );
+  if (item.target.product === 'vault') {
+    if (!isRestricted) return {};
+    throw new Unconvertible(
+      'on Vault, a comma in a value of the entity would add principals; set allow_commas_in_identity_templates to accept that',
+    );
+  }
+  if (isRestricted)
+    item.note(
+      `roles/${item.name}`,
+      'OpenBao trims the spaces around a value of the entity in a list of principals, whereas Holdfast refuses such a value',
+    );
+  return { allow_commas_in_identity_templates: allows };
+}
+
+function issuerRefOf({ target }: ExportItem, issuers: Issuers, ref: string): Json {
+  const isDefault = ref.toLowerCase() === DEFAULT_REF;
+  const issuer = findIssuer(issuers, ref);
+  if (target.product === 'openbao')
+    return { issuer_ref: isDefault ? DEFAULT_REF : issuer?.id === lowerUuid(ref) ? issuer.id : ref };
+  if (isDefault || issuer?.id === issuers.defaultId) return {};
+  throw new Unconvertible(
+    'Vault would sign with the default issuer instead of its issuer_ref; move the role and its issuer to a mount of their own',
+  );
+}
+
+/** The target needs the length of each range, and takes no spaces. */
+function rangesOf(list: string): string {
+  return itemsOf(list)
+    .map((range) => (range.includes('/') ? range : `${range}/${range.includes(':') ? 128 : 32}`))
+    .join();
+}
+
+/** The target takes spaces for a part of a name. An empty list and a single star may allow all, so no other list becomes one. */
+function namesOf(list: string): string {
+  const names = itemsOf(list).join();
+  return names === '' || names === '*' ? list : names;
+}
+
+/** The target would write a flag into the certificate even if its value is `false`. */
+function flagsOf(options: Options): Options {
+  try {
+    return withFlags(options);
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    throw new Unconvertible(
+      'the target would set a flag among its default options or extensions whatever its value; make the value empty, true or false',
+    );
+  }
+}
