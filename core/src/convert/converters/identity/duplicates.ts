@@ -14,7 +14,7 @@ const KINDS = {
   group: { nameKey: groupNameKey, factorKey: groupFactorKey, template: 'identity.groups.' },
 } as const;
 
-const RESTRICTS = /"deny"|_parameters|_wrapping_ttl/;
+export const RESTRICTS: RegExp = /"deny"|_parameters|_wrapping_ttl/;
 
 /** A name that is taken gets the ID appended, as by Vault's own deduplication. `refuse` learns when that may lift a restriction. */
 export async function freeName(

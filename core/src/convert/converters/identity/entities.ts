@@ -11,21 +11,27 @@ import { messageOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { admitAlias, disableEntity, freeName } from './duplicates.ts';
 import { mergedWith, successorOf, takeTwins } from './merges.ts';
-import { type ALIAS, ENTITY, LOCAL_ALIASES, metadataOf, timesOf, unpack } from './messages.ts';
+import {
+  type ALIAS,
+  BUCKET_FOLDERS,
+  ENTITY,
+  LOCAL_ALIASES,
+  metadataOf,
+  timesOf,
+  unpack,
+} from './messages.ts';
 import { convertSecrets } from './mfa-secrets.ts';
 
-const LOCAL_BUCKETS = 'packer/local-aliases/buckets/';
-
 export const ENTITY_SECTIONS: readonly Section[] = [
-  { entries: 'packer/buckets/', convert: convertBucket },
-  { entries: LOCAL_BUCKETS, skipped: 'local aliases are read with their entities' },
+  { entries: BUCKET_FOLDERS.Entity, convert: convertBucket },
+  { entries: BUCKET_FOLDERS.LocalAliases, skipped: 'local aliases are read with their entities' },
 ];
 
 const EXCLUDED =
   'the user of an excluded entity gets a new one at the next login: it is not disabled, and has no policies, internal groups or MFA secrets';
 
 async function convertBucket(item: Item): Promise<void> {
-  const local = await unpack(item.env, await item.source.get(LOCAL_BUCKETS + item.name));
+  const local = await unpack(item.env, await item.source.get(BUCKET_FOLDERS.LocalAliases + item.name));
   for (const [id, message] of await unpack(item.env, item.value)) {
     const path = `entity/id/${id}`;
     if (item.isExcluded(path)) item.note('entity', EXCLUDED);

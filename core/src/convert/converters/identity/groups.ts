@@ -24,12 +24,12 @@ import { closeBucket, closeLater, disableForeign } from './closed-groups.ts';
 import { admitAlias, freeName } from './duplicates.ts';
 import { homeOf } from './home.ts';
 import { successorOf } from './merges.ts';
-import { type ALIAS, GROUP, metadataOf, timesOf, unpack } from './messages.ts';
+import { type ALIAS, BUCKET_FOLDERS, GROUP, metadataOf, timesOf, unpack } from './messages.ts';
 
 /** Learns why the group has to be closed. */
 type Refuse = (reason: string) => void;
 
-const BUCKETS = 'packer/group/buckets/';
+const BUCKETS = BUCKET_FOLDERS.Group;
 
 export const GROUP_SECTIONS: readonly Section[] = [
   { entries: BUCKETS, convert: convertBucket },

@@ -9,9 +9,9 @@ import type { Json } from '../../../model/logical/request.ts';
 import { decompress } from '../../source/compression.ts';
 import { messageOf, PAIR, pairsOf, TIME, timeOf, timeTextOf } from '../../source/protobuf.ts';
 
-const ANY = { type: [1, 'ignored'], bytes: [2, 'bytes'] } as const;
+const ANY = { type: [1, 'string'], bytes: [2, 'bytes'] } as const;
 const PACKED = { id: [1, 'string'], message: [2, () => ANY] } as const;
-export const BUCKET = { key: [1, 'ignored'], items: [2, () => PACKED, 'repeated'] } as const;
+export const BUCKET = { key: [1, 'string'], items: [2, () => PACKED, 'repeated'] } as const;
 
 const TOTP = {
   issuer: [1, 'string'],
@@ -27,9 +27,9 @@ const TOTP_METHOD = {
   attemptsMax: [8, 'int'],
   selfEnrollment: [9, 'bool'],
 } as const;
-const TOTP_SECRET = { ...TOTP, account: [8, 'ignored'] } as const;
-const SECRET = { methodName: [1, 'ignored'], totp: [2, () => TOTP_SECRET] } as const;
-const SECRET_OF_METHOD = { methodId: [1, 'string'], secret: [2, () => SECRET] } as const;
+const TOTP_SECRET = { ...TOTP, account: [8, 'string'] } as const;
+const SECRET = { methodName: [1, 'string'], totp: [2, () => TOTP_SECRET] } as const;
+export const SECRET_OF_METHOD = { methodId: [1, 'string'], secret: [2, () => SECRET] } as const;
 
 export const MFA_METHOD = {
   type: [1, 'string'],
@@ -57,19 +57,19 @@ export const ENFORCEMENT = {
 
 export const ALIAS = {
   id: [1, 'string'],
-  canonicalId: [2, 'ignored'],
-  mountType: [3, 'ignored'],
+  canonicalId: [2, 'string'],
+  mountType: [3, 'string'],
   mountAccessor: [4, 'string'],
-  mountPath: [5, 'ignored'],
+  mountPath: [5, 'string'],
   metadata: [6, () => PAIR, 'repeated'],
   name: [7, 'string'],
   created: [8, () => TIME],
   updated: [9, () => TIME],
   mergedFrom: [10, 'string', 'repeated'],
-  namespace: [11, 'ignored'],
+  namespace: [11, 'string'],
   customMetadata: [12, () => PAIR, 'repeated'],
   local: [13, 'bool'],
-  localBucket: [14, 'ignored'],
+  localBucket: [14, 'string'],
   externalId: [16, 'string'],
   issuer: [17, 'string'],
 } as const;
@@ -85,7 +85,7 @@ export const ENTITY = {
   updated: [6, () => TIME],
   mergedIds: [7, 'string', 'repeated'],
   policies: [8, 'string', 'repeated'],
-  bucket: [9, 'ignored'],
+  bucket: [9, 'string'],
   secrets: [10, () => SECRET_OF_METHOD, 'repeated'],
   disabled: [11, 'bool'],
   namespace: [12, 'string'],
@@ -102,13 +102,20 @@ export const GROUP = {
   created: [7, () => TIME],
   updated: [8, () => TIME],
   modifyIndex: [9, 'int'],
-  bucket: [10, 'ignored'],
+  bucket: [10, 'string'],
   alias: [11, () => ALIAS],
   type: [12, 'string'],
   namespace: [13, 'string'],
 } as const;
 
-const TOTP_ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
+export const TOTP_ALGORITHMS: readonly string[] = ['SHA1', 'SHA256', 'SHA512'];
+
+/** By the name of the message that their buckets hold. */
+export const BUCKET_FOLDERS = {
+  Entity: 'packer/buckets/',
+  LocalAliases: 'packer/local-aliases/buckets/',
+  Group: 'packer/group/buckets/',
+} as const;
 
 /** The messages of a bucket by their IDs. They are decoded apart, so that a bad one can be excluded alone. */
 export async function unpack(env: Env, bucket: Bytes | undefined): Promise<ReadonlyMap<string, Bytes>> {

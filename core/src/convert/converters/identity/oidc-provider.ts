@@ -15,20 +15,27 @@ import type { Item, Section } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { keyNameOf } from './oidc-tokens.ts';
 
+export const PROVIDER_KEYS = {
+  assignments: 'oidc_provider/assignment/',
+  scopes: 'oidc_provider/scope/',
+  clients: 'oidc_provider/client/',
+  providers: 'oidc_provider/provider/',
+} as const;
+
 export const OIDC_PROVIDER_SECTIONS: readonly Section[] = [
-  { entries: `oidc_provider/assignment/${ALLOW_ALL}`, skipped: 'it is built in, and cannot be changed' },
+  { entries: PROVIDER_KEYS.assignments + ALLOW_ALL, skipped: 'it is built in, and cannot be changed' },
   {
-    entries: 'oidc_provider/assignment/',
+    entries: PROVIDER_KEYS.assignments,
     path: (name) => `oidc/assignment/${name}`,
     convert: convertAssignment,
   },
-  { entries: 'oidc_provider/scope/', path: (name) => `oidc/scope/${name}`, convert: convertScope },
-  { entries: 'oidc_provider/client/', path: (name) => `oidc/client/${name}`, convert: convertClient },
-  { entries: 'oidc_provider/provider/', convert: convertProvider },
+  { entries: PROVIDER_KEYS.scopes, path: (name) => `oidc/scope/${name}`, convert: convertScope },
+  { entries: PROVIDER_KEYS.clients, path: (name) => `oidc/client/${name}`, convert: convertClient },
+  { entries: PROVIDER_KEYS.providers, convert: convertProvider },
 ];
 
 /** The other type, 0, is confidential. */
-const PUBLIC_CLIENT = 1;
+export const PUBLIC_CLIENT = 1;
 
 async function convertAssignment(item: Item): Promise<void> {
   const stored = item.stored();

@@ -14,16 +14,22 @@ import type { Item, Section } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 
-const PUBLIC_KEYS = 'oidc_tokens/public_keys/';
+export const TOKEN_KEYS = {
+  config: 'oidc_tokens/config/',
+  namedKeys: 'oidc_tokens/named_keys/',
+  publicKeys: 'oidc_tokens/public_keys/',
+  roles: 'oidc_tokens/roles/',
+} as const;
+
 const CONFIG = { path: () => 'oidc/config', convert: convertConfig };
 
 export const OIDC_TOKEN_SECTIONS: readonly Section[] = [
   // The key itself ends in a slash, which file storage drops.
-  { entries: 'oidc_tokens/config/', ...CONFIG },
+  { entries: TOKEN_KEYS.config, ...CONFIG },
   { entries: 'oidc_tokens/config', ...CONFIG },
-  { entries: 'oidc_tokens/named_keys/', path: (name) => `oidc/key/${name}`, convert: convertKey },
-  { entries: PUBLIC_KEYS, skipped: 'a public key is read with the named key that lists it' },
-  { entries: 'oidc_tokens/roles/', path: (name) => `oidc/role/${name}`, convert: convertRole },
+  { entries: TOKEN_KEYS.namedKeys, path: (name) => `oidc/key/${name}`, convert: convertKey },
+  { entries: TOKEN_KEYS.publicKeys, skipped: 'a public key is read with the named key that lists it' },
+  { entries: TOKEN_KEYS.roles, path: (name) => `oidc/role/${name}`, convert: convertRole },
 ];
 
 /** The key that a role or a client names. Holdfast's own `default` must not stand in for an excluded one: it allows every client. */
@@ -65,7 +71,7 @@ async function convertKey(item: Item): Promise<void> {
     ];
     if (id === pairs?.signing.publicKey.kid || id === pairs?.next.publicKey.kid || item.hasPassed(expireTime))
       continue;
-    const value = await item.source.get(PUBLIC_KEYS + id);
+    const value = await item.source.get(TOKEN_KEYS.publicKeys + id);
     if (value) replaced.push({ publicKey: readJwk(item, new Stored(jsonOf(value))).publicKey, expireTime });
   }
   putNamedKey(item.tx, item.name, {

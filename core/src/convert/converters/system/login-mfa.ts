@@ -12,9 +12,12 @@ import { identityIn } from '../identity/home.ts';
 import { ENFORCEMENT, MFA_METHOD, totpSettingsOf } from '../identity/messages.ts';
 import { TOTP_KEYS } from '../identity/mfa-secrets.ts';
 
+export const MFA_METHODS = 'sys/login-mfa/method/';
+export const MFA_ENFORCEMENTS = 'sys/login-mfa/enforcement/';
+
 export const LOGIN_MFA_SECTIONS: readonly Section[] = [
-  { entries: 'sys/login-mfa/method/', convert: convertMethod },
-  { entries: 'sys/login-mfa/enforcement/', convert: convertEnforcement },
+  { entries: MFA_METHODS, convert: convertMethod },
+  { entries: MFA_ENFORCEMENTS, convert: convertEnforcement },
   { entries: TOTP_KEYS, skipped: 'a key is read with its entity, and outlasts a destroyed secret' },
 ];
 

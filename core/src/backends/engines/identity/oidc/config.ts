@@ -10,7 +10,7 @@ import { isSetReadOnly } from '../../../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import { type OidcUrls, oidcUrls } from './urls.ts';
 
-type Config = {
+export type Config = {
   readonly issuer: string;
   /** The node that first published the default issuer, and the address that it named. */
   readonly first?: { readonly node: string; readonly address: string };

@@ -1,0 +1,173 @@
+/**
+ * The inverse of `system/login-mfa.ts` and `mfa-secrets.ts`. The target applies an enforcement to the same logins: by accessor and type
+ * in its namespace and below, and by entity and group in its own.
+ */
+import { USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
+import { toBase32 } from '../../../backends/engines/totp/base32.ts';
+import { fromBase64 } from '../../../base/bytes.ts';
+import { uuid } from '../../../base/ids.ts';
+import { isWithin, namespaceId, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import { ENFORCEMENTS, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
+import {
+  METHODS,
+  type MfaMethod,
+  type PlacedMethod,
+  type TotpSettings,
+  usableMethod,
+} from '../../../model/identity/mfa/methods.ts';
+import { getSecret, type MfaSecret, SECRETS, secretKey } from '../../../model/identity/mfa/secrets.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { publicType } from '../../../model/mounts/mount.ts';
+import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
+import { type Decisions, fieldsOf } from '../../contract/fields.ts';
+import { encodeMessage } from '../../source/protobuf.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { MFA_ENFORCEMENTS, MFA_METHODS } from '../system/login-mfa.ts';
+import { ENFORCEMENT, MFA_METHOD, TOTP_ALGORITHMS } from './messages.ts';
+import { TOTP_KEYS } from './mfa-secrets.ts';
+import { idInTarget, withSuccessors } from './names-export.ts';
+import { atRoot } from './policy-uses-export.ts';
+
+/** Before the entities: an enforcement may take auth mounts with it. One without its method refuses more logins, and never fewer. */
+export const MFA_EXPORTS: readonly ExportSection[] = [
+  { keys: METHODS, path: methodPath, export: exportMethod, ifLeftOut: 'nothing' },
+  { keys: ENFORCEMENTS, export: exportEnforcement, ifLeftOut: 'nothing' },
+  { keys: SECRETS, skipped: 'a secret is exported with its entity' },
+  { keys: USES, export: noteUse, ifLeftOut: 'nothing' },
+];
+
+const TOTP_DECISIONS: Decisions<TotpSettings> = {
+  periodSeconds: 'period',
+  algorithm: (name) => ({ algorithm: TOTP_ALGORITHMS.indexOf(name) }),
+  digits: 'digits',
+  skew: 'skew',
+};
+
+/** Writes the keys of the entity's secrets, and gives the rest for its message. */
+export async function exportSecrets(item: ExportItem, entityId: string): Promise<readonly Json[]> {
+  const { tx } = item;
+  if (!(await item.once('has secrets', async () => (await tx.list(SECRETS, { limit: 1 })).length > 0)))
+    return [];
+  const account = idInTarget(item, entityId);
+  const secrets: Json[] = [];
+  for (const methodId of await tx.list(secretKey(entityId))) {
+    const [method, stored] = [await exportedMethod(item, methodId), await getSecret(tx, entityId, methodId)];
+    if (method === undefined || stored === undefined) continue;
+    const key = fromBase64(stored.secret) ?? fail('one of its MFA secrets is damaged: destroy it');
+    const totp = fieldsOf<MfaSecret>(stored, {
+      ...TOTP_DECISIONS,
+      secret: () => ({ keyBytes: key.length, issuer: method.issuer, account }),
+      id: { omitted: 'it names the used passcodes' },
+      creationTime: { omitted: 'for failovers' },
+    });
+    item.put(systemKey(item, `${TOTP_KEYS}${methodId}/${account}`), { key: toBase32(key) });
+    secrets.push({ methodId, secret: { methodName: method.name, totp } });
+  }
+  return secrets;
+}
+
+async function exportMethod(item: ExportItem): Promise<void> {
+  const method = item.json<MfaMethod>();
+  const path = methodPath(method.id);
+  if (!(await claim(item, 'method', method.id)))
+    throw new Unconvertible(
+      'a method of another namespace has its ID: create a new method, and enroll its users',
+    );
+  const { id, name, ...totp } = fieldsOf(method, {
+    ...TOTP_DECISIONS,
+    id: 'id',
+    name: 'name',
+    issuer: 'issuer',
+    keyBytes: 'keyBytes',
+    qrPixels: 'qrPixels',
+    attemptsMax: 'attemptsMax',
+    selfEnrollment: { omitted: 'without it, the target refuses a user who has no secret' },
+  });
+  if (method.selfEnrollment)
+    item.lose(
+      path,
+      'exported without self-enrollment, which the target lacks: users without a secret cannot log in until you generate one',
+    );
+  const message: Json = { type: 'totp', id, name, totp, namespace: namespaceId(item.tx.namespace) };
+  item.put(systemKey(item, MFA_METHODS + method.id), encodeMessage(MFA_METHOD, message));
+  item.verify(path, { except: ['enable_self_enrollment'] });
+}
+
+async function exportEnforcement(item: ExportItem): Promise<void> {
+  const enforcement = item.json<Enforcement>();
+  const path = `mfa/login-enforcement/${item.name}`;
+  if (await item.part(path, () => writeEnforcement(item, path, enforcement))) return;
+  const { accessors, types, entityIds, groupIds } = enforcement;
+  const own = item.tx.namespace;
+  for (const { namespace, mounts } of item.namespaces().filter((one) => isWithin(one.namespace, own))) {
+    const coversAll = sameNamespace(namespace, own) && entityIds.length + groupIds.length > 0;
+    for (const mount of mounts) {
+      const { entry, exporter } = mount;
+      if (entry.table !== 'auth' || entry.type === 'token' || exporter === undefined) continue;
+      if (coversAll || accessors.includes(entry.accessor) || types.includes(publicType(entry)))
+        item.leaveOutMount(
+          mount,
+          `its logins would need no MFA without ${namespacePath(own)}identity/${path}`,
+        );
+    }
+  }
+}
+
+async function writeEnforcement(item: ExportItem, path: string, enforcement: Enforcement): Promise<void> {
+  // A missing method would fail the login there, where here the others still serve.
+  const methodIds: string[] = [];
+  for (const id of enforcement.methodIds) if (await exportedMethod(item, id)) methodIds.push(id);
+  if (methodIds.length === 0)
+    item.note(path, 'it has no method in the target, and refuses the logins that it covers');
+  const entityIds = await withSuccessors(item, enforcement.entityIds);
+  const id = (await claim(item, 'enforcement', enforcement.id)) ? enforcement.id : uuid(item.env.entropy);
+  const message = fieldsOf(enforcement, {
+    id: () => ({ id, namespace: namespaceId(item.tx.namespace) }),
+    name: 'name',
+    methodIds: () => ({ methodIds }),
+    accessors: 'accessors',
+    types: 'types',
+    groupIds: (ids) => ({ groupIds: ids.map((one) => idInTarget(item, one)) }),
+    entityIds: () => ({ entityIds }),
+  });
+  item.put(systemKey(item, MFA_ENFORCEMENTS + id), encodeMessage(ENFORCEMENT, message));
+  const isSame =
+    methodIds.length === enforcement.methodIds.length && entityIds.length === enforcement.entityIds.length;
+  if (isSame)
+    item.verify(path, {
+      except: item.tx.namespace ? ['id', 'identity_group_ids', 'identity_entity_ids'] : [],
+    });
+}
+
+async function noteUse(item: ExportItem): Promise<void> {
+  if (item.json<Use>().spentUntil > item.now && !item.isDryRun)
+    item.note(
+      'mfa/method/totp',
+      'the target does not know which passcodes were just used, and accepts each once more until it expires',
+    );
+}
+
+async function exportedMethod(item: ExportItem, id: string): Promise<PlacedMethod | undefined> {
+  const method = await usableMethod(item.tx, id);
+  return method && !item.isLeftOut(`/${namespacePath(method.namespace)}identity/${methodPath(id)}`)
+    ? method
+    : undefined;
+}
+
+/** Whether the ID was free. The target has one table for all namespaces, in which a second one would replace the first. */
+async function claim(item: ExportItem, kind: 'method' | 'enforcement', id: string): Promise<boolean> {
+  const taken = await (await atRoot(item)).once(`${kind} IDs`, () => new Set<string>());
+  return taken.size < taken.add(id).size;
+}
+
+function methodPath(id: string): string {
+  return `mfa/method/totp/${id}`;
+}
+
+function systemKey(item: ExportItem, key: string): string {
+  return `/${item.namespaceOf(namespaceId(item.tx.namespace))?.prefix ?? ''}${key}`;
+}
+
+function fail(reason: string): never {
+  throw new Unconvertible(reason);
+}

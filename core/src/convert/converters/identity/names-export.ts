@@ -1,0 +1,99 @@
+/** The IDs, names and metadata of entities, groups and their aliases, as the target takes them. */
+import type { Encodable } from '@holdfast/api/protobuf-writer';
+import { type Migrated, shownTime } from '../../../base/as-migrated.ts';
+import type { StringMap } from '../../../model/identity/alias.ts';
+import { entityOfToken } from '../../../model/identity/entity.ts';
+import { localKey } from '../../../model/identity/keys.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { ExportItem } from '../../contract/exporter.ts';
+import { pairMessages, type TIME, timeMessage } from '../../source/protobuf.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { policyNaming } from './policy-uses-export.ts';
+
+type Timed = Migrated & { readonly creationTime: number; readonly lastUpdateTime: number };
+
+const METADATA_KEY = /^(?!vault-)[\w=/+-]+$/;
+const FRACTION = /\.(\d+)/;
+
+/** In a namespace, OpenBao ends each ID in that of the namespace. It renames any other at its next unseal. */
+export function idInTarget({ mount }: Pick<ExportItem, 'mount'>, id: string): string {
+  const { namespace } = mount.entry;
+  return namespace === undefined || id.endsWith(namespace.id) ? id : `${id}.${namespace.id}`;
+}
+
+/** For the item that has this ID. Unconvertible when a policy would no longer restrict it. */
+export async function ownId(item: ExportItem, id: string): Promise<string> {
+  const renamed = idInTarget(item, id);
+  if (renamed === id) return id;
+  const policy = await policyNaming(item, id);
+  if (policy !== undefined)
+    throw new Unconvertible(
+      `OpenBao changes the ID ${id} to ${renamed}, and the policy ${policy} may restrict by it: repeat its rules with the new ID`,
+    );
+  await item.once('renamed', () =>
+    item.note(
+      'entity',
+      "OpenBao appends the namespace's ID to the IDs of entities, groups and aliases, so policy templates and the sub claim of identity tokens give other values",
+    ),
+  );
+  return renamed;
+}
+
+/** Holdfast follows a merge when it checks a list of entities, and the target does not. */
+export async function withSuccessors(item: ExportItem, ids: readonly string[]): Promise<readonly string[]> {
+  const all = new Set(ids);
+  for (const id of ids) all.add((await entityOfToken(item.tx, id))?.id ?? id);
+  return [...all].map((id) => idInTarget(item, id));
+}
+
+/**
+ * At its unseal the target fails on an empty name, and merges entities whose aliases it takes for equal. Go lowers each character alone,
+ * so it equates a few names that Holdfast tells apart. `keyOf` gives the index entry of a name, and `ownerId` its value.
+ */
+export async function uniqueName(
+  item: ExportItem,
+  name: string,
+  ownerId: string,
+  keyOf: (name: string) => string,
+): Promise<string> {
+  if (name === '') throw new Unconvertible('it has an empty name or alias: rename it');
+  const lowered = name.replaceAll('İ', 'i').replaceAll('Σ', 'σ').toLowerCase();
+  if (lowered === name.toLowerCase()) return name;
+  const key = keyOf(lowered);
+  const owners = await item.once('lowered names', () => new Map<string, string>());
+  const rival =
+    owners.get(key) ??
+    (await getJson<string>(item.tx, key)) ??
+    (await getJson<string>(item.tx, localKey(key)));
+  if (rival !== undefined)
+    throw new Unconvertible(
+      `the target takes its name or alias for that of ${rival}, ignoring case: rename one`,
+    );
+  owners.set(key, ownerId);
+  return name;
+}
+
+/** Of the entity or group at `path`. */
+export function metadataFields(item: ExportItem, path: string, metadata: StringMap | null): Json {
+  if (Object.keys(metadata ?? {}).some((key) => !METADATA_KEY.test(key)))
+    item.note(
+      path,
+      'the target refuses to update it while a metadata key begins with "vault-", or has characters other than letters, digits and =/+_-',
+    );
+  return { metadata: pairMessages(metadata) };
+}
+
+/** The decisions for its times. Those of a migrated item keep their nanoseconds. */
+export function timeDecisions(timed: Timed): Record<keyof Timed, () => Json> {
+  return {
+    creationTime: () => ({ created: exactTime(timed, 'creationTime') }),
+    lastUpdateTime: () => ({ updated: exactTime(timed, 'lastUpdateTime') }),
+    asMigrated: () => ({}),
+  };
+}
+
+function exactTime(timed: Timed, field: 'creationTime' | 'lastUpdateTime'): Encodable<typeof TIME> {
+  const fraction = FRACTION.exec(shownTime(timed, field) ?? '')?.[1];
+  return { ...timeMessage(timed[field]), ...(fraction && { nanos: Number(fraction.padEnd(9, '0')) }) };
+}
