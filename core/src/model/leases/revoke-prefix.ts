@@ -102,14 +102,26 @@ export async function releaseLease(tx: Tx, deps: TokenDeps, id: string): Promise
   const lease = await getJson<LeaseRow>(tx, leaseKey(id));
   if (lease?.kind !== 'secret' || lease.revoked || lease.unconfirmed) return false;
   if (lease.tokenId !== '' && !(await lookupTokenById(tx, deps, lease.tokenId))) return false;
-  for (const other of await revokedPrefixes(tx)) {
-    if (!id.startsWith(other.prefix) || lease.issueTime > other.before) continue;
-    const job = await getJson<PrefixJob>(tx, jobKey(deps, other));
-    if (lease.issueTime > (job?.releasesAfter ?? other.before)) continue;
-    if (other.owner === undefined || (await owns(tx, other.owner, id))) return false;
-  }
+  if ((await pendingEndOf(tx, deps, lease)) === 'revoked') return false;
   deleteSecretLease(tx, lease);
   return true;
+}
+
+/** What the revocations of prefixes that are in progress will do to the lease of a secret. */
+export async function pendingEndOf(
+  tx: ReadTx,
+  deps: Pick<TokenDeps, 'env'>,
+  { id, issueTime }: SecretLease,
+): Promise<'revoked' | 'released' | undefined> {
+  let end: 'released' | undefined;
+  for (const other of await revokedPrefixes(tx)) {
+    if (!id.startsWith(other.prefix) || issueTime > other.before) continue;
+    if (other.owner !== undefined && !(await owns(tx, other.owner, id))) continue;
+    const job = await getJson<PrefixJob>(tx, jobKey(deps, other));
+    if (issueTime <= (job?.releasesAfter ?? other.before)) return 'revoked';
+    end = 'released';
+  }
+  return end;
 }
 
 /** One bounded step of the revocation that is stored at `key`; returns the leases it looked at. */
@@ -174,7 +186,7 @@ async function revokeOwned(
   return revoked;
 }
 
-function jobKey(deps: TokenDeps, job: Pick<PrefixJob, 'prefix' | 'owner'>): string {
+function jobKey(deps: Pick<TokenDeps, 'env'>, job: Pick<PrefixJob, 'prefix' | 'owner'>): string {
   return JOBS + toHex(deps.env.crypto.sha256(utf8(revocationName(job))));
 }
 

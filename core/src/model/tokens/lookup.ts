@@ -23,6 +23,8 @@ export type RevokedToken = {
   readonly children: 'die' | 'orphan';
 };
 
+type ClockDeps = { readonly env: Pick<TokenDeps['env'], 'clock'> };
+
 /** The entry behind a token text; undefined when it grants nothing, or belongs above or beside the namespace of `tx`. */
 export async function lookupToken(
   tx: ReadTx,
@@ -46,7 +48,7 @@ function visibleIn({ namespace }: ReadTx, entry: TokenEntry | undefined): TokenE
 /** The live service token with this storage id, in whichever namespace. */
 export async function lookupTokenById(
   tx: ReadTx,
-  deps: TokenDeps,
+  deps: ClockDeps,
   id: string,
 ): Promise<TokenEntry | undefined> {
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
@@ -96,7 +98,7 @@ export function listAccessors(
 }
 
 /** The present, on the clock by which the token got its end. */
-export function tokenNow({ env }: Pick<TokenDeps, 'env'>, entry: TokenEntry | undefined): number {
+export function tokenNow({ env }: ClockDeps, entry: TokenEntry | undefined): number {
   return nowFor(env.clock, entry?.lastRenewalTime ?? entry?.creationTime ?? 0);
 }
 
@@ -111,7 +113,7 @@ export function isExpired(entry: TokenEntry, now: number): boolean {
  */
 export async function ancestors(
   tx: ReadTx,
-  deps: TokenDeps,
+  deps: ClockDeps,
   parent: string,
 ): Promise<{ readonly alive: boolean; readonly depth: number }> {
   if (parent === '') return { alive: true, depth: 0 };

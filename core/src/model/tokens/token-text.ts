@@ -44,7 +44,11 @@ export function isJwt(text: string): boolean {
 }
 
 /** The storage id of a token text (hex HMAC-SHA-256); undefined before the first token was made, and for a forged long token. */
-export async function tokenIdOf(tx: ReadTx, deps: TokenDeps, text: string): Promise<string | undefined> {
+export async function tokenIdOf(
+  tx: ReadTx,
+  deps: Pick<TokenDeps, 'env'>,
+  text: string,
+): Promise<string | undefined> {
   const salt = await readSalt(tx);
   const token = isLongToken(text) ? await verifyLongToken(tx, deps.env.crypto, text) : text;
   return salt === undefined || token === undefined ? undefined : hash(deps, salt, token);

@@ -14,11 +14,11 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 
-const JWT_KEY = 'local/core/wrapping/jwtkey';
+export const JWT_KEY = 'local/core/wrapping/jwtkey';
 /** Allowance for clocks behind ours (Vault: 5 s). */
 const NOT_BEFORE_SECONDS = 5;
 
-type StoredKey = { readonly type: 'p521'; readonly d: string; readonly x: string; readonly y: string };
+export type StoredKey = { readonly type: 'p521'; readonly d: string; readonly x: string; readonly y: string };
 
 /** The claims of a wrapping JWT. `nbf` and `accessor` came later: JWTs of 2018 have only the other five. */
 export type WrappingClaims = {
@@ -70,7 +70,11 @@ export async function signWrappingJwt(
 }
 
 /** The token text inside a wrapping JWT of ours. Refusal 400 with Vault's texts. */
-export async function verifyWrappingJwt(tx: ReadTx, deps: TokenDeps, jwt: string): Promise<string> {
+export async function verifyWrappingJwt(
+  tx: ReadTx,
+  deps: Pick<TokenDeps, 'env'>,
+  jwt: string,
+): Promise<string> {
   const parsed = parseJwt(jwt);
   if (parsed === undefined || parsed.header['alg'] !== 'ES512' || 'crit' in parsed.header) {
     throw badRequest('wrapping token could not be parsed');
@@ -99,7 +103,11 @@ export async function wrappingPublicKey(
 }
 
 /** For `TokenDeps.jwtTokenText`: the token text, or undefined when the JWT is not one of ours. */
-export async function jwtTokenText(tx: ReadTx, deps: TokenDeps, jwt: string): Promise<string | undefined> {
+export async function jwtTokenText(
+  tx: ReadTx,
+  deps: Pick<TokenDeps, 'env'>,
+  jwt: string,
+): Promise<string | undefined> {
   try {
     return await verifyWrappingJwt(tx, deps, jwt);
   } catch {

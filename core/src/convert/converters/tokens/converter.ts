@@ -1,17 +1,17 @@
 /** The token store and the leases of a namespace. Each token and each lease is one item, and no two write the same key. */
 import type { Converter, Section } from '../../contract/converter.ts';
-import { convertBatchKeys, convertHmacKey, convertWrappingKey } from './keys.ts';
+import { convertBatchKeys, convertHmacKey, convertWrappingKey, HMAC_KEY, WRAPPING_KEY } from './keys.ts';
 import { convertLease } from './lease.ts';
-import { convertRole } from './role.ts';
-import { LEASES } from './source-lease.ts';
-import { ACCESSORS, SALT, TOKENS } from './source-token.ts';
+import { convertRole, TOKEN_ROLES } from './role.ts';
+import { LEASES, LEASES_BY_TOKEN } from './source-lease.ts';
+import { ACCESSORS, PARENTS, SALT, TOKENS } from './source-token.ts';
 import { convertToken } from './token.ts';
 
 const OF_ROOT: readonly Section[] = [
   // Batch tokens have no entry, and every source has a salt.
   { entries: SALT, path: () => '/sys/import/batch-tokens', convert: convertBatchKeys },
-  { entries: 'core/index-header-hmac-key', convert: convertHmacKey },
-  { entries: 'core/wrapping/jwtkey', path: () => '/sys/wrapping/pubkey', convert: convertWrappingKey },
+  { entries: HMAC_KEY, convert: convertHmacKey },
+  { entries: WRAPPING_KEY, path: () => '/sys/wrapping/pubkey', convert: convertWrappingKey },
   {
     entries: 'core/sscGenCounter/',
     skipped: 'it dates the WAL indexes in long tokens, which mean nothing here',
@@ -21,11 +21,11 @@ const OF_ROOT: readonly Section[] = [
 const OF_CHILDREN: readonly Section[] = [{ entries: SALT, skipped: 'tokens are found by it' }];
 
 const OF_ALL: readonly Section[] = [
-  { entries: 'sys/token/roles/', path: (name) => `roles/${name}`, convert: convertRole },
+  { entries: TOKEN_ROLES, path: (name) => `roles/${name}`, convert: convertRole },
   { entries: TOKENS, convert: convertToken, isDispensable: true },
   { entries: LEASES, convert: convertLease },
   { entries: `${LEASES}auth/`, skipped: 'each token reads its lease' },
-  ...[ACCESSORS, 'sys/token/parent/', 'sys/expire/token/'].map((entries) => ({
+  ...[ACCESSORS, PARENTS, LEASES_BY_TOKEN].map((entries) => ({
     entries,
     skipped: 'an index',
   })),

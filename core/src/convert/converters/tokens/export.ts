@@ -1,3 +1,66 @@
-import type { Exporter } from '../../contract/exporter.ts';
+/** The inverse of `converter.ts`. Tokens and leases are one store for the cluster, so the root namespace's mount exports those of all namespaces. */
+import { ROLES } from '../../../backends/auth/token/role.ts';
+import { namespaceId } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import {
+  IMPORTED_BATCH_KEY,
+  IMPORTED_HMAC_KEY,
+  LEASE_PREFIX,
+  ON_CALL_EXPIRY_KEY,
+  TOKEN_PREFIX,
+} from '../../../model/tokens/keys.ts';
+import { JWT_KEY } from '../../../model/wrapping/jwt.ts';
+import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
+import { exportHmacKey, exportWrappingKey } from './keys-export.ts';
+import { exportLease } from './lease-export.ts';
+import { exportRole } from './role-export.ts';
+import { SALT } from './source-token.ts';
+import { targetTokens } from './target-tokens.ts';
+import { exportToken } from './token-export.ts';
 
-export const tokenExporter: Exporter = { sections: () => [] };
+const BATCH_TOKENS =
+  'batch tokens and OIDC access tokens do not work on the target, so their clients must log in again; their leases are exported';
+
+const OF_ROOT: readonly ExportSection[] = [
+  rolesAt(ROLES.from),
+  // Without it, the long tokens of Vault are refused.
+  { keys: IMPORTED_HMAC_KEY, export: exportHmacKey, ifLeftOut: 'nothing' },
+  { keys: JWT_KEY, path: () => '/sys/wrapping/pubkey', export: exportWrappingKey, ifLeftOut: 'nothing' },
+  { keys: TOKEN_PREFIX, export: exportToken, ifLeftOut: 'nothing' },
+  { keys: LEASE_PREFIX, export: exportLease, ifLeftOut: 'nothing' },
+  { keys: IMPORTED_BATCH_KEY, skipped: 'the target opens batch tokens only with its own keyring' },
+  { keys: ON_CALL_EXPIRY_KEY, skipped: 'it is for an alert on batch tokens, which do not return' },
+  { keys: 'local/token/', skipped: 'the salt, indexes, and revocations in progress, which each token reads' },
+  { keys: 'local/lease/grace', skipped: 'each token and lease gets the expiry that the grace gives it' },
+  { keys: 'local/lease/', skipped: 'indexes, and revocations in progress, which each lease reads' },
+];
+
+export const tokenExporter: Exporter = {
+  start,
+  sections: ({ entry }) => [rolesAt(ROLES.to), ...(entry.namespace === undefined ? OF_ROOT : [])],
+};
+
+/** The tokens of a missing role cannot be renewed, and nobody can create more. */
+function rolesAt(keys: string): ExportSection {
+  return { keys, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' };
+}
+
+async function start(item: ExportItem): Promise<void> {
+  const tokens = await targetTokens(item);
+  const home = item.namespaceOf(namespaceId(item.mount.entry.namespace));
+  if (home !== undefined) item.put(SALT, tokens.saltOf(home));
+  if (home?.namespace !== undefined) return;
+  item.note('', BATCH_TOKENS);
+  const pace = paceOf(item.env);
+  for (const [at, id] of tokens.givenIds.entries()) {
+    const token = id === undefined ? undefined : await tokens.standingOf(id);
+    const position = `/token ${at + 1} of the -tokens file`;
+    if (token?.kind === 'left-out') item.lose(position, `not exported: ${token.reason}`);
+    else if (token?.kind !== 'returns')
+      item.lose(
+        position,
+        'not exported: it is a batch token, or is unknown, expired or revoked; remove it from the file',
+      );
+    await pace();
+  }
+}

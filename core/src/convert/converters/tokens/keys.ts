@@ -11,6 +11,9 @@ import type { Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { Stored } from '../../source/stored.ts';
 
+export const HMAC_KEY = 'core/index-header-hmac-key';
+export const WRAPPING_KEY = 'core/wrapping/jwtkey';
+
 const P521_BYTES = 66;
 const NO_P521 = 'it is not a P-521 key';
 

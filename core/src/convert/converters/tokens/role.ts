@@ -3,6 +3,8 @@ import { putRole } from '../../../backends/auth/token/role.ts';
 import type { Item } from '../../contract/converter.ts';
 import { tokenSettings } from '../auth/token-fields.ts';
 
+export const TOKEN_ROLES = 'sys/token/roles/';
+
 export async function convertRole(item: Item): Promise<void> {
   const stored = item.stored().ignore('name');
   // The token store applies no `token_ttl`, `token_max_ttl` or `token_policies`.

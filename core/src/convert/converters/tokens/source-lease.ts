@@ -2,6 +2,7 @@
 import type { Stored } from '../../source/stored.ts';
 
 export const LEASES = 'sys/expire/id/';
+export const LEASES_BY_TOKEN = 'sys/expire/token/';
 
 const CLOCK_READS_APART_MS_MAX = 1000;
 

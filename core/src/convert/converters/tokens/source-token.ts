@@ -8,7 +8,7 @@ import { isObject } from '@holdfast/api/values';
 import { type Bytes, concat, textIn, toHex, utf8 } from '../../../base/bytes.ts';
 import { jsonIn } from '../../../base/json.ts';
 import { TOKEN_DEPTH_MAX } from '../../../base/limits.ts';
-import { namespaceSuffixOf, withNamespaceSuffix } from '../../../base/namespace.ts';
+import { type Namespace, namespaceSuffixOf, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { RESPONSE_WRAPPING_POLICY } from '../../../model/tokens/token.ts';
 import type { Item, SourceMount } from '../../contract/converter.ts';
@@ -19,6 +19,7 @@ import { LEASES } from './source-lease.ts';
 export const SALT = 'sys/token/salt';
 export const TOKENS = 'sys/token/id/';
 export const ACCESSORS = 'sys/token/accessor/';
+export const PARENTS = 'sys/token/parent/';
 
 export type LiveToken = {
   readonly text: string;
@@ -75,6 +76,23 @@ export function saltedSha1({ env }: Pick<Item, 'env'>, salt: Bytes, text: string
   return toHex(env.crypto.digest('sha1', concat(salt, utf8(text))));
 }
 
+/** The name of a token, an accessor or a lease ID in the token store of `namespace`. */
+export function salted(
+  { env }: Pick<Item, 'env'>,
+  salt: Bytes,
+  namespace: Namespace | undefined,
+  text: string,
+): string {
+  if (namespace !== undefined || text.includes('.')) return `h${env.crypto.textMac(salt)(text)}`;
+  return saltedSha1({ env }, salt, text);
+}
+
+/** `path` is in the namespace, and `name` is the salted token. */
+export function tokenLeaseId(path: string, name: string, namespace: Namespace | undefined): string {
+  const parts = path.split('/').filter((part) => part !== '' && part !== '.');
+  return withNamespaceSuffix([...parts, name].join('/'), namespace);
+}
+
 async function withAncestors(item: Item, own: State): Promise<LiveToken | 'excluded' | undefined> {
   if (own.kind === 'excluded') return 'excluded';
   if (own.kind !== 'alive') return undefined;
@@ -107,8 +125,7 @@ async function stateIn(store: Item, name: string, value: Bytes): Promise<State> 
   const [text, path, numUses] = [stored.text('id'), stored.text('path'), usesOf(stored)];
   // Vault cannot find an entry under another name.
   if ((await saltedName(store, text)) !== name) return { kind: 'dead' };
-  const leaseId = [...path.split('/').filter((part) => part !== '' && part !== '.'), name].join('/');
-  const leaseValue = await store.source.get(LEASES + withNamespaceSuffix(leaseId, store.mount.namespace));
+  const leaseValue = await store.source.get(LEASES + tokenLeaseId(path, name, store.mount.namespace));
   if (numUses < 0)
     return { kind: leaseValue === undefined && (await isOrphaning(store, stored)) ? 'gone' : 'dead' };
 
@@ -148,8 +165,7 @@ async function isOrphaning(store: Item, stored: Stored): Promise<boolean> {
 async function saltedName({ source, env, mount }: Item, text: string): Promise<string> {
   const salt = await source.get(SALT);
   if (salt === undefined) throw new Unconvertible('the token store has no salt');
-  if (mount.namespace !== undefined || text.includes('.')) return `h${env.crypto.textMac(salt)(text)}`;
-  return saltedSha1({ env }, salt, text);
+  return salted({ env }, salt, mount.namespace, text);
 }
 
 /** Negative from the start of a revocation, and after the last use. */

@@ -1,0 +1,25 @@
+/** The inverse of `keys.ts`: the keys with which the target reads the long tokens and wrapping JWTs that clients hold. */
+import { fromBase64, toHex } from '../../../base/bytes.ts';
+import { exactNumber } from '../../../base/json.ts';
+import type { StoredKey } from '../../../model/wrapping/jwt.ts';
+import type { ExportItem } from '../../contract/exporter.ts';
+import { fieldsOf } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { HMAC_KEY, WRAPPING_KEY } from './keys.ts';
+
+/** It replaces the target's own key. A root token never has the long form, so that of the target still works. */
+export async function exportHmacKey(item: ExportItem): Promise<void> {
+  item.put(HMAC_KEY, item.value);
+}
+
+export async function exportWrappingKey(item: ExportItem): Promise<void> {
+  const asNumber = (name: string) => (encoded: string) => {
+    const bytes = fromBase64(encoded);
+    if (!bytes?.length) throw new Unconvertible('it is not a P-521 key');
+    return { [name]: exactNumber(BigInt(`0x${toHex(bytes)}`)) };
+  };
+  item.put(
+    WRAPPING_KEY,
+    fieldsOf(item.json<StoredKey>(), { type: 'type', x: asNumber('x'), y: asNumber('y'), d: asNumber('d') }),
+  );
+}

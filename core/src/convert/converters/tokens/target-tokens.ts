@@ -1,0 +1,182 @@
+/**
+ * Which tokens return, and under which text. Holdfast stores no token text, and the target needs one in each entry.
+ *
+ * A token that the operator has not given gets a stand-in: an HMAC of its storage ID under a random key that ends with the export.
+ * So a child and a lease find the text of their token without a table, and nobody can compute it afterwards.
+ */
+import { isObject } from '@holdfast/api/values';
+import { type Bytes, toBase64, utf8 } from '../../../base/bytes.ts';
+import type { Clock } from '../../../base/env.ts';
+import { uuid } from '../../../base/ids.ts';
+import { jsonIn } from '../../../base/json.ts';
+import { type Namespace, namespaceId, relativeTo, withNamespaceSuffix } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
+import { innerToken } from '../../../model/tokens/imported/long-token.ts';
+import { wrappedResponseKey } from '../../../model/tokens/keys.ts';
+import { lookupTokenById } from '../../../model/tokens/lookup.ts';
+import { isWrappingToken, type TokenEntry } from '../../../model/tokens/token.ts';
+import { isJwt, RANDOM_LETTERS, SERVICE_PREFIX, tokenIdOf } from '../../../model/tokens/token-text.ts';
+import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
+import { getJson } from '../../../storage/barrier/json-entry.ts';
+import type { ExportedMount, ExportedNamespace, ExportItem } from '../../contract/exporter.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { SALT, salted } from './source-token.ts';
+import { entryFieldsOf } from './token-entry-export.ts';
+
+/** A token as the target knows it. */
+export type TargetToken = { readonly home: ExportedNamespace; readonly text: string };
+
+export type ReturningToken = TargetToken & {
+  readonly kind: 'returns';
+  readonly entry: TokenEntry;
+  readonly isGiven: boolean;
+  /** The auth mount that issued it; undefined for a wrapping token. */
+  readonly mount: ExportedMount | undefined;
+  readonly parent: TargetToken | undefined;
+};
+
+export type Standing =
+  | ReturningToken
+  | { readonly kind: 'dead' }
+  /** `isReported`: the report has the loss of its mount or namespace already. */
+  | {
+      readonly kind: 'left-out';
+      readonly entry: TokenEntry;
+      readonly reason: string;
+      readonly isReported: boolean;
+    };
+
+const KEY_BYTES = 32;
+const REMEMBERED_MAX = 4096;
+
+/** One for the export, whichever built-in mount `item` is of. */
+export async function targetTokens(item: ExportItem): Promise<TargetTokens> {
+  const root = await item.at(builtInMount(item, 'auth/token', item.namespaceOf('root')));
+  return root.once('tokens', () => TargetTokens.open(root));
+}
+
+export function builtInMount(
+  item: ExportItem,
+  path: string,
+  home: ExportedNamespace | undefined,
+): ExportedMount {
+  const mount = home && item.mountOf(path, home);
+  if (mount === undefined) throw new Unconvertible(`its namespace has no mount at ${path}`);
+  return mount;
+}
+
+export class TargetTokens {
+  /** The storage ID for each of `item.tokenTexts`. */
+  readonly givenIds: (string | undefined)[] = [];
+  readonly #root: ExportItem;
+  readonly #key: Bytes;
+  /** It stands still, or a parent could expire between its own item and that of its child, which would then outlive it. */
+  readonly #clock: Clock;
+  readonly #texts = new Map<string, string>();
+  readonly #salts = new Map<Namespace['id'], Bytes>();
+  readonly #remembered = new Map<string, Standing>();
+
+  private constructor(root: ExportItem) {
+    const { clock, entropy } = root.env;
+    const [monotonic, stepBack] = [clock.monotonic(), clock.stepBack?.()];
+    this.#root = root;
+    this.#key = entropy.bytes(KEY_BYTES);
+    this.#clock = { now: () => root.now, monotonic: () => monotonic, stepBack: () => stepBack };
+  }
+
+  static async open(root: ExportItem): Promise<TargetTokens> {
+    const tokens = new TargetTokens(root);
+    const salt = await root.target.initial.get(SALT);
+    if (salt !== undefined) tokens.#salts.set('root', salt);
+    const pace = paceOf(root.env);
+    for (const text of root.tokenTexts) {
+      tokens.givenIds.push(await tokens.#take(text));
+      await pace();
+    }
+    return tokens;
+  }
+
+  /** The target keeps the salt of its root namespace, by which it finds its own root token. */
+  saltOf({ namespace }: ExportedNamespace): Bytes {
+    const salt = this.#salts.get(namespaceId(namespace)) ?? utf8(uuid(this.#root.env.entropy));
+    this.#salts.set(namespaceId(namespace), salt);
+    return salt;
+  }
+
+  /** The storage name of a token, an accessor or a lease ID. */
+  nameOf(home: ExportedNamespace, text: string): string {
+    return salted(this.#root, this.saltOf(home), home.namespace, text);
+  }
+
+  /** Random letters that are the same for the same arguments. */
+  lettersFor(purpose: 'token' | 'accessor' | 'cubbyhole', id: string): string {
+    const mac = this.#root.env.crypto.macKey(this.#key).mac(utf8(`${purpose} ${id}`));
+    return toBase64(mac).replace(/[+/=]/g, '').slice(0, RANDOM_LETTERS);
+  }
+
+  standIn(home: ExportedNamespace, id: string): TargetToken {
+    return { home, text: withNamespaceSuffix(SERVICE_PREFIX + this.lettersFor('token', id), home.namespace) };
+  }
+
+  async standingOf(id: string): Promise<Standing> {
+    const standing = this.#remembered.get(id) ?? (await this.#find(id));
+    if (this.#remembered.size === REMEMBERED_MAX) this.#remembered.clear();
+    this.#remembered.set(id, standing);
+    return standing;
+  }
+
+  async #find(id: string): Promise<Standing> {
+    const root = this.#root;
+    const entry = await lookupTokenById(root.tx, { env: { clock: this.#clock } }, id);
+    if (entry === undefined) return { kind: 'dead' };
+    const leftOut = (reason: string, isReported = false) =>
+      ({ kind: 'left-out', entry, reason, isReported }) as const;
+    const home = root.namespaceOf(namespaceId(entry.namespace));
+    if (home === undefined) return leftOut('its namespace is not exported', true);
+    const isWrapping = entry.mountPath === '' && isWrappingToken(entry);
+    const mount = isWrapping ? undefined : root.mountOf(relativeTo(entry.namespace, entry.path), home);
+    if (!isWrapping && mount?.exporter === undefined)
+      return leftOut('its auth method is not exported', mount !== undefined);
+    try {
+      entryFieldsOf(entry);
+    } catch (error) {
+      if (!(error instanceof Unconvertible)) throw error;
+      return leftOut(error.message);
+    }
+    // The parent of a live token is dead only after `revoke-orphan`.
+    const above = entry.parent === '' ? undefined : await this.standingOf(entry.parent);
+    if (above?.kind === 'left-out') return leftOut('one of its ancestors is not exported', above.isReported);
+    const given = this.#texts.get(id);
+    return {
+      kind: 'returns',
+      entry,
+      home,
+      text: given ?? this.standIn(home, id).text,
+      isGiven: given !== undefined,
+      mount,
+      parent: above?.kind === 'returns' ? { home: above.home, text: above.text } : undefined,
+    };
+  }
+
+  /** Whoever unwraps a given token must get a token that works, so the one in its response is given too. */
+  async #take(given: string): Promise<string | undefined> {
+    const root = this.#root;
+    const text = isJwt(given) ? await jwtTokenText(root.tx, root, given) : given;
+    const id = text === undefined ? undefined : await tokenIdOf(root.tx, root, text);
+    if (text === undefined || id === undefined || this.#texts.has(id)) return id;
+    this.#texts.set(id, innerToken(text));
+    const inner = await this.#wrappedToken(id);
+    if (inner !== undefined) await this.#take(inner);
+    return id;
+  }
+
+  async #wrappedToken(id: string): Promise<string | undefined> {
+    const { tx } = this.#root;
+    const entry = await lookupTokenById(tx, { env: { clock: this.#clock } }, id);
+    if (entry === undefined || !isWrappingToken(entry)) return undefined;
+    const stored = await getJson<{ readonly response: string }>(tx, wrappedResponseKey(id));
+    const response = jsonIn(stored?.response ?? '');
+    const auth = isObject(response) && response['auth'];
+    return isObject(auth) && typeof auth['client_token'] === 'string' ? auth['client_token'] : undefined;
+  }
+}

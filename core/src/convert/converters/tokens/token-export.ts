@@ -1,0 +1,217 @@
+/** The inverse of `token.ts`: a service token with its accessor, its link to its parent, and its lease. */
+import { isObject } from '@holdfast/api/values';
+import { getRole } from '../../../backends/auth/token/role.ts';
+import { shownTime } from '../../../base/as-migrated.ts';
+import { EMPTY } from '../../../base/bytes.ts';
+import { namespaceId, namespacePath, relativeTo, withNamespaceSuffix } from '../../../base/namespace.ts';
+import { ZERO_TIME } from '../../../base/time.ts';
+import { type Entity, entityOfToken } from '../../../model/identity/entity.ts';
+import { presentGroups } from '../../../model/identity/login.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { publicType } from '../../../model/mounts/mount.ts';
+import { lastDurationMs, tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
+import { ROOT_TOKEN } from '../../../model/tokens/create.ts';
+import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { ExportItem } from '../../contract/exporter.ts';
+import { durationOf, goTimeOf } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { LEASES } from './source-lease.ts';
+import { ACCESSORS, PARENTS, TOKENS, tokenLeaseId } from './source-token.ts';
+import { builtInMount, type ReturningToken, type TargetTokens, targetTokens } from './target-tokens.ts';
+import { entryFieldsOf, SERVICE_TYPE } from './token-entry-export.ts';
+
+/** Every token of `auth/token/create` and `generate-root` has one of these, unless its creator chose a name. */
+const PLAIN_NAMES: readonly string[] = ['', 'token', 'root'];
+
+const LOG_IN = 'these clients must log in again, unless their tokens are in the -tokens file';
+const NO_LOGIN =
+  'no auth method issued these tokens, so their clients cannot log in again: put each that is still needed into the -tokens file';
+const UNREAD =
+  'these wrapped responses can no longer be unwrapped, unless their tokens are in the -tokens file';
+
+export async function exportToken(root: ExportItem): Promise<void> {
+  const tokens = await targetTokens(root);
+  const token = await tokens.standingOf(root.name);
+  if (token.kind === 'dead') return;
+  const client = clientOf(token.entry);
+  if (token.kind === 'left-out') {
+    const text = `these tokens are not exported: ${token.reason}`;
+    return token.isReported ? root.needsLogin(client, text) : root.lose(`/${client}`, text);
+  }
+  const item = await root.at(builtInMount(root, 'auth/token', token.home));
+  await item.part(`/${client}`, async () => {
+    const entity = await entityOf(item, token);
+    const auth = { ...(await aliasesOf(item, token, entity)), ...(await renewalOf(item, token)) };
+    await putToken(item, tokens, { ...token, entry: withEntity(token.entry, entity) }, auth);
+    if (token.isGiven) return;
+    const type = token.mount?.entry.type;
+    item.needsLogin(client, type === undefined ? UNREAD : type === 'token' ? NO_LOGIN : LOG_IN);
+  });
+}
+
+/** `auth` replaces fields of the token's lease. */
+export async function putToken(
+  item: ExportItem,
+  tokens: TargetTokens,
+  { home, text, parent, entry }: Pick<ReturningToken, 'home' | 'text' | 'parent' | 'entry'>,
+  auth: Json = {},
+): Promise<void> {
+  const { namespace, prefix } = home;
+  const name = tokens.nameOf(home, text);
+  const namespace_id = namespaceId(namespace);
+  item.put(`/${prefix}${TOKENS}${name}`, {
+    ...entryFieldsOf(entry),
+    id: text,
+    parent: parent?.text ?? '',
+    namespace_id,
+    cubbyhole_id: cubbyholeIdOf(tokens, { text, entry }),
+  });
+  item.put(`/${prefix}${ACCESSORS}${tokens.nameOf(home, entry.accessor)}`, {
+    token_id: text,
+    accessor_id: entry.accessor,
+    namespace_id,
+  });
+  if (parent !== undefined) {
+    const folder = `/${parent.home.prefix}${PARENTS}${tokens.nameOf(parent.home, parent.text)}/`;
+    item.put(folder + withNamespaceSuffix(name, namespace), EMPTY);
+  }
+  if (entry.path === ROOT_TOKEN.path && entry.expireTime === undefined) return;
+  const path = relativeTo(namespace, entry.path);
+  const leaseId = tokenLeaseId(path, name, namespace);
+  const assumed = await tokenAsAssumed(item.tx, entry, item.now);
+  const graceEnd = await tokenGraceEnd(item.tx, entry, item.now);
+  item.put(`/${prefix}${LEASES}${leaseId}`, {
+    lease_id: leaseId,
+    client_token: text,
+    path,
+    auth: { ...authOf(assumed), client_token: text, creation_path: path, orphan: !parent, ...auth },
+    issue_time: shownTime(entry, 'creationTime'),
+    expire_time: graceEnd ? goTimeOf(graceEnd) : (shownTime(entry, 'expireTime') ?? ZERO_TIME),
+    last_renewal_time: shownTime(assumed, 'lastRenewalTime') ?? ZERO_TIME,
+    version: 1,
+  });
+}
+
+/** '' for a UUID or a chosen ID, whose folder follows from its text. */
+export function cubbyholeIdOf(
+  tokens: TargetTokens,
+  { text, entry }: Pick<ReturningToken, 'text' | 'entry'>,
+): string {
+  return text.includes('.') ? tokens.lettersFor('cubbyhole', entry.id) : '';
+}
+
+/** What a report calls the holder of a token. The path of a plugin's login may hold a credential, so only its mount is named. */
+export function clientOf({
+  namespace,
+  mountPath,
+  displayName,
+  metadata,
+  role,
+  accessor,
+}: TokenEntry): string {
+  if (mountPath === '') return `${namespacePath(namespace)}sys/wrapping/ (accessor ${accessor})`;
+  const roleName = role || metadata['role_name'] || metadata['role'] || metadata['cert_name'];
+  const names = [
+    ...(PLAIN_NAMES.includes(displayName) ? [] : [displayName]),
+    ...(roleName ? [`role ${roleName}`] : []),
+  ];
+  return `${mountPath} (${names.join(', ') || `${displayName || 'token'}, accessor ${accessor}`})`;
+}
+
+function authOf(token: TokenEntry): Json {
+  const { creationTtlMs, lastRenewalTime, expireTime } = token;
+  return {
+    lease:
+      expireTime === undefined ? 0 : durationOf(lastDurationMs(creationTtlMs, lastRenewalTime, expireTime)),
+    max_ttl: durationOf(token.maxTtlMs),
+    renewable: token.renewable,
+    display_name: token.displayName,
+    policies: token.policies,
+    token_policies: token.policies,
+    metadata: token.metadata,
+    accessor: token.accessor,
+    period: durationOf(token.periodMs),
+    explicit_max_ttl: durationOf(token.explicitMaxTtlMs),
+    num_uses: token.numUses,
+    entity_id: token.entityId,
+    bound_cidrs: token.boundCidrs,
+    token_type: SERVICE_TYPE,
+  };
+}
+
+/** Like Holdfast, both products refuse a token whose entity is disabled or absent. */
+async function entityOf(
+  item: ExportItem,
+  { entry, home, isGiven }: ReturningToken,
+): Promise<Entity | undefined> {
+  const entity = entry.entityId === '' ? undefined : await entityOfToken(item.tx, entry.entityId);
+  if (entity === undefined || !isGiven) return entity;
+  const identity = await item.at(builtInMount(item, 'identity', home));
+  if (identity.isLeftOut(`entity/id/${entity.id}`))
+    item.lose(`/${clientOf(entry)}`, 'the target refuses this token, because its entity is not exported');
+  return entity;
+}
+
+/** The target follows only the merges that the entity lists. */
+function withEntity(token: TokenEntry, entity: Entity | undefined): TokenEntry {
+  return entity === undefined || entity.mergedEntityIds?.includes(token.entityId)
+    ? token
+    : { ...token, entityId: entity.id };
+}
+
+/**
+ * At a renewal, the target puts the entity into exactly these external groups of the alias's mount; without an alias, of all mounts.
+ * So they are the present ones: those of the login would revive a membership that a later login has ended.
+ */
+async function aliasesOf(
+  item: ExportItem,
+  { entry, mount }: ReturningToken,
+  entity: Entity | undefined,
+): Promise<Json> {
+  if (entity === undefined || mount === undefined) return {};
+  const { accessor } = mount.entry;
+  const ofMount = { mount_accessor: accessor, mount_type: publicType(mount.entry) };
+  const alias = entity.aliases.find(({ mountAccessor }) => mountAccessor === accessor);
+  const groups = await presentGroups(item.tx, entry, accessor);
+  return {
+    alias: { ...ofMount, name: alias?.name ?? '', metadata: alias?.metadata },
+    group_aliases: groups.map((name) => ({ ...ofMount, name })),
+  };
+}
+
+/** Nobody holds a token under a stand-in text, so its renewal is no loss. */
+async function renewalOf(item: ExportItem, { entry, mount, isGiven }: ReturningToken): Promise<Json> {
+  if (!entry.renewable) return {};
+  try {
+    if (entry.role !== '') return await renewalByRole(item, entry);
+    const internal = isObject(entry.internal) ? entry.internal : undefined;
+    return (
+      (await mount?.exporter?.login?.(await item.at(mount), { internal, metadata: entry.metadata })) ?? {}
+    );
+  } catch (error) {
+    if (!(error instanceof Unconvertible)) throw error;
+    if (isGiven)
+      item.lose(
+        `/${clientOf(entry)}`,
+        `the token works until it expires, but cannot be renewed: ${error.message}`,
+      );
+    return { renewable: false };
+  }
+}
+
+/** At a renewal, the target replaces the token's own `explicit_max_ttl` with that of its role. It keeps `max_ttl`, which binds no periodic token. */
+async function renewalByRole(item: ExportItem, token: TokenEntry): Promise<Json> {
+  const ownMs = token.askedExplicitMaxTtlMs ?? token.explicitMaxTtlMs;
+  if (ownMs === 0) return {};
+  const role = await getRole(item.tx, token.role);
+  if (
+    role !== undefined &&
+    role.periodMs > 0 &&
+    (role.explicitMaxTtlMs === 0 || role.explicitMaxTtlMs > ownMs)
+  )
+    throw new Unconvertible(
+      'its role is periodic, and the target would renew it beyond its own explicit_max_ttl',
+    );
+  return { max_ttl: durationOf(Math.min(ownMs, token.maxTtlMs || ownMs)) };
+}
