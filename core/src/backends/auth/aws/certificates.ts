@@ -13,7 +13,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 export type DocumentType = 'pkcs7' | 'identity';
 
-type Registered = {
+export type Registered = {
   readonly pem: string;
   readonly type: DocumentType;
   /** SubjectPublicKeyInfo in base64. */

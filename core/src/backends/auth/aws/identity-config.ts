@@ -7,8 +7,8 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { AuthType } from './role.ts';
 
-type Naming = { readonly alias: string; readonly metadata: readonly string[] };
-type IdentityConfig = { readonly [type in AuthType]: Naming };
+export type Naming = { readonly alias: string; readonly metadata: readonly string[] };
+export type IdentityConfig = { readonly [type in AuthType]: Naming };
 type Facts = Readonly<Record<string, string>>;
 
 export const IDENTITY_CONFIG = 'config/identity';

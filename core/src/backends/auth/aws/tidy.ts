@@ -20,7 +20,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { ACCESS_LIST } from './access-list.ts';
 import { DENY_LIST } from './deny-list.ts';
 
-type Settings = { readonly bufferMs: number; readonly isDisabled: boolean };
+export type Settings = { readonly bufferMs: number; readonly isDisabled: boolean };
 type List = { readonly entries: string; readonly settings: string; readonly defaultBufferMs: number };
 type SettingsEndpoint = (typeof awsAuthAccessListSettings)[0];
 type TidyCall = Context<(typeof awsAuthTidyAccessList)[0]>;

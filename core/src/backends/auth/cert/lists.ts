@@ -40,7 +40,7 @@ export type Origin = {
 export const LISTS = 'crl/';
 export const SERIALS = 'serials/';
 
-function serialsKey(group: string, name: string): string {
+export function serialsKey(group: string, name: string): string {
   return `${SERIALS}${group}/${name}`;
 }
 

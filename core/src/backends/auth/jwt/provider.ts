@@ -110,7 +110,7 @@ export function withGroupList(claims: Claims, groupsClaim: string, config: Json)
   return withClaim(claims, groupsClaim, groups.split(separator));
 }
 
-function switchesOf(config: Json): readonly Switch[] {
+export function switchesOf(config: Json): readonly Switch[] {
   return PROVIDERS.get(config['provider'])?.switches ?? [];
 }
 

@@ -1,3 +1,147 @@
-import type { Exporter } from '../../contract/exporter.ts';
+/** The aws auth method. Entries of its two lists count until a tidy removes them, so the expired ones are exported too. */
+import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
+import { seconds } from '../../../backends/accounts/schedule.ts';
+import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
+import { ACCESS_LIST, type AccessEntry } from '../../../backends/auth/aws/access-list.ts';
+import { CERTIFICATES, type Registered } from '../../../backends/auth/aws/certificates.ts';
+import { CLIENT_CONFIG, type ClientConfig, shownHeader } from '../../../backends/auth/aws/client-config.ts';
+import { DENY_LIST, type DeniedTag, tagIn } from '../../../backends/auth/aws/deny-list.ts';
+import {
+  IDENTITY_CONFIG,
+  type IdentityConfig,
+  type Naming,
+} from '../../../backends/auth/aws/identity-config.ts';
+import { type AuthType, ROLES } from '../../../backends/auth/aws/role.ts';
+import { STS_ROLES, type StsRole } from '../../../backends/auth/aws/sts-roles.ts';
+import { ACCESS_TIDY, DENY_TIDY, type Settings } from '../../../backends/auth/aws/tidy.ts';
+import { shownTime } from '../../../base/as-migrated.ts';
+import { toBase64, utf8 } from '../../../base/bytes.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
+import { fieldsOf, refused } from '../../contract/fields.ts';
+import { STORED } from './aws.ts';
+import { awsLoginFields, exportRole } from './aws-role-export.ts';
+import { rewritten, strictCertificates } from './pem-export.ts';
 
-export const awsAuthExporter: Exporter = { sections: () => [] };
+const TIME_TEXTS = { omitted: 'the texts of the times' };
+const UNFINISHED = refused('a rotation of its access key is pending; let it finish, and export again');
+
+/**
+ * Without its client configuration a mount would require no server ID, and use the target's own AWS credentials. Without its
+ * identity configuration, logins would get new entities.
+ */
+export const awsAuthExporter: Exporter = {
+  // Otherwise Vault upgrades all roles at its start.
+  start: async (item) => item.put('config/version', { version: 1 }),
+  sections: () => [
+    section(CLIENT_CONFIG, CLIENT_CONFIG, clientFields),
+    { keys: ROOT_KEY, skipped: `exported with ${CLIENT_CONFIG}` },
+    section(IDENTITY_CONFIG, IDENTITY_CONFIG, identityFields),
+    section(ACCESS_TIDY.settings, STORED.accessTidy, tidyFields),
+    section(DENY_TIDY.settings, STORED.denyTidy, tidyFields),
+    {
+      keys: CERTIFICATES,
+      path: (name) => CERTIFICATES + name,
+      export: exportCertificate,
+      ifLeftOut: 'nothing',
+    },
+    section(STS_ROLES, STS_ROLES, (item) =>
+      fieldsOf(item.json<StsRole>(), { arn: 'sts_role', externalId: 'external_id' }),
+    ),
+    { keys: ROLES, path: (name) => ROLES + name, export: exportRole, ifLeftOut: 'nothing' },
+    section(ACCESS_LIST, STORED.accessList, instanceFields),
+    // A tag is a credential, so the path omits it.
+    { keys: DENY_LIST, path: () => DENY_LIST, export: exportDeniedTag, ifLeftOut: 'mount' },
+    ...agendaRows(CLIENT_CONFIG).map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),
+  ],
+  login: awsLoginFields,
+};
+
+/** For entries whose key is also their API path, and without which the mount may grant more. */
+function section(
+  keys: string,
+  stored: string,
+  fields: (item: ExportItem) => Json | Promise<Json>,
+): ExportSection {
+  return {
+    keys,
+    path: (name) => keys + name,
+    ifLeftOut: 'mount',
+    async export(item) {
+      item.put(stored + item.name, await fields(item));
+      item.verify(keys + item.name);
+    },
+  };
+}
+
+async function clientFields(item: ExportItem): Promise<Json> {
+  return {
+    ...fieldsOf(item.json<ClientConfig>(), {
+      ec2Endpoint: 'endpoint',
+      iamEndpoint: 'iam_endpoint',
+      stsEndpoint: 'sts_endpoint',
+      stsRegion: 'sts_region',
+      usesClientRegion: 'use_sts_region_from_client',
+      serverId: 'iam_server_id_header_value',
+      allowedHeaders: (names) => ({ allowed_sts_header_values: names?.map(shownHeader) ?? null }),
+      retriesMax: 'max_retries',
+    }),
+    ...fieldsOf(await getRootKey(item.view), {
+      keys: ({ accessKeyId, secretAccessKey }) => ({ access_key: accessKeyId, secret_key: secretAccessKey }),
+      time: { omitted: 'Vault keeps no time of the key' },
+      pending: UNFINISHED,
+      previous: UNFINISHED,
+    }),
+  };
+}
+
+function identityFields(item: ExportItem): Json {
+  const of = (type: AuthType) => (naming: Naming) =>
+    fieldsOf(naming, {
+      alias: `${type}_alias`,
+      metadata: (names) => ({ [`${type}_auth_metadata_handler`]: { auth_metadata: names } }),
+    });
+  return fieldsOf(item.json<IdentityConfig>(), { iam: of('iam'), ec2: of('ec2') });
+}
+
+function tidyFields(item: ExportItem): Json {
+  return fieldsOf(item.json<Settings>(), {
+    bufferMs: (ms) => ({ safety_buffer: seconds(ms) }),
+    isDisabled: 'disable_periodic_tidy',
+  });
+}
+
+async function exportCertificate(item: ExportItem): Promise<void> {
+  const certificate = item.json<Registered>();
+  const fields = fieldsOf(certificate, {
+    pem: (text) => ({ aws_public_cert: strictCertificates(text) }),
+    type: 'type',
+    key: { omitted: 'it follows from the certificate' },
+  });
+  item.put(CERTIFICATES + item.name, fields);
+  item.verify(CERTIFICATES + item.name, { except: rewritten({ aws_public_cert: certificate.pem }, fields) });
+}
+
+function instanceFields(item: ExportItem): Json {
+  const entry = item.json<AccessEntry>();
+  return fieldsOf(entry, {
+    role: 'role',
+    nonce: 'client_nonce',
+    isSingleLogin: 'disallow_reauthentication',
+    pendingTime: 'pending_time',
+    creationTime: () => ({ creation_time: shownTime(entry, 'creationTime') }),
+    lastUpdatedTime: () => ({ last_updated_time: shownTime(entry, 'lastUpdatedTime') }),
+    expirationTime: () => ({ expiration_time: shownTime(entry, 'expirationTime') }),
+    asMigrated: TIME_TEXTS,
+  });
+}
+
+async function exportDeniedTag(item: ExportItem): Promise<void> {
+  const entry = item.json<DeniedTag>();
+  const fields = fieldsOf(entry, {
+    creationTime: () => ({ creation_time: shownTime(entry, 'creationTime') }),
+    expirationTime: () => ({ expiration_time: shownTime(entry, 'expirationTime') }),
+    asMigrated: TIME_TEXTS,
+  });
+  item.put(STORED.denyList + toBase64(utf8(tagIn(item.name))), fields);
+}

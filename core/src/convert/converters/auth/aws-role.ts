@@ -11,9 +11,9 @@ import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 import { tokenFields } from './token-fields.ts';
 
-const VERSION_MAX = 3;
+export const VERSION_MAX = 3;
 const BOUNDS = [...INSTANCE_BOUNDS, 'bound_iam_principal_arn', 'bound_iam_principal_id'] as const;
-const TWINS = { policies: 'policies', ttl: 'ttl', max_ttl: 'max_ttl', period: 'period' };
+export const TWINS = { policies: 'policies', ttl: 'ttl', max_ttl: 'max_ttl', period: 'period' };
 
 type Bounds = Record<(typeof BOUNDS)[number], readonly string[]>;
 

@@ -8,6 +8,14 @@ import { awsLogin } from './aws-login.ts';
 import { convertRole } from './aws-role.ts';
 import { rotationFields } from './rotation-fields.ts';
 
+/** Vault stores the two lists under their former names. */
+export const STORED = {
+  accessList: 'whitelist/identity/',
+  accessTidy: 'config/tidy/identity-whitelist',
+  denyList: 'blacklist/roletag/',
+  denyTidy: 'config/tidy/roletag-blacklist',
+} as const;
+
 export const awsAuthConverter: Converter = {
   sections: () => [
     written('config/client', 'config/client', clientFields),
@@ -18,12 +26,12 @@ export const awsAuthConverter: Converter = {
     },
     written('config/certificate/', 'config/certificate/'),
     written('config/sts/', 'config/sts/'),
-    written('config/tidy/identity-whitelist', 'config/tidy/identity-accesslist'),
-    written('config/tidy/roletag-blacklist', 'config/tidy/roletag-denylist'),
+    written(STORED.accessTidy, 'config/tidy/identity-accesslist'),
+    written(STORED.denyTidy, 'config/tidy/roletag-denylist'),
     { entries: 'config/version', skipped: 'each role has its own version' },
     { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
-    { entries: 'whitelist/identity/', path: (id) => `identity-accesslist/${id}`, convert: convertInstance },
-    { entries: 'blacklist/roletag/', path: (tag) => `roletag-denylist/${tag}`, convert: convertDeniedTag },
+    { entries: STORED.accessList, path: (id) => `identity-accesslist/${id}`, convert: convertInstance },
+    { entries: STORED.denyList, path: (tag) => `roletag-denylist/${tag}`, convert: convertDeniedTag },
   ],
   login: awsLogin,
 };

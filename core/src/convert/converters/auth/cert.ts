@@ -5,7 +5,7 @@ import type { Converter, Item } from '../../contract/converter.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { tokenFields } from './token-fields.ts';
 
-const TWINS = {
+export const TWINS = {
   policies: 'Policies',
   ttl: 'TTL',
   max_ttl: 'MaxTTL',
@@ -14,7 +14,7 @@ const TWINS = {
 };
 
 /** The stored name of each field of a role that has the same form in a request. */
-const ROLE_FIELDS = {
+export const ROLE_FIELDS = {
   certificate: 'Certificate',
   display_name: 'DisplayName',
   allowed_names: 'AllowedNames',

@@ -3,6 +3,7 @@ import { seconds } from '../../../backends/accounts/schedule.ts';
 import type { Settings } from '../../../backends/directory/connection.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { fieldsOf } from '../../contract/fields.ts';
+import { strictCertificates } from './pem-export.ts';
 
 /** The caller stores `password_policy`, whose place differs, and reports the schedule with `reportRootSchedule`. */
 export function storedDirectoryFields(settings: Settings, bindpass: string): Json {
@@ -16,7 +17,7 @@ export function storedDirectoryFields(settings: Settings, bindpass: string): Jso
     }),
     starttls: 'starttls',
     insecure_tls: 'insecure_tls',
-    certificate: (pem) => ({ certificate: pem.trim() === '' ? '' : pem }),
+    certificate: (text) => ({ certificate: strictCertificates(text) }),
     client_tls_cert: 'ClientTLSCert',
     client_tls_key: 'ClientTLSKey',
     tls_min_version: 'tls_min_version',

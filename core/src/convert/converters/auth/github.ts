@@ -5,6 +5,8 @@ import type { Credential } from '../../../backends/auth/github/renewal.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
 import { tokenFields } from './token-fields.ts';
 
+export const TWINS = { ttl: 'ttl', max_ttl: 'max_ttl' };
+
 export const githubConverter: Converter = {
   sections: () => [
     { entries: 'config', path: () => 'config', convert: convertConfig },
@@ -20,7 +22,7 @@ export const githubConverter: Converter = {
 
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
-  const body = { ...tokenFields(stored, { ttl: 'ttl', max_ttl: 'max_ttl' }), ...stored.rest() };
+  const body = { ...tokenFields(stored, TWINS), ...stored.rest() };
   // Without an organization_id, the next login stores it, as in Vault.
   await item.write('config', body, (config) => config);
 }

@@ -12,7 +12,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 import { gatedTokenSettings } from './token-fields.ts';
 
-const TWINS = {
+export const TWINS = {
   policies: 'policies',
   num_uses: 'num_uses',
   ttl: 'ttl',

@@ -1,3 +1,104 @@
-import type { Exporter } from '../../contract/exporter.ts';
+/** The kubernetes auth method. */
+import { CONFIG, type Config } from '../../../backends/auth/kubernetes/config.ts';
+import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
+import { ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';
+import { jsonIn } from '../../../base/json.ts';
+import { groupFactorKey } from '../../../model/identity/keys.ts';
+import type { Exporter, ExportItem } from '../../contract/exporter.ts';
+import { fieldsOf } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { aliasFieldsInPolicies } from './alias-templates.ts';
+import { TWINS } from './kubernetes.ts';
+import { rewritten, strictCertificates, strictPublicKeys } from './pem-export.ts';
+import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
 
-export const kubernetesExporter: Exporter = { sections: () => [] };
+const SELECTOR = 'bound_service_account_namespace_selector';
+/** Unquoted, these are no strings in YAML 1.1. */
+const YAML_SCALAR = /^(?:[\d.-]|(?:true|false|yes|no|on|off|null|y|n)$)/i;
+
+export const kubernetesExporter: Exporter = {
+  sections: () => [
+    { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
+    { keys: ROLES, path: (name) => `role/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+  ],
+  login: async (_item, { metadata }) => ({ internal_data: { role: metadata['role'] ?? '' } }),
+};
+
+/** Without it the target refuses every login. */
+async function exportConfig(item: ExportItem): Promise<void> {
+  const config = item.json<Config>();
+  const isVault = item.target.product === 'vault';
+  await checkGroupAliases(item);
+  if (!isVault && config.annotationsAsMetadata) await dropAnnotations(item);
+  const [caCert, pemKeys] = [strictCertificates(config.caCert), strictPublicKeys(item.env, config.pemKeys)];
+  const fields = fieldsOf(config, {
+    host: (host) => ({ host: host.trim() }),
+    caCert: () => ({ ca_cert: caCert }),
+    reviewerJwt: 'token_reviewer_jwt',
+    pemKeys: () => ({ pem_keys: pemKeys }),
+    issuer: 'issuer',
+    disableIssuerValidation: 'disable_iss_validation',
+    disableLocal: 'disable_local_ca_jwt',
+    annotationsAsMetadata: isVault ? 'use_annotations_as_alias_metadata' : { omitted: 'checked above' },
+  });
+  item.put('config', fields);
+  if (!config.disableLocal && (caCert === '' || config.reviewerJwt === ''))
+    item.note(
+      'config',
+      "it uses the CA or service account of the server's pod; if this cluster runs in one, the target needs the same",
+    );
+  const except = rewritten(
+    { kubernetes_ca_cert: config.caCert, pem_keys: config.pemKeys },
+    { kubernetes_ca_cert: caCert, pem_keys: pemKeys },
+  );
+  item.verify('config', { except });
+}
+
+/** A group may carry a denial or an MFA enforcement. */
+async function checkGroupAliases({ tx, mount }: ExportItem): Promise<void> {
+  if ((await tx.scan(groupFactorKey(mount.entry.accessor, ''), 1)).length > 0)
+    throw new Unconvertible(
+      'the target puts no Kubernetes login into external groups; delete the group aliases of this mount, and give their policies to its roles',
+    );
+}
+
+async function dropAnnotations(item: ExportItem): Promise<void> {
+  const isAnnotation = (field: string) =>
+    /^metadata\.(?!service_account_(?:uid|name|namespace|secret_name)$)/.test(field);
+  if ((await aliasFieldsInPolicies(item)).some(isAnnotation))
+    throw new Unconvertible(
+      'OpenBao has no use_annotations_as_alias_metadata, and a policy template uses such metadata; remove one of the two',
+    );
+  item.note(
+    'config',
+    'OpenBao has no use_annotations_as_alias_metadata: a login removes the annotations from its alias',
+  );
+}
+
+async function exportRole(item: ExportItem): Promise<void> {
+  const role = item.json<Role>();
+  const path = `role/${item.name}`;
+  const fields = fieldsOf(role, {
+    names: 'bound_service_account_names',
+    namespaces: 'bound_service_account_namespaces',
+    namespaceSelector: (selector) => ({ [SELECTOR]: strictSelector(selector) }),
+    audience: 'audience',
+    aliasNameSource: 'alias_name_source',
+    token: IN_TOKEN_FIELDS,
+    oldNames: IN_TOKEN_FIELDS,
+  });
+  item.put(path, { ...fields, ...(await storedTokenFields(item, path, role, TWINS)) });
+  item.verify(path, { except: rewritten({ [SELECTOR]: role.namespaceSelector }, fields) });
+}
+
+/** A text that is no selector admits no namespace here, and might admit all on the target. */
+function strictSelector(selector: string): string {
+  const labels = labelsOf(selector);
+  if (labels === undefined) return '';
+  const isPlainYaml =
+    !selector.trimStart().startsWith('{') &&
+    !Object.entries(labels)
+      .flat()
+      .some((text) => YAML_SCALAR.test(text));
+  return isPlainYaml || jsonIn(selector) !== undefined ? selector : JSON.stringify({ matchLabels: labels });
+}

@@ -7,7 +7,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { gatedTokenSettings } from './token-fields.ts';
 
-const TWINS = {
+export const TWINS = {
   policies: 'policies',
   num_uses: 'num_uses',
   ttl: 'ttl',

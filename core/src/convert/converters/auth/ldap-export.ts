@@ -1,3 +1,122 @@
-import type { Exporter } from '../../contract/exporter.ts';
+/** The ldap auth method. */
 
-export const ldapAuthExporter: Exporter = { sections: () => [] };
+import { getPassword, type Password } from '../../../backends/accounts/password.ts';
+import { SEED } from '../../../backends/accounts/seed.ts';
+import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
+import type { Config } from '../../../backends/auth/ldap/config.ts';
+import { urlsOf } from '../../../backends/auth/ldap/login.ts';
+import { GROUPS, type Group, USERS, type User } from '../../../backends/auth/ldap/mappings.ts';
+import type { LdapLogin } from '../../../backends/auth/ldap/renewal.ts';
+import {
+  CONNECTIONS,
+  DEFAULT_SETTINGS,
+  DIRECTORY,
+  getConnection,
+  ROOT,
+} from '../../../backends/directory/connection.ts';
+import type { Exporter, ExportItem } from '../../contract/exporter.ts';
+import { fieldsOf, refused } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { storedDirectoryFields } from './directory-fields-export.ts';
+import { rewritten } from './pem-export.ts';
+import { ROTATION_FIELDS, reportRootSchedule } from './rotation-fields-export.ts';
+import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+
+const OF_ROTATIONS = { omitted: "it serves Holdfast's own rotations" };
+const OF_THE_ENGINE = refused('it has a setting of the LDAP secrets engine');
+
+/** Without its configuration, the target refuses every login. A mapping may assign a policy that denies. */
+export const ldapAuthExporter: Exporter = {
+  sections: () => [
+    { keys: CONNECTIONS + DIRECTORY, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
+    { keys: `password/${ROOT}`, skipped: 'exported with the configuration' },
+    { keys: GROUPS, path: (name) => `groups/${name}`, export: exportGroup, ifLeftOut: 'mount' },
+    { keys: USERS, path: (name) => `users/${name}`, export: exportUser, ifLeftOut: 'mount' },
+    { keys: SEED, skipped: 'the target generates random passwords' },
+    ...agendaRows('config').map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),
+  ],
+  async login({ view }, { internal }) {
+    // The login of this auth method has stored it.
+    const login = internal as LdapLogin | undefined;
+    const config = await getConnection<Config>(view);
+    // Vault would send the password to whichever servers are configured.
+    if (
+      login === undefined ||
+      config === undefined ||
+      !urlsOf(config).every((url) => login.urls.includes(url))
+    )
+      throw new Unconvertible('it has no password for the present url');
+    return { internal_data: { password: login.password } };
+  },
+};
+
+async function exportConfig(item: ExportItem): Promise<void> {
+  const config = item.json<Config>();
+  const { settings } = config;
+  const bindpass = await bindPasswordOf(item);
+  checkLogins(config, bindpass);
+  reportRootSchedule(item, 'config', config.schedule, settings.disable_automated_rotation);
+  const fields = fieldsOf(config, {
+    // Holdfast refuses an empty password whatever `deny_null_bind` says.
+    settings: () => ({
+      ...storedDirectoryFields({ ...settings, deny_null_bind: true }, bindpass),
+      password_policy: settings.password_policy,
+    }),
+    schedule: { omitted: 'reported above' },
+    rotationUrl: 'rotation_url',
+    passwordLength: OF_THE_ENGINE,
+    usesPhrases: OF_THE_ENGINE,
+    aliasIsBindName: { omitted: 'checked above' },
+    token: IN_TOKEN_FIELDS,
+  });
+  item.put('config', { ...fields, ...(await storedTokenFields(item, 'config', config)) });
+  if (settings.case_sensitive_names)
+    item.note(
+      'config',
+      'the target matches entries of users/ with the name as it is typed, and not as the directory spells it',
+    );
+  const { url, certificate, deny_null_bind } = settings;
+  item.verify('config', {
+    except: [...ROTATION_FIELDS, ...rewritten({ url, certificate, deny_null_bind }, fields)],
+  });
+}
+
+async function bindPasswordOf({ view }: ExportItem): Promise<string> {
+  const password: (Password & { readonly isNew?: true }) | undefined = await getPassword(view, ROOT);
+  if (password === undefined) return '';
+  fieldsOf(password, {
+    current: { omitted: 'the result' },
+    pending: refused('a rotation of its bind password is pending; let it finish, and export again'),
+    abandoned: OF_ROTATIONS,
+    previous: OF_ROTATIONS,
+    salt: OF_ROTATIONS,
+    time: OF_ROTATIONS,
+    isRotated: OF_ROTATIONS,
+    isNew: OF_ROTATIONS,
+    epoch: OF_ROTATIONS,
+    asMigrated: OF_ROTATIONS,
+  });
+  return password.current;
+}
+
+function checkLogins({ settings, aliasIsBindName }: Config, bindpass: string): void {
+  const searches = settings.discoverdn || (settings.binddn !== '' && bindpass !== '');
+  if (!searches && !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter))
+    throw new Unconvertible(
+      'the target ignores userfilter unless it searches for the user; set discoverdn, or binddn with bindpass',
+    );
+  if (aliasIsBindName && !settings.username_as_alias)
+    throw new Unconvertible(
+      'its aliases are named by DN or UPN, so on the target each user would get a new entity, without the restrictions of the former one; rename the aliases to the login names, and set username_as_alias',
+    );
+}
+
+async function exportGroup(item: ExportItem): Promise<void> {
+  item.put(`group/${item.name}`, fieldsOf(item.json<Group>(), { policies: 'Policies' }));
+  item.verify(`groups/${item.name}`);
+}
+
+async function exportUser(item: ExportItem): Promise<void> {
+  item.put(`user/${item.name}`, fieldsOf(item.json<User>(), { policies: 'Policies', groups: 'Groups' }));
+  item.verify(`users/${item.name}`);
+}

@@ -1,0 +1,45 @@
+/** PEM as Go reads it. Holdfast also takes indented blocks, PKCS#7 bundles and several keys in one text. A text that Go reads alike stays as it is. */
+import { isCertificate, type PemBlock, pem, pemBlocks } from '@holdfast/api/pem';
+import { toBase64 } from '../../../base/bytes.ts';
+import type { Env } from '../../../base/env.ts';
+import { sameJson } from '../../../base/json.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import { Unconvertible } from '../../source/storage.ts';
+
+const STRICT_BLOCK = /^-----BEGIN ([A-Z ]+)-----\r?\n([A-Za-z0-9+/=\r\n]+)^-----END \1-----\r?$/gm;
+const CERTIFICATE = 'CERTIFICATE';
+const PUBLIC_KEY = 'PUBLIC KEY';
+
+/** `blocks` are the certificates that Holdfast finds in `text`. */
+export function strictCertificates(
+  text: string,
+  blocks: readonly PemBlock[] = pemBlocks(text).filter(isCertificate),
+): string {
+  const strict = blocks.map(({ base64 }) => pem(CERTIFICATE, base64));
+  return strict.length > 0 && sameJson(strict, blocksForGo(text)) ? text : strict.join('');
+}
+
+/** Go reads one key from each entry. */
+export function strictPublicKeys({ crypto }: Env, texts: readonly string[]): readonly string[] {
+  function strictKey({ label, base64 }: PemBlock): string {
+    if (label === CERTIFICATE) return pem(label, base64);
+    const key = crypto.keys.read(pem(label, base64));
+    if (key === undefined) throw new Unconvertible('one of its public keys is damaged');
+    return pem(PUBLIC_KEY, toBase64(key.publicKey));
+  }
+  return texts.flatMap((text) => {
+    const strict = pemBlocks(text).map(strictKey);
+    return strict.length === 1 && sameJson(strict, blocksForGo(text)) ? text : strict;
+  });
+}
+
+/** For the verification: the names in `given` that have another value in `exported`. */
+export function rewritten(given: Json, exported: Json): readonly string[] {
+  return Object.keys(given).filter((name) => !sameJson(given[name], exported[name]));
+}
+
+function blocksForGo(text: string): readonly string[] {
+  return [...text.matchAll(STRICT_BLOCK)].map(([, label = '', lines = '']) =>
+    pem(label, lines.replaceAll(/\s/g, '')),
+  );
+}
