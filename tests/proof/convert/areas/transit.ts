@@ -9,7 +9,7 @@ const plaintext = btoa('order 4711');
 const context = btoa('tenant-7');
 const input = { input: plaintext, context };
 
-const transit: Area = async (source, { name }) => {
+const transit: Area = async (source, { name, exported }) => {
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'transit', 'transit');
   const isOpenBao = name === 'openbao';
   const ciphers = [
@@ -70,14 +70,19 @@ const transit: Area = async (source, { name }) => {
   for (const key of ['hmac', 'imported-hmac', 'aes256-gcm96', 'ed25519'])
     proofs.push([key, await write(source, `hmac/${key}`, input)]);
   if (isOpenBao) await source.must('DELETE', 'transit/keys/deleted/soft-delete');
+  // Vault would change the derivation of a key that was imported into Holdfast.
+  const losesImportedFlag = exported?.origin === 'holdfast' && !isOpenBao;
 
   return {
-    'keys and settings read the same': await sameReads([
-      ...paths,
-      ...['wrapper', 'imported', 'imported-hmac', 'public', 'restored'].map((key) => `keys/${key}`),
-      'wrapping_key',
-      'export/encryption-key/open',
-    ]),
+    'keys and settings read the same': await sameReads(
+      [
+        ...paths,
+        ...['wrapper', 'imported', 'imported-hmac', 'public', 'restored'].map((key) => `keys/${key}`),
+        'wrapping_key',
+        'export/encryption-key/open',
+      ],
+      losesImportedFlag ? ['imported_key', 'imported_key_allow_rotation'] : [],
+    ),
     async 'no key becomes exportable or restored'(target) {
       assert.match(
         (await target.call('GET', 'transit/export/encryption-key/derived')).text,

@@ -16,6 +16,7 @@ import { encodeMessage, pairMessages, TIME, timeMessage } from '../../source/pro
 import { Unconvertible } from '../../source/storage.ts';
 import { AUTHOR, CONFIG, cleaned, DOCUMENT, METADATA, UPGRADE, version1Path } from './kv.ts';
 import { SecretNames } from './kv-names-export.ts';
+import { precisionOf } from './kv-numbers-export.ts';
 
 /** The mount's `delete_version_after` is minus one second when it is turned off, and an `int` cannot be negative. */
 const SIGNED_TIME = { seconds: [1, 'long'] } as const;
@@ -66,6 +67,10 @@ function namesOf(item: ExportItem): Promise<SecretNames> {
 
 async function exportDocument(item: ExportItem): Promise<void> {
   checkPath(item.name);
+  if (item.target.product === 'vault' && item.name.includes('..'))
+    throw new Unconvertible(
+      'KV version 1 of Vault cannot serve a path with two dots in a row; copy it to another path',
+    );
   item.put(item.name, item.value);
   item.verify(item.name, { exact: true });
 }
@@ -109,11 +114,13 @@ async function exportSecret(item: ExportItem, history: Noted): Promise<void> {
     );
   const pace = paceOf(item.env);
   const versions = [];
+  let isReadable = true;
   for (const [number, stored] of Object.entries(history.versions)) {
     const data = stored.destroyed ? undefined : await documentOf(item, Number(number));
     if (data !== undefined) {
       const document = { data, createdTime: timeMessage(stored.createdTime) };
       item.put(names.versionKey(path, number), encodeMessage(DATED_DOCUMENT, document));
+      isReadable = checkNumbers(item, data);
     } else if (!stored.destroyed && !item.isDryRun)
       item.lose(`metadata/${path}`, 'the data of a version is missing, so that version arrives as destroyed');
     versions.push({ number: Number(number), version: versionOf(item, stored, data === undefined) });
@@ -122,8 +129,24 @@ async function exportSecret(item: ExportItem, history: Noted): Promise<void> {
   item.put(key, encodeMessage(METADATA, { path, versions, ...metadataOf(item, history) }));
   item.verify(`metadata/${path}`);
   const deletionTime = history.versions[history.currentVersion]?.deletionTime ?? 0;
-  if (deletionTime <= item.now || deletionTime > item.now + VERIFICATION_MS_MAX)
+  if (isReadable && (deletionTime <= item.now || deletionTime > item.now + VERIFICATION_MS_MAX))
     item.verify(`data/${path}`, { exact: true, except: ['metadata'] });
+}
+
+/** Gives whether the target can read the document. */
+function checkNumbers(item: ExportItem, document: Bytes): boolean {
+  const precision = precisionOf(document);
+  if (precision === 'rounded')
+    item.note(
+      `data/${item.name}`,
+      'a version has a number that the target rounds to a double in its responses; store it as a string if its digits matter',
+    );
+  if (precision === 'overflow')
+    item.lose(
+      `data/${item.name}`,
+      'the target cannot read a version with a number beyond the range of a double; store it as a string, and destroy that version',
+    );
+  return precision !== 'overflow';
 }
 
 async function documentOf({ view, mount, name }: ExportItem, number: number): Promise<Bytes | undefined> {

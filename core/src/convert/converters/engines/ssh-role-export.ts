@@ -3,6 +3,7 @@ import { DEFAULT_REF, findIssuer, getIssuers, type Issuers } from '../../../back
 import type { Options } from '../../../backends/engines/ssh/openssh/certificate.ts';
 import { type CaRole, itemsOf, type OtpRole, type Role } from '../../../backends/engines/ssh/role.ts';
 import { withFlags } from '../../../backends/engines/ssh/terms.ts';
+import { addressBytes } from '../../../base/cidr.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
@@ -13,6 +14,8 @@ import { Unconvertible } from '../../source/storage.ts';
 
 /** The target upgrades a role of an earlier version. */
 const ROLE_VERSIONS = { vault: 3, openbao: 4 } as const;
+
+const IPV4_BYTES = 4;
 
 const NORMALIZED = [
   'cidr_list',
@@ -131,11 +134,16 @@ function issuerRefOf({ target }: ExportItem, issuers: Issuers, ref: string): Jso
   );
 }
 
-/** The target needs the length of each range, and takes no spaces. */
+/** The target needs the length of each range, and takes no spaces, zones or leading zeros. It counts the length of a mapped IPv4 range in IPv6. */
 function rangesOf(list: string): string {
-  return itemsOf(list)
-    .map((range) => (range.includes('/') ? range : `${range}/${range.includes(':') ? 128 : 32}`))
-    .join();
+  const ranges = itemsOf(list).map((range) => {
+    const [address = '', length] = range.replace(/%[^/]*/, '').split('/');
+    const bytes = addressBytes(address);
+    return bytes?.length === IPV4_BYTES
+      ? `${bytes.join('.')}/${length ?? 32}`
+      : `${address}/${length ?? 128}`;
+  });
+  return ranges.join();
 }
 
 /** The target takes spaces for a part of a name. An empty list and a single star may allow all, so no other list becomes one. */

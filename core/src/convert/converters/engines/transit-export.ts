@@ -56,10 +56,16 @@ async function exportKey(item: ExportItem): Promise<void> {
       path,
       'all its versions work, but the target cannot rotate or change it until you raise max_entry_size there; or trim it before the export',
     );
-  item.verify(path);
+  item.verify(path, { except: wouldChangeKdf(item, key) ? ['imported_key'] : [] });
 }
 
-function policyOf({ target: { product } }: ExportItem, key: Key): Json {
+/** When Vault 2.0 loads an imported key that derives by the counter mode, it switches it to HKDF, and no ciphertext decrypts. */
+function wouldChangeKdf({ target }: ExportItem, key: Key): boolean {
+  return target.product === 'vault' && key.imported && key.derived && key.kdf === 'counter';
+}
+
+function policyOf(item: ExportItem, key: Key): Json {
+  const { product } = item.target;
   return fieldsOf(key, {
     type(type) {
       const number = TYPES[product].indexOf(type);
@@ -75,6 +81,18 @@ function policyOf({ target: { product } }: ExportItem, key: Key): Json {
             'only OpenBao has soft deletion, so the key would be usable again; restore it or delete it',
           ),
     autoRotatePeriodMs: asDuration('auto_rotate_period'),
+    imported() {
+      if (!wouldChangeKdf(item, key)) return {};
+      if (!key.allowImportedRotation)
+        throw new Unconvertible(
+          'Vault cannot both keep the key derivation of this imported key and forbid its rotation; encrypt its data with another key before the export',
+        );
+      item.note(
+        `keys/${key.name}`,
+        'it arrives as not imported, as after a rotation, because Vault would change its key derivation; import_version no longer works',
+      );
+      return { Imported: false };
+    },
     name: AS_IN_BACKUP,
     derived: AS_IN_BACKUP,
     kdf: AS_IN_BACKUP,
@@ -88,7 +106,6 @@ function policyOf({ target: { product } }: ExportItem, key: Key): Json {
     minDecryptionVersion: AS_IN_BACKUP,
     minEncryptionVersion: AS_IN_BACKUP,
     keySize: AS_IN_BACKUP,
-    imported: AS_IN_BACKUP,
     allowImportedRotation: AS_IN_BACKUP,
     backupInfo: AS_IN_BACKUP,
     restoreInfo: AS_IN_BACKUP,
