@@ -114,7 +114,28 @@ const SETTINGS = {
 /** Holdfast does not show these. The first is Vault's, the others are OpenBao's. */
 const NOT_SHOWN = ['page_size', 'revoked_safety_buffer', 'not_before_bound'];
 
-const pki: Area = async (source, { name }) => {
+/** What only Holdfast and the other product have. `export-areas/own-pki.ts` covers these fields. */
+const LACKING: Readonly<Record<string, readonly string[]>> = {
+  'vault-2.0.1': ['not_after_bound', 'allowed_ip_sans_cidr', 'no_store_metadata'],
+  openbao: [
+    'serial_number_source',
+    'no_store_metadata',
+    'max_crl_entries',
+    'authority_key_id',
+    'challenge_permitted_ip_ranges',
+    'challenge_excluded_ip_ranges',
+    'revocation_queue_safety_buffer',
+    'min_startup_backoff_duration',
+    'max_startup_backoff_duration',
+  ],
+};
+
+const pki: Area = async (source, { name, exported }) => {
+  const lacking = exported?.origin === 'holdfast' ? (LACKING[name] ?? []) : [];
+  const without = (body: object, names: readonly string[]) =>
+    Object.fromEntries(Object.entries(body).filter(([field]) => !names.includes(field)));
+  const lackingInAcme = lacking.includes('max_crl_entries') ? [...lacking, 'max_ttl'] : [];
+  const notShown = [...NOT_SHOWN, ...lacking, ...lackingInAcme];
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'pki', 'pki');
   const plain = await mountEngine(source, 'pki-plain', 'pki');
   await source.must('POST', 'sys/mounts/pki/tune', {
@@ -145,7 +166,7 @@ const pki: Area = async (source, { name }) => {
   const paths = await fill({
     'config/issuers': { default: 'root', default_follows_latest_issuer: true },
     'config/keys': { default: 'root' },
-    'roles/full': ROLE,
+    'roles/full': without(ROLE, lacking),
     'roles/web': {
       allowed_domains: 'example.com',
       allow_subdomains: true,
@@ -154,6 +175,7 @@ const pki: Area = async (source, { name }) => {
       generate_lease: true,
     },
     ...SETTINGS,
+    'config/acme': without(SETTINGS['config/acme'], lackingInAcme),
     [`issuer/${child}`]: {
       ...URLS,
       enable_aia_url_templating: true,
@@ -189,7 +211,7 @@ const pki: Area = async (source, { name }) => {
   assert.equal((await client.send(source, 'new-order', order)).status, 201);
 
   return {
-    'default settings read the same': await plain.sameReads([...plainPaths, 'issuer/default'], NOT_SHOWN),
+    'default settings read the same': await plain.sameReads([...plainPaths, 'issuer/default'], notShown),
     'settings, issuers and certificates read the same': await sameReads(
       [
         ...paths,
@@ -198,7 +220,7 @@ const pki: Area = async (source, { name }) => {
         ...['issuers', 'keys', 'certs', 'certs/revoked', 'eab'].map((path) => `${path}?list=true`),
         ...[good.data, bad.data, signed].map(({ serial_number }) => `cert/${serial_number}`),
       ],
-      NOT_SHOWN,
+      notShown,
     ),
     async 'the root signs, and a revoked issuer does not'(target) {
       assert.ok(
@@ -218,7 +240,10 @@ const pki: Area = async (source, { name }) => {
     },
     async 'an ACME account orders, and only an unused EAB key admits another'(target) {
       assert.equal((await client.send(target, 'new-order', order)).status, 201);
-      assert.match((await acmeClient().register(target, spentKey)).text, /used up/);
+      assert.match(
+        (await acmeClient().register(target, spentKey)).text,
+        exported ? /failed to verify eab/ : /used up/,
+      );
       assert.equal((await acmeClient().register(target, unusedKey)).status, 201);
     },
   };

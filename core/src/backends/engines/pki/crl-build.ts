@@ -118,8 +118,8 @@ async function entriesOf(
 }
 
 /** Each serial number once. Only the lists of a set can meet one twice. */
-async function* revocationPages(
-  world: World,
+export async function* revocationPages(
+  world: Pick<World, 'read' | 'env'>,
   issuer: Issuer,
   kind: ListKind,
 ): AsyncGenerator<readonly ListEntry[]> {

@@ -24,7 +24,11 @@ export const externalAccountRoutes: readonly Route[] = [
 ];
 
 /** `key` is base64url, and secret. */
-type ExternalKey = Migrated & { readonly key: string; readonly directory: string; readonly time: number };
+export type ExternalKey = Migrated & {
+  readonly key: string;
+  readonly directory: string;
+  readonly time: number;
+};
 
 const PREFIX = 'acme/eab/';
 

@@ -4,22 +4,28 @@ import {
   authorityOf,
   findIssuer,
   getCatalog,
+  type Issuer,
   issuerCertificate,
 } from '../../../../backends/engines/pki/catalog.ts';
 import { JUMP_MIN } from '../../../../backends/engines/pki/crl-number.ts';
 import { continueLists } from '../../../../backends/engines/pki/crl-store.ts';
-import { parseSerial } from '../../../../backends/engines/pki/encoding.ts';
+import { parseSerial, withColons } from '../../../../backends/engines/pki/encoding.ts';
 import {
   putRevocation,
   recordIssuerRevocation,
   revocationOf,
 } from '../../../../backends/engines/pki/revocation.ts';
-import { CERTIFICATE_PREFIX, getRevocation } from '../../../../backends/engines/pki/stored.ts';
+import {
+  CERTIFICATE_PREFIX,
+  getRevocation,
+  type Revocation,
+} from '../../../../backends/engines/pki/stored.ts';
 import { shownTime, withTimeTexts } from '../../../../base/as-migrated.ts';
 import { readCertificate } from '../../../../base/x509/certificate.ts';
 import type { Item, Section } from '../../../contract/converter.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import { jsonOf, Stored } from '../../../source/stored.ts';
+import { isStandIn } from './stand-in.ts';
 
 const LISTS = ['crl', 'crls/', 'delta-wal/', 'unified-crls/', 'unified-delta-wal/'];
 
@@ -40,6 +46,10 @@ export function serialOf(name: string): string {
   const serial = parseSerial(name);
   if (serial === undefined) throw new Unconvertible('its serial number is not hexadecimal');
   return serial;
+}
+
+export function withHyphens(serial: string): string {
+  return withColons(serial).replaceAll(':', '-');
 }
 
 /** Old entries have only the seconds. */
@@ -71,17 +81,32 @@ async function convertIssuerRevocation(item: Item): Promise<void> {
 async function convertRevocation(item: Item): Promise<void> {
   const { view } = item;
   const serial = serialOf(item.name);
-  if (item.value.length === 0 || (await getRevocation(view, serial)) !== undefined) return;
+  const known = await getRevocation(view, serial);
+  if (item.value.length === 0 || (known !== undefined && known.otherLists === undefined)) return;
   const stored = item.stored();
   const certificate = readCertificate(stored.bytes('certificate_bytes'));
   if (certificate === undefined) throw new Unconvertible('its certificate cannot be parsed');
   const time = revocationTimeOf(stored);
   // Where Vault has found the issuer, no signature has to be verified.
   const issuer = findIssuer(await getCatalog(view), stored.text('issuer_id'));
+  if (isStandIn(certificate))
+    return putRevocation(view, serial, unknownRevocation(known, time, certificate.notAfter, issuer));
   const revocation = issuer
     ? { time, notAfter: certificate.notAfter, list: authorityOf(issuer) }
     : await revocationOf(item, certificate, time);
   putRevocation(view, serial, withTimeTexts(revocation, { time: stored.text('revocation_time_utc') }));
+}
+
+/** An export has written an entry for each CRL that has the serial number. */
+function unknownRevocation(
+  known: Revocation | undefined,
+  time: number,
+  notAfter: number,
+  issuer: Issuer | undefined,
+): Revocation {
+  const lists = [known?.list, ...(known?.otherLists ?? []), issuer && authorityOf(issuer)];
+  const [list = '', ...otherLists] = new Set(lists.flatMap((one) => one || []));
+  return { time: known?.time ?? time, notAfter, list, otherLists };
 }
 
 /** The numbers jump, because clients may have CRLs from after the snapshot. The other fields describe the lists of the source. */

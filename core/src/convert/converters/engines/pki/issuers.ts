@@ -24,11 +24,11 @@ import { sha256Hex, storedAt } from '../entries.ts';
 import { revocationTimeOf } from './certificates.ts';
 import { choiceOf, settingsOf } from './settings.ts';
 
-const MIGRATION_LOG = 'config/legacyMigrationBundleLog';
+export const MIGRATION_LOG = 'config/legacyMigrationBundleLog';
 
 /** By their stored numbers. */
-const END_BEHAVIORS = ['err', 'truncate', 'permit', 'always_enforce_err'];
-const USAGE_BITS = {
+export const END_BEHAVIORS = ['err', 'truncate', 'permit', 'always_enforce_err'];
+export const USAGE_BITS = {
   'read-only': 0,
   'issuing-certificates': 2,
   'crl-signing': 4,
@@ -36,7 +36,7 @@ const USAGE_BITS = {
 } as const;
 
 /** Go's `x509.SignatureAlgorithm`. In place of a weaker one, the key signs with its default. */
-const ALGORITHMS: Readonly<Record<number, string>> = {
+export const ALGORITHMS: Readonly<Record<number, string>> = {
   4: 'SHA256WithRSA',
   5: 'SHA384WithRSA',
   6: 'SHA512WithRSA',

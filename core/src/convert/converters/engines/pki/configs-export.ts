@@ -1,0 +1,163 @@
+/** The inverse of `configs.ts`. A product ignores the fields of the other one. */
+
+import { acmeConfig } from '../../../../backends/engines/pki/acme/config.ts';
+import { crlConfig } from '../../../../backends/engines/pki/crl-store.ts';
+import { autoTidyConfig, ENABLED_TIME } from '../../../../backends/engines/pki/tidy-job.ts';
+import { getRun } from '../../../../backends/engines/pki/tidy-run.ts';
+import { clusterConfig, urlConfig } from '../../../../backends/engines/pki/urls.ts';
+import { isSplit } from '../../../../model/mounts/split-view.ts';
+import { getJson } from '../../../../storage/barrier/json-entry.ts';
+import type { ExportItem, ExportSection } from '../../../contract/exporter.ts';
+import { asDuration, fieldsOf, goTimeOf } from '../../../contract/fields.ts';
+
+/** OpenBao's fixed limit: 90 days. */
+const ACME_TTL_MS = 90 * 24 * 3_600_000;
+const ACME_HEADERS = ['Replay-Nonce', 'Link', 'Location'];
+/** OpenBao's default. */
+const TIDY_PAGE_SIZE = 1000;
+
+const ENTERPRISE_ONLY = { omitted: 'only Vault Enterprise has it' };
+const SET_SWITCHES = ['unified_crl', 'unified_crl_on_existing_paths', 'cross_cluster_revocation'];
+const ENTERPRISE_TIDY = [
+  'tidy_cert_metadata',
+  'tidy_revocation_queue',
+  'tidy_cross_cluster_revoked_certs',
+  'tidy_cmpv2_nonce_store',
+];
+
+export const configExports: readonly ExportSection[] = [
+  { keys: 'config/cluster', path: () => 'config/cluster', export: exportCluster, ifLeftOut: 'nothing' },
+  // Without its URLs, clients would not look for the revocation of a new certificate.
+  { keys: 'config/urls', path: () => 'config/urls', export: exportUrls, ifLeftOut: 'mount' },
+  { keys: 'config/crl', skipped: 'exported for every mount, because Vault has other defaults' },
+  { keys: 'config/acme', path: () => 'config/acme', export: exportAcmeConfig, ifLeftOut: 'nothing' },
+  { keys: 'config/auto-tidy', path: () => 'config/auto-tidy', export: exportAutoTidy, ifLeftOut: 'nothing' },
+  { keys: ENABLED_TIME, skipped: 'exported with config/auto-tidy' },
+  { keys: 'tidy/run', skipped: 'the progress of tidy on this cluster' },
+];
+
+export async function exportCrlConfig(item: ExportItem): Promise<void> {
+  const config = await crlConfig.get(item.view);
+  const fields = fieldsOf(config, {
+    expiry: 'expiry',
+    disable: 'disable',
+    auto_rebuild: 'auto_rebuild',
+    auto_rebuild_grace_period: 'auto_rebuild_grace_period',
+    enable_delta: 'enable_delta',
+    delta_rebuild_interval: 'delta_rebuild_interval',
+    max_crl_entries: (limit) => ({ max_crl_entries: limit || -1 }),
+    ocsp_disable: 'ocsp_disable',
+    ocsp_expiry: 'ocsp_expiry',
+    unified_crl: ENTERPRISE_ONLY,
+    unified_crl_on_existing_paths: ENTERPRISE_ONLY,
+    cross_cluster_revocation: ENTERPRISE_ONLY,
+  });
+  item.put('config/crl', { ...fields, version: 2 });
+  item.verify('config/crl', {
+    except: [...SET_SWITCHES, ...(config.max_crl_entries === 0 ? ['max_crl_entries'] : [])],
+  });
+  if (item.target.product === 'openbao' && config.max_crl_entries > 0)
+    item.note('config/crl', 'OpenBao has no max_crl_entries, and builds a CRL of any length');
+  if (config.unified_crl || config.cross_cluster_revocation)
+    item.note(
+      'config/crl',
+      'the target has no unified-crl, unified-ocsp or cross-cluster revocation; its crl and ocsp cover all revocations that this cluster knows',
+    );
+  if (isSplit(item.view))
+    item.note(
+      'certs',
+      'the certificates and ACME accounts of other clusters are not exported, and their revocations only with unified_crl',
+    );
+}
+
+async function exportCluster(item: ExportItem): Promise<void> {
+  const config = await clusterConfig.get(item.view);
+  item.put('config/cluster', fieldsOf(config, { path: 'path', aia_path: 'aia_path' }));
+  item.verify('config/cluster');
+}
+
+async function exportUrls(item: ExportItem): Promise<void> {
+  const fields = fieldsOf(await urlConfig.get(item.view), {
+    issuing_certificates: 'issuing_certificates',
+    crl_distribution_points: 'crl_distribution_points',
+    delta_crl_distribution_points: 'delta_crl_distribution_points',
+    ocsp_servers: 'ocsp_servers',
+    enable_templating: 'enable_templating',
+  });
+  item.put('urls', fields);
+  item.verify('config/urls');
+}
+
+async function exportAcmeConfig(item: ExportItem): Promise<void> {
+  const config = await acmeConfig.get(item.view);
+  const isOpenBao = item.target.product === 'openbao';
+  const ignored = Object.entries({
+    challenge_permitted_ip_ranges: config.challenge_permitted_ip_ranges.length > 0,
+    challenge_excluded_ip_ranges: config.challenge_excluded_ip_ranges.length > 0,
+    max_ttl: config.max_ttl < ACME_TTL_MS,
+  }).flatMap(([name, restricts]) => (isOpenBao && restricts ? [name] : []));
+  const fields = fieldsOf(config, {
+    enabled: (enabled) => ({ enabled: enabled && ignored.length === 0 }),
+    eab_policy: 'eab_policy_name',
+    default_directory_policy: 'default_directory_policy',
+    allowed_roles: 'allowed_roles',
+    allowed_issuers: 'allowed_issuers=',
+    allow_role_ext_key_usage: 'allow_role_ext_key_usage',
+    dns_resolver: 'dns_resolver',
+    challenge_permitted_ip_ranges: 'challenge_permitted_ip_ranges',
+    challenge_excluded_ip_ranges: 'challenge_excluded_ip_ranges',
+    max_ttl: asDuration('max_ttl'),
+  });
+  item.put('config/acme', fields);
+  item.verify('config/acme', { except: ignored.length > 0 ? ['enabled'] : [] });
+  const note = (text: string) => item.note('config/acme', text);
+  if (ignored.length > 0) {
+    const text = `OpenBao has no ${ignored.join(' or ')}, so ACME is disabled there; enable it if you can do without`;
+    return config.enabled ? item.lose('config/acme', text) : note(text);
+  }
+  if (!config.enabled) return;
+  if (isOpenBao && config.max_ttl > ACME_TTL_MS) note('OpenBao limits ACME certificates to 90 days');
+  if (config.challenge_permitted_ip_ranges.length === 0)
+    note(
+      'the target may validate challenges at loopback and link-local addresses; restrict its outgoing connections',
+    );
+  const allowed = item.mount.entry.config.allowedResponseHeaders.map((name) => name.toLowerCase());
+  if (!ACME_HEADERS.every((name) => allowed.includes(name.toLowerCase())))
+    note(
+      `ACME clients fail on the target until you tune the mount with allowed_response_headers=${ACME_HEADERS.join()}`,
+    );
+}
+
+async function exportAutoTidy(item: ExportItem): Promise<void> {
+  const fields = fieldsOf(await autoTidyConfig.get(item.view), {
+    enabled: 'enabled',
+    interval_duration: asDuration('interval_duration'),
+    tidy_cert_store: 'tidy_cert_store',
+    tidy_revoked_certs: 'tidy_revoked_certs',
+    tidy_revoked_cert_issuer_associations: 'tidy_revoked_cert_issuer_associations',
+    tidy_expired_issuers: 'tidy_expired_issuers',
+    tidy_acme: 'tidy_acme',
+    tidy_move_legacy_ca_bundle: 'tidy_move_legacy_ca_bundle',
+    tidy_cert_metadata: ENTERPRISE_ONLY,
+    tidy_revocation_queue: ENTERPRISE_ONLY,
+    tidy_cross_cluster_revoked_certs: ENTERPRISE_ONLY,
+    tidy_cmpv2_nonce_store: ENTERPRISE_ONLY,
+    safety_buffer: asDuration('safety_buffer'),
+    issuer_safety_buffer: asDuration('issuer_safety_buffer'),
+    acme_account_safety_buffer: asDuration('acme_account_safety_buffer'),
+    revocation_queue_safety_buffer: asDuration('revocation_queue_safety_buffer'),
+    pause_duration: asDuration('pause_duration'),
+    min_startup_backoff_duration: asDuration('min_startup_backoff_duration'),
+    max_startup_backoff_duration: asDuration('max_startup_backoff_duration'),
+    maintain_stored_certificate_counts: 'maintain_stored_certificate_counts',
+    publish_stored_certificate_count_metrics: 'publish_stored_certificate_count_metrics',
+  });
+  const isOpenBao = item.target.product === 'openbao';
+  item.put('config/auto-tidy', { ...fields, ...(isOpenBao && { page_size: TIDY_PAGE_SIZE }) });
+  item.verify('config/auto-tidy', { except: ENTERPRISE_TIDY });
+  const lastRun = Math.max(
+    (await getJson<number>(item.view, ENABLED_TIME)) ?? 0,
+    (await getRun(item.view))?.time ?? 0,
+  );
+  if (!isOpenBao && lastRun > 0) item.put('config/auto-tidy-last-run', { LastRunTime: goTimeOf(lastRun) });
+}
