@@ -10,6 +10,7 @@ import { drStalls } from './measurements/dr-stalls.ts';
 import { etcd } from './measurements/etcd.ts';
 import { events } from './measurements/events.ts';
 import { expiry } from './measurements/expiry.ts';
+import { exportData } from './measurements/export.ts';
 import { failover } from './measurements/failover.ts';
 import { firstCopy } from './measurements/first-copy.ts';
 import { firstPaint } from './measurements/first-paint.ts';
@@ -84,6 +85,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'large-raft': largeRaft,
     recover,
     'vault-snapshot': vaultSnapshot,
+    export: exportData,
     tokens,
     namespaces,
     secondaries,

@@ -128,7 +128,12 @@ export function fileNames(files: readonly File[]): readonly string[] {
 }
 
 /** Where React (pages that are loaded late), the test runner (reporters) and a test that loads a whole folder want a default export. */
-const DEFAULT_EXPORTS = ['web/', 'tools/findings.ts', 'tests/proof/convert/areas/'];
+const DEFAULT_EXPORTS = [
+  'web/',
+  'tools/findings.ts',
+  'tests/proof/convert/areas/',
+  'tests/proof/convert/export-areas/',
+];
 
 const SILENCED =
   /\b(?:it|test|describe|t|context)\.(?:skip|only|todo)\b|\{\s*(?:skip|only|todo)\b(?!\()|,\s*(?:skip|todo):/;
@@ -183,7 +188,7 @@ export function unusedFiles(files: readonly File[]): readonly string[] {
     }
   }
   const entries = /(?:^|\/)(?:[a-z-]+-)?(?:main|index)\.tsx?$|-worker\.ts$|vite\.config\.ts$/;
-  const loadedByName = /^tests\/(?:acceptance\/workers|proof\/convert\/areas)\//;
+  const loadedByName = /^tests\/(?:acceptance\/workers|proof\/convert\/(?:export-)?areas)\//;
   return code
     .filter(
       (f) =>

@@ -11,7 +11,7 @@ import { inTurns, secondsOf, type Tell } from '../rig/turns.ts';
 import { watchCpu, watchMemory } from '../rig/usage.ts';
 import { openBao, vaultSnapshot as snapshotOf, type VaultSnapshot } from '../rig/vault-snapshot.ts';
 
-type Job = VaultSnapshot & { readonly run: Run; readonly secrets: number };
+export type Job = VaultSnapshot & { readonly run: Run; readonly secrets: number };
 type Cost = Record<'seconds' | 'cpuUs' | 'rssMb' | 'anonymousMb', number>;
 
 const SOURCE = 'sys/replication/dr/source';
@@ -104,12 +104,12 @@ async function operationToken({ client }: Server): Promise<string> {
   return auth.client_token;
 }
 
-function newServer({ run }: Job, peer?: Peer): Promise<Server> {
+export function newServer({ run }: Job, peer?: Peer): Promise<Server> {
   const ofPeer = peer && { peer, extraConfig: 'default_max_request_duration = "1h"' };
   return Server.fresh(run, peer ? 'peer' : 'server', { cores: run.cores.two, ...ofPeer });
 }
 
-async function restore(job: Job, active: Server, others: readonly Server[] = []): Promise<void> {
+export async function restore(job: Job, active: Server, others: readonly Server[] = []): Promise<void> {
   const env = active.node.clientEnv(active.keys.token);
   const { status, stderr } = await runCli(['operator', 'raft', 'snapshot', 'restore', '-force', job.file], {
     env,
@@ -143,7 +143,7 @@ function restoreNatively(job: Job, server: Server): Promise<Cost> {
   });
 }
 
-async function mustServe({ secrets }: Job, { client }: Server): Promise<void> {
+export async function mustServe({ secrets }: Job, { client }: Server): Promise<void> {
   await poll(() => client.call('GET', 'secret/config').then(Boolean, () => false));
   for (const n of spread(CHECKED_SECRETS, secrets)) {
     if ((await client.json('GET', secretPath(n))).data.data.value !== VALUE)
@@ -160,7 +160,7 @@ function spread(count: number, secrets: number): readonly number[] {
 }
 
 /** The CPU time of all servers, and the memory of the first. */
-async function costOf(
+export async function costOf(
   { secrets }: Job,
   servers: readonly [Server, ...Server[]],
   work: () => Promise<void>,

@@ -35,7 +35,7 @@ export const SECTIONS: Readonly<Record<string, Sections>> = {
     'Set up a cluster': ['deploy', 'init', 'diagnose'],
     'Manage nodes and replication': ['raft', 'step-down', 'seal', 'performance'],
     'Manage keys': ['key-status', 'rotate', 'rotate-root', 'rekey', 'generate-root'],
-    'Move data': ['import', 'migrate'],
+    'Move data': ['import', 'export', 'migrate'],
   },
   'operator dr': {
     'Start here': ['status', 'doctor'],

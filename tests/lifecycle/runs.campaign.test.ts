@@ -11,7 +11,7 @@ import { STEPS } from './steps.ts';
 
 /** A failure that the proof finds is added here. The steps are written out, so that a new step changes no run. */
 const IN_GATE: readonly Run[] = [
-  run('production', 58, 100, 'plugins:1,switchover:48,failover:66,follow:46'),
+  run('production', 58, 100, 'plugins:1,switchover:48,export:2,failover:66,follow:46'),
   run('format-3', 748_853_653, 100, 'switchover:89,upgrade:46,upgrade:79,rotate-root:13'),
 ];
 
@@ -20,7 +20,7 @@ const IN_PROOF: readonly Run[] = [
     'raft-dr',
     58,
     1000,
-    'arm:1,diagnose:1,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
+    'arm:1,diagnose:1,export:1,export:2,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
   ),
   run(
     'single',

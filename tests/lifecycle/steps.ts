@@ -6,6 +6,7 @@ import { changeFilter } from './steps/change-filter.ts';
 import { damageMember } from './steps/damage-member.ts';
 import { diagnose } from './steps/diagnose.ts';
 import { doctor } from './steps/doctor.ts';
+import { exportData } from './steps/export.ts';
 import { failover } from './steps/failover.ts';
 import { follow } from './steps/follow.ts';
 import { hungTenant } from './steps/hung-tenant.ts';
@@ -51,6 +52,7 @@ export const STEPS: readonly Step[] = [
   migrateSeal,
   snapshot,
   restoreSnapshot,
+  exportData,
   backup,
   restoreBackup,
   recover,

@@ -32,7 +32,8 @@ A dry run begins at once, and changes nothing. An export first needs a quorum of
     target_keys: { type: 'list', sensitive: true, description: 'A quorum of the unseal keys of the target.' },
     target_plugins: {
       type: 'list',
-      description: 'Built-in plugins of the target, such as auth/approle or secret/kv.',
+      description:
+        'Built-in plugins of the target, such as auth/approle or secret/kv, and the audit devices that its API enables, such as audit/file.',
     },
     tokens: {
       type: 'list',

@@ -208,7 +208,9 @@ const CASES: Readonly<Record<NonNullable<OperationDeclaration['stream']>, Cases>
 async function streamsOf(kind: string): Promise<readonly string[]> {
   const paths = (await declared())
     .filter(({ endpoint }) => Object.values(endpoint.operations).some(({ stream }) => stream === kind))
-    .map(({ endpoint }) => `${endpoint.backend}/${endpoint.path.replace(/\{.*/, '*')}`);
+    .map(({ endpoint }) => `${endpoint.backend}/${endpoint.path.replace(/\{.*/, '*')}`)
+    // It exists only while writes are stopped, and has the same sender as a snapshot. export-cli.test.ts interrupts it.
+    .filter((path) => path !== 'sys/export/snapshot');
   assert.notDeepEqual(paths, []);
   return kind === 'upload' ? [...paths, ORDINARY] : paths;
 }

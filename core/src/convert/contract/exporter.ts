@@ -41,8 +41,8 @@ export type Target = {
   readonly product: Product;
   /** Its own entries, by their whole keys. They stay, unless an item replaces them. */
   readonly initial: SourceStorage;
-  /** Whether it has this built-in engine, auth method or database plugin. */
-  has(kind: 'secret' | 'auth' | 'database', name: string): boolean;
+  /** Whether it has this built-in engine, auth method or database plugin, or lets its API enable this type of audit device. */
+  has(kind: 'secret' | 'auth' | 'database' | 'audit', name: string): boolean;
 };
 
 /** An object is written as JSON, and a string as its UTF-8. */

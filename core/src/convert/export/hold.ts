@@ -34,7 +34,11 @@ export class Hold {
     const { store, replication } = this.#deps.core;
     if (replication.performance.mode() === 'secondary')
       throw badRequest('a performance secondary cannot export: export from its primary');
-    const blockers = await store.read((tx) => replication.versionGate.blockers(tx, MARKER));
+    const older = await store.read((tx) => replication.versionGate.blockers(tx, MARKER));
+    const blockers =
+      older.length > 0 || (await replication.guard.hearsAllSecondaries())
+        ? older
+        : ['a DR secondary does not follow'];
     if (blockers.length > 0)
       throw badRequest(
         `an export must stop every node and DR secondary, but ${blockers.join('; ')}. Upgrade and start them, or remove them`,

@@ -3,11 +3,14 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 import type { ExportReport } from '@holdfast/api/export-status';
+import { BACKENDS } from '../../backends/backends.ts';
 import { concat, EMPTY } from '../../base/bytes.ts';
+import type { Env } from '../../base/env.ts';
 import { createScope } from '../../base/scope.ts';
 import type { Product } from '../../convert/contract/converter.ts';
 import type { Output } from '../../convert/export/output.ts';
 import { runExport } from '../../convert/export/run.ts';
+import { TestVault } from '../../convert/source/testing/vault.ts';
 import type { Site } from '../sites.ts';
 import { type Converted, converted } from './converted.ts';
 import { TestSource } from './source.ts';
@@ -25,6 +28,16 @@ export type Exported = {
 } & Readonly<Record<'blockers' | 'losses' | 'logins' | 'notes', readonly string[]>>;
 
 const NOT_IN_OPENBAO = /^(?:aws|github|ldap|openldap)$/;
+
+/** For `target_plugins`. */
+export const TARGET_PLUGINS: readonly string[] = BACKENDS.map(({ kind, name }) => `${kind}/${name}`);
+
+/** A new Vault with two of three unseal keys, to take an export. */
+export function emptyVault(env: Env, entries: TestSource = new TestSource()): TestVault {
+  const vault = new TestVault(env);
+  for (const { key, value } of entries.scan('')) vault.put(key, value());
+  return vault;
+}
 
 /** An empty cluster, to be filled through `call`. */
 export function emptyCluster(

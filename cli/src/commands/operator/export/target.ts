@@ -14,7 +14,7 @@ import type { Session } from './session.ts';
 export type Target = {
   readonly client: Client;
   readonly keys: readonly string[];
-  /** The built-in ones, each as `kind/name`. */
+  /** For `target_plugins`. */
   readonly plugins: readonly string[];
 };
 
@@ -27,6 +27,7 @@ const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;
 /** A server loads every lease and entity before it serves. */
 const RESTORED_MS_MAX = 15 * 60_000;
 const POLL_MS = 100;
+const AUDIT_DEVICES = ['audit/file', 'audit/socket', 'audit/syslog'];
 
 /** Checks the target, and asks for its unseal keys. */
 export async function openTarget(session: Session, client: Client): Promise<Target> {
@@ -53,12 +54,18 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
   const builtIn = (Array.isArray(detailed) ? detailed : [])
     .filter(isObject)
     .filter((one) => one['builtin'] === true);
-  const version = textOf(seal.get('version'));
-  const problem = whyUnsupported(
-    version,
-    builtIn.map((one) => String(one['version'])),
-  );
+  // Each product names itself in the versions of its built-in plugins.
+  const isOf = (suffix: string) => builtIn.some((one) => String(one['version']).endsWith(suffix));
+  const product = isOf('+builtin.bao') ? 'OpenBao' : isOf('+builtin.vault') ? 'Vault' : undefined;
+  if (product === undefined) throw refuse('it is neither Vault nor OpenBao');
+  const problem = whyUnsupported(product, textOf(seal.get('version')));
   if (problem !== undefined) throw refuse(problem);
+  const config = await orFail(
+    'Error reading the configuration of the target',
+    dataOf(client, 'sys/config/state/sanitized'),
+  );
+  const devices =
+    product === 'Vault' || config['unsafe_allow_api_audit_creation'] === true ? AUDIT_DEVICES : [];
   mustAllowPrompt(session);
   const [keys, threshold] = [[] as string[], Number(seal.get('t'))];
   while (keys.length < threshold)
@@ -69,14 +76,10 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
         `Too few unseal keys of the target: the input ended after ${keys.length} of ${threshold}. Give different keys, one on each line.`,
       ),
     );
-  return { client, keys, plugins: builtIn.map((one) => `${one['type']}/${one['name']}`) };
+  return { client, keys, plugins: [...builtIn.map((one) => `${one['type']}/${one['name']}`), ...devices] };
 }
 
-/** Each product names itself in the versions of its built-in plugins. */
-function whyUnsupported(version: string, pluginVersions: readonly string[]): string | undefined {
-  const isOf = (suffix: string) => pluginVersions.some((one) => one.endsWith(suffix));
-  const product = isOf('+builtin.bao') ? 'OpenBao' : isOf('+builtin.vault') ? 'Vault' : undefined;
-  if (product === undefined) return 'it is neither Vault nor OpenBao';
+function whyUnsupported(product: keyof typeof OLDEST, version: string): string | undefined {
   if (version.includes('+ent'))
     return 'the storage of Vault Enterprise is not supported. Export to the Community edition, and upgrade that';
   const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10));

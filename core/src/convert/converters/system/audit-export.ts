@@ -50,9 +50,9 @@ async function exportDevice(item: ExportItem, path: string, entry: AuditEntry): 
     item.note(path, `the target has no option ${dropped.join(', ')}, so the device logs every entry whole`);
   const own = await ownDevice(item, entry.path);
   if (own !== undefined) item.put(`audit/${own.text('uuid')}/salt`, entry.salt);
-  else if (item.target.product === 'openbao')
+  else if (!item.target.has('audit', entry.type))
     throw new Unconvertible(
-      'OpenBao takes audit devices from its configuration file: declare one with this path there',
+      'the target takes audit devices only from its configuration file: declare one with this path there',
     );
   else if (item.isDryRun) item.prepare(`sys/${path}`, body);
   else throw new Unconvertible('the device is not enabled in the target');

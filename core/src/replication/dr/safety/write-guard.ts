@@ -262,6 +262,12 @@ export class WriteGuard {
     };
   }
 
+  /** Whether every DR secondary that could be promoted follows now. */
+  async hearsAllSecondaries(): Promise<boolean> {
+    const wanted = this.#isPrimary() ? await this.#listPromotable() : [];
+    return wanted.every((id) => this.following().some(({ clusterId }) => clusterId === id));
+  }
+
   /** Whether every DR secondary that could be promoted has the head on its disk, in the time that a synchronous write waits. */
   async awaitAllSecondaries(): Promise<boolean> {
     const { barrier, sessions, settings } = this.#deps;

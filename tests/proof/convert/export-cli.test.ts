@@ -1,0 +1,149 @@
+/** `operator export` as operators and key holders use it, with a DR pair and a genuine Vault: refusals, interruptions, and the way back. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { until } from '../../../tools/cluster/node.ts';
+import { ROOT } from '../../../tools/layers.ts';
+import { get, promote, put, type Site, startPair, startSite } from '../../acceptance/site.ts';
+import { startSource } from './source.ts';
+import { exportCommand, quorumOf, runExport } from './target.ts';
+
+const SECRET = 'a-value-that-stands-in-no-file';
+
+async function isEmpty(target: Site): Promise<boolean> {
+  return !('secret/' in (await target.must('GET', 'sys/mounts')).data);
+}
+
+/** It has the keys of the target, and waits for the key holders. */
+async function begin(site: Site, target: Site, tokens: readonly string[] = []) {
+  const { args, env } = exportCommand(site, target, { tokens });
+  const child = spawn(join(ROOT, 'bin', 'holdfast'), args, { env: { ...process.env, ...env } });
+  const [ended, output] = [once(child, 'close'), { text: '' }];
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (piece) => void (output.text += piece));
+  child.stdin.end(quorumOf(target).join('\n'));
+  const nonce = await until(
+    () => `a nonce in ${output.text}`,
+    async () => /-nonce=(\S+)\n/.exec(output.text)?.[1],
+  );
+  async function consent(): Promise<void> {
+    for (const key of quorumOf(site)) {
+      const { status, stderr } = await site.cli(['operator', 'export', `-nonce=${nonce}`], {
+        token: '',
+        stdin: key,
+      });
+      assert.equal(status, 0, stderr);
+      assert.ok(stderr.includes(target.node.address), stderr);
+    }
+  }
+  return { child, ended, output, consent };
+}
+
+function filesWith(text: string, ...sites: readonly Site[]): readonly string[] {
+  const files = sites.flatMap(({ node }) => globSync(join(node.folder, '**', '*')));
+  return files.filter(
+    (file) =>
+      statSync(file, { throwIfNoEntry: false })?.isFile() &&
+      !file.endsWith('/tokens') &&
+      readFileSync(file).includes(text),
+  );
+}
+
+test('an export of a DR pair', async (t) => {
+  const [{ a, b }, target] = await Promise.all([startPair(t), startSource(t, 'vault-2.0.1')]);
+  const auditFile = join(a.node.folder, 'audit.log');
+  await a.must('POST', 'sys/audit/file', { type: 'file', options: { file_path: auditFile } });
+  await put(a, 'app', SECRET);
+  const kept: string = (await a.must('POST', 'auth/token/create', { ttl: '2h' })).auth.client_token;
+
+  await t.test('a dry run changes neither server', async () => {
+    const { status, stdout, stderr } = await runExport(a, target, {
+      flags: ['-dry-run'],
+      stdin: quorumOf(target).join('\r\n'),
+    });
+    assert.equal(status, 0, stdout + stderr);
+    assert.match(stdout, /^secret\/ +kv +1 +0$/m);
+    assert.match(stdout, /must log in again/);
+    assert.deepEqual((await target.must('GET', 'sys/audit')).data, {});
+  });
+
+  await t.test('wrong keys, a loss and another Holdfast are refused before anything stops', async (inner) => {
+    const wrongTarget = await runExport(a, target, { stdin: quorumOf(a).join('\n') });
+    assert.match(wrongTarget.stderr, /keys do not open the target/);
+    const wrongShare = await runExport(a, target, {
+      stdin: [...quorumOf(target), ...quorumOf(target)].join('\n'),
+    });
+    assert.match(wrongShare.stderr, /not one of the current unseal keys[\s\S]*serves as before/);
+    await a.must('POST', 'sys/namespaces/team', {});
+    const loss = await runExport(a, target);
+    assert.match(loss.stdout + loss.stderr, /only OpenBao takes namespaces[\s\S]*-partial/);
+    await a.must('DELETE', 'sys/namespaces/team');
+    const own = await runExport(a, await startSite(inner, 'other'));
+    assert.match(own.stderr, /neither Vault nor OpenBao/);
+    assert.deepEqual(
+      [wrongTarget, wrongShare, loss, own].map(({ status }) => status),
+      [2, 2, 2, 2],
+    );
+    assert.ok(await isEmpty(target));
+  });
+
+  await t.test(
+    'if the command is killed while writes are stopped, the cluster resumes, and the target stays empty',
+    async () => {
+      const { child, ended, output, consent } = await begin(a, target);
+      child.stderr.on('data', () => output.text.includes('Export: ') && child.kill('SIGKILL'));
+      await consent();
+      await ended;
+      assert.match((await put(a, 'meanwhile', 1)).text, /takes no writes/);
+      await until('writes resume', async () => (await put(a, 'meanwhile', 1)).status === 200);
+      assert.ok(await isEmpty(target));
+    },
+  );
+
+  await t.test('if the target is lost before the snapshot, the cluster resumes at once', async () => {
+    const { ended, output, consent } = await begin(a, target);
+    await target.stop('SIGKILL');
+    await consent();
+    assert.deepEqual(await ended, [2, null]);
+    assert.match(output.text, /Error sending the snapshot[\s\S]*serves as before/);
+    assert.equal((await put(a, 'meanwhile', 2)).status, 200);
+    await target.node.start();
+    await target.unseal();
+    await until('the target serves', async () => (await target.call('GET', 'sys/mounts')).status === 200);
+    assert.ok(await isEmpty(target));
+  });
+
+  await t.test(
+    'with the key holders at other terminals, the target gets the data, and both sites stop',
+    async () => {
+      const { ended, output, consent } = await begin(a, target, [kept]);
+      await consent();
+      assert.deepEqual(await ended, [0, null], output.text);
+      assert.equal(await get(target, 'app', kept), SECRET);
+      assert.equal(await get(target, 'meanwhile'), 2);
+      assert.match((await a.call('GET', 'secret/data/app')).text, /was exported/);
+      assert.match(readFileSync(auditFile, 'utf8'), /"path":"sys\/export\/snapshot"/);
+      for (const text of [SECRET, kept, ...target.keys, ...a.keys]) {
+        assert.deepEqual(filesWith(text, a, b), []);
+        assert.ok(!output.text.includes(text));
+      }
+    },
+  );
+
+  await t.test(
+    'a promoted secondary stays out of service, until the export is cancelled with force',
+    async () => {
+      await a.stop('SIGKILL');
+      const promoted = promote(b);
+      await until('it is a primary', async () => (await b.drStatus()).mode === 'primary');
+      assert.match((await b.call('GET', 'secret/data/app')).text, /was exported/);
+      assert.equal((await b.cli(['operator', 'export', '-cancel'])).status, 2);
+      assert.equal((await b.cli(['operator', 'export', '-cancel', '-force'])).status, 0);
+      await promoted;
+      assert.equal(await get(b, 'app', kept), SECRET);
+    },
+  );
+});
