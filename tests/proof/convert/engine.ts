@@ -1,8 +1,9 @@
 /** A secrets engine of an area, at the same path on the source and on Holdfast. */
 import assert from 'node:assert/strict';
+import type { ExportReport } from '@holdfast/api/export-status';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Site } from '../../acceptance/site.ts';
-import { sameReads } from './area.ts';
+import { type Checks, findingAt, sameReads } from './area.ts';
 
 export async function mountEngine(source: Site, mount: string, type: string) {
   await source.must('POST', `sys/mounts/${mount}`, { type, config: { max_lease_ttl: '87600h' } });
@@ -27,6 +28,22 @@ export async function mountEngine(source: Site, mount: string, type: string) {
       const { status, text } = await site.call('POST', `${mount}/${path}`, body);
       assert.ok(status >= 400, `${path}: ${status}`);
       assert.match(text, reason);
+    },
+  };
+}
+
+/** For an export to a target without this engine. */
+export async function lackingEngine(
+  source: Site,
+  mount: string,
+  type: string,
+  exported: { report(): ExportReport },
+): Promise<Checks> {
+  await mountEngine(source, mount, type);
+  return {
+    async 'the mount is left out, and named'(target) {
+      assert.ok(!(`${mount}/` in (await target.must('GET', 'sys/mounts')).data));
+      assert.match(findingAt(exported.report().losses, `${mount}/`), /no built-in/);
     },
   };
 }

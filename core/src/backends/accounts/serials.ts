@@ -28,7 +28,10 @@ export type Series = {
  * `leased` once a lease has the true end of the user. A put-back by an earlier version has left some database users with
  * two leases, so their renewals are noted for both. `createdAs` is the name that an external plugin has given an intended user.
  */
-type UserState = 'intended' | 'leased' | { readonly renewedUntil?: number; readonly createdAs?: string };
+export type UserState =
+  | 'intended'
+  | 'leased'
+  | { readonly renewedUntil?: number; readonly createdAs?: string };
 
 export type IsRevoked = (view: ReadTx, id: UserId) => Promise<boolean>;
 
@@ -132,6 +135,6 @@ function usersPrefix({ connection, epoch }: SeriesId): string {
   return `user/${connection}/${epoch}/`;
 }
 
-function userKey(id: UserId): string {
+export function userKey(id: UserId): string {
   return `${usersPrefix(id)}${id.serial}`;
 }

@@ -4,12 +4,13 @@ import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import { ALLOW_ALL, startMoto } from '../../moto.ts';
 import type { Area } from '../area.ts';
-import { mountEngine, renew, revoke } from '../engine.ts';
+import { lackingEngine, mountEngine, renew, revoke } from '../engine.ts';
 
 const IAM = 'arn:aws:iam::123456789012';
 
-const awsEngine: Area = async (source, { name, t }) => {
-  if (name === 'openbao') return {};
+const awsEngine: Area = async (source, { name, t, exported }) => {
+  if (name === 'openbao')
+    return exported?.origin === 'holdfast' ? lackingEngine(source, 'aws-engine', 'aws', exported) : {};
   const moto = await startMoto(t);
   const { endpoint } = moto;
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'aws-engine', 'aws');
@@ -57,7 +58,8 @@ const awsEngine: Area = async (source, { name, t }) => {
   ];
   await refuses(source, 'creds/cut', {}, /attaching user policy/);
   const hasCutUser = async () => JSON.stringify(await moto.call('iam', 'ListUsers')).includes('v-cut-');
-  assert.ok(await hasCutUser());
+  // Holdfast deletes such a user at once.
+  assert.equal(await hasCutUser(), exported?.origin !== 'holdfast');
   const app = await read(source, 'static-creds/app');
   const use = (data: AnyJson) =>
     moto.call('iam', 'ListUsers', {}, { accessKeyId: data.access_key, secretAccessKey: data.secret_key });

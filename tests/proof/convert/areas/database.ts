@@ -1,12 +1,13 @@
 /** The database secrets engine, with PostgreSQL and Redis. */
 import assert from 'node:assert/strict';
+import { until } from '../../../../tools/cluster/node.ts';
 import { DATABASES } from '../../databases/servers.ts';
 import type { Area } from '../area.ts';
 import { mountEngine, renew, revoke } from '../engine.ts';
 
 const SET_PASSWORD = `ALTER ROLE "{{username}}" PASSWORD '{{password}}'`;
 
-const database: Area = async (source, { name, t }) => {
+const database: Area = async (source, { name, t, exported }) => {
   const [postgresql, redis] = await Promise.all([DATABASES.postgresql(t), DATABASES.redis(t)]);
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'database', 'database');
   await source.must('POST', 'sys/policies/password/database', {
@@ -49,6 +50,8 @@ const database: Area = async (source, { name, t }) => {
       plugin_name: 'mysql-database-plugin',
       tls_server_name: 'db',
       tls_skip_verify: 'true',
+      // Holdfast encrypts because of these fields, so an export would add it.
+      ...(exported && { connection_url: `${unused.connection_url}?tls=skip-verify` }),
     },
     'config/aurora': { ...unused, plugin_name: 'mysql-aurora-database-plugin' },
     'roles/web': {
@@ -102,6 +105,13 @@ const database: Area = async (source, { name, t }) => {
       ['ttl'],
     ),
     async 'a rotated root password creates users, also when its rotation was cut off'(target) {
+      // The target of an export finishes the rotation within a minute, unless Holdfast already has.
+      if (exported)
+        await until(
+          'the root password works',
+          async () => (await target.call('GET', 'database/creds/cut')).status === 200,
+          90_000,
+        );
       for (const role of ['web', 'cut'])
         assert.ok(await postgresql.letsIn(await read(target, `creds/${role}`)), role);
       assert.ok(await redis.letsIn(await read(target, 'creds/cache')));

@@ -1,11 +1,13 @@
 /** The LDAP secrets engine, with OpenLDAP. OpenBao has it only as an external plugin. */
 import assert from 'node:assert/strict';
+import { until } from '../../../../tools/cluster/node.ts';
 import { PEOPLE, ROLE, startOpenLdap } from '../../ldap/servers.ts';
 import type { Area } from '../area.ts';
-import { mountEngine, renew, revoke } from '../engine.ts';
+import { lackingEngine, mountEngine, renew, revoke } from '../engine.ts';
 
-const ldapEngine: Area = async (source, { name, t }) => {
-  if (name === 'openbao') return {};
+const ldapEngine: Area = async (source, { name, t, exported }) => {
+  if (name === 'openbao')
+    return exported?.origin === 'holdfast' ? lackingEngine(source, 'ldap-engine', 'ldap', exported) : {};
   const { engine, url, letsIn } = await startOpenLdap(t);
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'ldap-engine', 'ldap');
   const other = await mountEngine(source, 'ldap-engine-racf', 'openldap');
@@ -51,11 +53,22 @@ const ldapEngine: Area = async (source, { name, t }) => {
   const loan = await source.must('POST', 'ldap-engine/library/pool/check-out', {}, borrower);
   const second = await source.must('POST', 'ldap-engine/library/pool/check-out', {});
   const app = await read(source, 'static-cred/app');
+  // Holdfast shows another hash of a token.
+  const except = ['ttl', ...(exported?.origin === 'holdfast' ? ['borrower_client_token'] : [])];
+  const sameLoans = await sameReads(['static-cred/app', 'library/pool/status'], except);
 
   return {
     'settings, roles and sets read the same': await sameReads(paths),
     'the settings of an openldap mount read the same': await other.sameReads(otherPaths),
-    'passwords and loans read the same': await sameReads(['static-cred/app', 'library/pool/status'], ['ttl']),
+    async 'passwords and loans read the same'(target) {
+      // The target of an export rotates an available account whose password Holdfast does not know.
+      if (exported)
+        await until(
+          'Ann is checked in',
+          async () => (await read(target, 'library/pool/status')).Ann.available,
+        );
+      await sameLoans(target);
+    },
     async 'a static role keeps its password until it is rotated'(target) {
       assert.ok(await letsIn(app));
       await write(target, 'rotate-role/app');

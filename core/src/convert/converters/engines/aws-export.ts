@@ -1,3 +1,213 @@
-import type { Exporter } from '../../contract/exporter.ts';
+/** The inverse of `aws.ts`. Only Vault has the engine built in. */
+import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
+import { KEPT, SETTINGS, type Settings } from '../../../backends/engines/aws/account.ts';
+import type { User } from '../../../backends/engines/aws/iam-user.ts';
+import { LEASE_TIMES, type LeaseTimes } from '../../../backends/engines/aws/lease-config.ts';
+import { SEARCH } from '../../../backends/engines/aws/lost-users.ts';
+import { templateOf } from '../../../backends/engines/aws/names.ts';
+import { ROLES, type Role } from '../../../backends/engines/aws/role.ts';
+import {
+  getStaticKey,
+  RETIRED,
+  type RetiredKeys,
+  STATIC_KEYS,
+  STATIC_ROLES,
+  type StaticRole,
+} from '../../../backends/engines/aws/static-role.ts';
+import { shownTime } from '../../../base/as-migrated.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { Exporter, ExportItem } from '../../contract/exporter.ts';
+import { asDuration, fieldsOf, goTimeOf, refused } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
+import { NEVER_MS, SOON_MS, UNFINISHED } from './accounts/passwords-export.ts';
+import { accountSections, mustBeOwn, USER_ID } from './accounts/users-export.ts';
 
-export const awsEngineExporter: Exporter = { sections: () => [] };
+const SECRET_TYPE = 'access_keys';
+
+export const awsEngineExporter: Exporter = {
+  async start(item) {
+    const hasRoles = async (folder: string) => (await item.view.scan(folder, 1)).length > 0;
+    const isInUse = (await hasRoles(ROLES)) || (await hasRoles(STATIC_ROLES));
+    if (isInUse && (await getRootKey(item.view)).keys.accessKeyId === '')
+      item.note(SETTINGS, "it has no access key, so the target uses its own server's AWS credentials");
+  },
+  sections: () => [
+    // Without its key, the mount would act with the credentials of the target's server.
+    { keys: SETTINGS, path: () => SETTINGS, export: exportAccount, ifLeftOut: 'mount' },
+    { keys: LEASE_TIMES, path: () => LEASE_TIMES, export: exportLeaseTimes, ifLeftOut: 'mount' },
+    { keys: ROLES, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+    {
+      keys: STATIC_ROLES,
+      path: (name) => `static-roles/${name}`,
+      export: exportStaticRole,
+      ifLeftOut: 'nothing',
+    },
+    { keys: RETIRED, export: reportRetired, ifLeftOut: 'nothing' },
+    { keys: ROOT_KEY, skipped: 'read with config/root' },
+    { keys: STATIC_KEYS, skipped: 'read with its static role' },
+    { keys: KEPT, skipped: 'a copy of config/root, for a performance secondary' },
+    { keys: SEARCH, skipped: 'only Holdfast searches for users that a failover has lost' },
+    ...accountSections(() => SETTINGS),
+  ],
+  // That of STS credentials is empty, and any other is a User.
+  lease: async (item, { internal }) => ({
+    internal:
+      'serial' in internal
+        ? await leaseOf(item, internal as User)
+        : { secret_type: SECRET_TYPE, is_sts: true },
+  }),
+};
+
+async function exportAccount(item: ExportItem): Promise<void> {
+  const settings = item.json<Settings>();
+  const root = await getRootKey(item.view);
+  const reported = { omitted: 'reported below' };
+  item.put(SETTINGS, {
+    ...fieldsOf(root, {
+      keys: (keys) => ({ access_key: keys.accessKeyId, secret_key: keys.secretAccessKey }),
+      time: { omitted: 'for the schedule' },
+      pending: reported,
+      // AWS may accept only the one or the other.
+      previous: refused(UNFINISHED),
+    }),
+    ...fieldsOf(settings, {
+      region: 'region',
+      iamEndpoint: 'iam_endpoint',
+      stsEndpoint: 'sts_endpoint',
+      stsRegion: 'sts_region',
+      stsFallbacks: (fallbacks) => ({
+        sts_fallback_endpoints: fallbacks.map(({ endpoint }) => endpoint),
+        sts_fallback_regions: fallbacks.map(({ region }) => region),
+      }),
+      retriesMax: 'max_retries',
+      usernameTemplate: () => ({ username_template: templateOf(settings) }),
+      schedule: reported,
+      isScheduleDisabled: reported,
+    }),
+  });
+  if (root.pending !== undefined)
+    item.lose(
+      SETTINGS,
+      `an interrupted rotation may have left a second access key on the IAM user ${root.pending.user}, which the target will not delete: let the rotation finish, and export again`,
+    );
+  reportRootSchedule(item, SETTINGS, settings.schedule, settings.isScheduleDisabled);
+  item.verify(SETTINGS, { except: ROTATION_FIELDS });
+}
+
+async function exportLeaseTimes(item: ExportItem): Promise<void> {
+  item.put(
+    LEASE_TIMES,
+    fieldsOf(item.json<LeaseTimes>(), { ttlMs: asDuration('Lease'), maxTtlMs: asDuration('LeaseMax') }),
+  );
+  item.verify(LEASE_TIMES);
+}
+
+async function exportRole(item: ExportItem): Promise<void> {
+  const role = item.json<Role>();
+  const path = `roles/${item.name}`;
+  item.put(
+    ROLES + item.name,
+    fieldsOf(role, {
+      types: (types) => ({ credential_types: types, version: 1 }),
+      hasOnePath: (hasOnePath) => ({
+        prohibit_flexible_cred_path: hasOnePath === true || role.types.length > 1,
+      }),
+      policy_arns: 'policy_arns',
+      role_arns: 'role_arns',
+      policy_document: 'policy_document',
+      iam_groups: 'iam_groups',
+      iam_tags: 'iam_tags',
+      session_tags: 'session_tags',
+      external_id: 'external_id',
+      default_sts_ttl: asDuration('default_sts_ttl'),
+      max_sts_ttl: asDuration('max_sts_ttl'),
+      user_path: 'user_path',
+      permissions_boundary_arn: 'permissions_boundary_arn',
+      mfa_serial_number:
+        role.types.join() === 'session_token'
+          ? 'mfa_serial_number'
+          : refused(
+              'Vault asks for the code of mfa_serial_number only with the credential type session_token',
+            ),
+    }),
+  );
+  if (
+    role.types.includes('assumed_role') &&
+    role.iam_groups?.length &&
+    !role.policy_document &&
+    !role.policy_arns?.length
+  )
+    item.note(
+      path,
+      'if its iam_groups ever have no policies, Vault gives a session all permissions of the IAM role',
+    );
+  item.verify(path);
+}
+
+async function exportStaticRole(item: ExportItem): Promise<void> {
+  const role = item.json<StaticRole>();
+  const [path, credentials] = [`static-roles/${item.name}`, `static-creds/${item.name}`];
+  const key = await getStaticKey(item.view, item.name);
+  // The target rotates only a role that has a key.
+  if (key === undefined)
+    throw new Unconvertible('it has no access key yet: wait for its first rotation, and export again');
+  const isAssumed = role.assumeRoleArn !== '';
+  if (isAssumed)
+    item.lose(
+      path,
+      'its access key is exported, but will not be rotated: Vault Community does not support assume_role_arn',
+    );
+  item.put(
+    path,
+    fieldsOf(role, {
+      username: (username) => ({ name: item.name, username }),
+      userId: 'id',
+      periodMs: asDuration('rotation_period'),
+      assumeRoleArn: 'assume_role_arn',
+      sessionName: 'assume_role_session_name',
+      externalId: 'external_id',
+      priorKeyIds: { omitted: 'a rotation of the target deletes the older of two keys' },
+    }),
+  );
+  const ofFailover = { omitted: 'for the check after a failover' };
+  item.put(
+    credentials,
+    fieldsOf(key, {
+      keys: (keys) => ({ access_key: keys.accessKeyId, secret_key: keys.secretAccessKey }),
+      expireTime: () => ({
+        expiration: isAssumed ? goTimeOf(item.now + NEVER_MS) : shownTime(key, 'expireTime'),
+      }),
+      asMigrated: { omitted: 'in expiration' },
+      previousKeyId: { omitted: 'the next rotation deletes it, as the older of two keys' },
+      ...{ time: ofFailover, epoch: ofFailover, importEpoch: ofFailover },
+    }),
+  );
+  if (key.previousKeyId !== undefined)
+    item.note(
+      path,
+      'when you delete a static role, Vault deletes its current access key, but not the previous one',
+    );
+  item.verify(path);
+  // The target may rotate before the verification reads it.
+  if (key.expireTime > item.now + SOON_MS)
+    item.verify(credentials, { except: isAssumed ? ['expiration'] : [] });
+}
+
+async function reportRetired(item: ExportItem): Promise<void> {
+  item.lose(
+    'static-roles',
+    `a deleted role still has access keys on the IAM user ${item.json<RetiredKeys>().role.username}, which the target will not delete: delete them in AWS`,
+  );
+}
+
+async function leaseOf(item: ExportItem, user: User): Promise<Json> {
+  await mustBeOwn(item, user);
+  const ofHoldfast = { omitted: 'for a failover, or for a mount that was moved' };
+  return fieldsOf(user, {
+    ...USER_ID,
+    name: (username) => ({ secret_type: SECRET_TYPE, is_sts: false, username }),
+    role: { omitted: 'in the lease ID' },
+    ...{ createTime: ofHoldfast, intendedEnd: ofHoldfast, serverAccess: ofHoldfast },
+  });
+}

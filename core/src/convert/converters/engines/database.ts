@@ -46,7 +46,7 @@ import { storedAt } from './entries.ts';
 const DETAILS: Readonly<Record<string, Field>> = CONNECTION_DETAILS;
 
 /** By their stored numbers. */
-const CREDENTIAL_TYPES = ['password', 'rsa_private_key', 'client_certificate'];
+export const CREDENTIAL_TYPES: readonly string[] = ['password', 'rsa_private_key', 'client_certificate'];
 
 export const databaseConverter: Converter = {
   sections: () => [

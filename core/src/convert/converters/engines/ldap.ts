@@ -30,7 +30,10 @@ import { adoptUser, leaseLimitsOf } from './accounts/users.ts';
 import { sha256Hex, storedAt, written } from './entries.ts';
 
 /** By their stored numbers; 0 is older than the setting. */
-const CREDENTIAL_TYPES = ['password', 'password', 'phrase'];
+export const CREDENTIAL_TYPES: readonly string[] = ['password', 'password', 'phrase'];
+export const LOAN_TYPE = 'checkout-creds';
+/** The `deletion_ldif` that an export gives the lease of an account that is checked in. Its revocation changes nothing. */
+export const NO_DELETION = '# The account was checked in.\n';
 /** Vault gives an engine the SHA-1 of the salted token. Anything else could be a live token. */
 const SALTED_TOKEN = /^[0-9a-f]{40}$/;
 
@@ -50,10 +53,10 @@ export const ldapEngineConverter: Converter = {
         convertStaticIntent(item, data, async (name) => `static/${name}`),
     }),
   ],
-  lease: async (item, lease) =>
-    lease.internal.text('secret_type') === 'checkout-creds'
-      ? convertLoan(item, lease)
-      : convertUser(item, lease),
+  async lease(item, lease) {
+    if (lease.internal.text('secret_type') === LOAN_TYPE) return convertLoan(item, lease);
+    return lease.internal.text('deletion_ldif') === NO_DELETION ? undefined : convertUser(item, lease);
+  },
 };
 
 async function convertConfig(item: Item): Promise<void> {

@@ -142,7 +142,7 @@ function unsafe(placeholder: string): never {
   );
 }
 
-function decoded(statement: string): string {
+export function decoded(statement: string): string {
   const bytes = /^[A-Za-z0-9+/\r\n]{8,}(?:=[=\r\n]*)?$/.test(statement)
     ? fromBase64Lines(statement)
     : undefined;

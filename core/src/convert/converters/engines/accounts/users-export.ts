@@ -1,0 +1,95 @@
+/** Dynamic users. The target knows them only by their leases, so each one without a lease is a loss. */
+import { DUE, PLANS, type Plan, SECONDARY_AGENDA } from '../../../../backends/accounts/agenda.ts';
+import { SEED } from '../../../../backends/accounts/seed.ts';
+import { getUserState, type UserId, type UserState, userKey } from '../../../../backends/accounts/serials.ts';
+import { EPOCH_KEY } from '../../../../backends/accounts/upkeep.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import type { SecretLease } from '../../../../model/leases/lease.ts';
+import { mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { leaseKey } from '../../../../model/tokens/keys.ts';
+import { getJson } from '../../../../storage/barrier/json-entry.ts';
+import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
+import type { ExportItem, ExportSection } from '../../../contract/exporter.ts';
+import type { Decisions } from '../../../contract/fields.ts';
+import { Unconvertible } from '../../../source/storage.ts';
+
+const USERS = 'user/';
+const PAGE_KEYS = 256;
+const OF_HOLDFAST = { omitted: 'only Holdfast searches for users that a failover has lost' };
+
+export const USER_ID: Decisions<UserId & { readonly isUnique: boolean }> = {
+  connection: OF_HOLDFAST,
+  epoch: OF_HOLDFAST,
+  serial: OF_HOLDFAST,
+  isUnique: OF_HOLDFAST,
+};
+
+/** What all these engines store. `pathOf` gives the API path of a connection. */
+export function accountSections(pathOf: (connection: string) => string): readonly ExportSection[] {
+  return [
+    { keys: USERS, export: (item) => reportUnleased(item, pathOf), ifLeftOut: 'nothing' },
+    { keys: PLANS, export: (item) => reportSearch(item, pathOf), ifLeftOut: 'nothing' },
+    ...[DUE, EPOCH_KEY, SECONDARY_AGENDA].map((keys) => ({
+      keys,
+      skipped: 'the target plans its own tasks',
+    })),
+    { keys: SEED, skipped: 'the names and passwords of the target are random' },
+    { keys: 'series/', skipped: 'the target does not number its users' },
+    { keys: 'findings/', skipped: 'counters; each user that a search has found has a lease' },
+  ];
+}
+
+/** The target would delete whoever has the name. */
+export async function mustBeOwn(
+  { view }: ExportItem,
+  user: UserId & { readonly name: string; readonly isUnique: boolean },
+): Promise<void> {
+  if (!user.isUnique && (await getUserState(view, user)) === undefined)
+    throw new Unconvertible(`the name ${user.name} may belong to another user by now`);
+}
+
+/** Those of the mount whose IDs begin with `folder`. */
+export async function* leasesIn(item: ExportItem, folder: string): AsyncGenerator<SecretLease> {
+  const [tx, pace] = [inNamespace(item.tx, undefined), paceOf(item.env)];
+  const prefix = leaseKey(mountRequestPath(item.mount.entry) + folder);
+  let page: readonly string[] = [];
+  do {
+    page = await tx.scan(prefix, PAGE_KEYS, page.at(-1));
+    for (const key of page) {
+      const lease = await getJson<SecretLease>(tx, key);
+      if (lease !== undefined) yield lease;
+    }
+    await pace();
+  } while (page.length === PAGE_KEYS);
+}
+
+/** A user whose creation was cut off has the lease that was stored ahead, unless an operator has removed that by force. */
+async function reportUnleased(item: ExportItem, pathOf: (connection: string) => string): Promise<void> {
+  const state = item.json<UserState>();
+  const name = typeof state === 'object' ? state.createdAs : undefined;
+  if (state !== 'intended' && name === undefined) return;
+  const leased = await item.once('users with a lease stored ahead', async () => {
+    const keys = new Set<string>();
+    for await (const { internal } of leasesIn(item, '')) {
+      // Only a user has a serial number.
+      const user = 'serial' in internal ? (internal as UserId) : undefined;
+      if (user && (await getUserState(item.view, user)) !== 'leased') keys.add(userKey(user));
+    }
+    return keys;
+  });
+  if (leased.has(USERS + item.name) || (await item.view.get(USERS + item.name)) === undefined) return;
+  item.lose(
+    pathOf(item.name.slice(0, item.name.indexOf('/'))),
+    `the creation of ${name === undefined ? 'a user' : `the user ${name}`} was interrupted, and it has no lease: if it exists, delete it manually`,
+  );
+}
+
+async function reportSearch(item: ExportItem, pathOf: (connection: string) => string): Promise<void> {
+  const [, connection] = /^search\/(.*)$/s.exec(item.name) ?? [];
+  if (connection === undefined || item.json<Plan>().error === undefined) return;
+  if ((await item.view.scan(`series/${connection}/`, 1)).length === 0) return;
+  item.lose(
+    pathOf(connection),
+    'the search for users whose leases were lost in a failover or restore is failing, and the target will not find them: repair the connection, and export again',
+  );
+}

@@ -1,0 +1,170 @@
+/** A connection of the database secrets engine, with its root password. */
+import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
+import {
+  type Connection,
+  type Details,
+  dialectOf,
+  pluginOfConnection,
+} from '../../../backends/engines/database/connection.ts';
+import { settingsOf } from '../../../backends/engines/database/external/settings.ts';
+import type { Json } from '../../../model/logical/request.ts';
+import type { ExportItem } from '../../contract/exporter.ts';
+import { fieldsOf } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
+import { mustRunOnTarget } from '../system/plugins-export.ts';
+import { putIntent } from './accounts/intents-export.ts';
+import { passwordOf, UNFINISHED } from './accounts/passwords-export.ts';
+import { ADDRESS_CHANGES, type Changes } from './database-address-export.ts';
+import { sqlFor } from './database-role-export.ts';
+
+/** Holdfast ignores them in a built-in connection. The target would obey them, and reads names in any letter case. */
+const ONLY_OF_GO = /^(?:use_private_ip|use_psc|tls_private_key|supported_credential_types)$/i;
+
+export async function exportConnection(item: ExportItem): Promise<void> {
+  const connection = item.json<Connection>();
+  const { name, details, schedule } = connection;
+  const path = `config/${name}`;
+  const { current, pending } = await passwordOf(item, `root/${name}`, path);
+  // The target finds the password that works by a login, and that of an external plugin may test none.
+  if (pending !== undefined && connection.external) throw new Unconvertible(UNFINISHED);
+  const [plugin_name, plugin_version] = await pluginOf(item, connection);
+  const own: Json = { ...detailsOf(connection), password: current || undefined };
+  const changes = {
+    ...changesOf(item, connection, current),
+    // Holdfast never uses the root user of such a connection.
+    ...(details.self_managed && { username: undefined, password: undefined }),
+  };
+  const changed = Object.entries(changes).flatMap(([field, value]) => (value === own[field] ? [] : field));
+  const connection_details: Json = { ...own, ...changes };
+  const inDetails = { omitted: 'in connection_details' };
+  item.put(
+    path,
+    fieldsOf(connection, {
+      name: { omitted: 'in the key' },
+      plugin: () => ({ plugin_name, plugin_version }),
+      external: inDetails,
+      shownDetails: inDetails,
+      details: () => ({ connection_details }),
+      allowedRoles: 'allowed_roles',
+      // Without a login, the target would take the former password for valid, and discard the intent.
+      verifies: (verifies) => ({ verify_connection: verifies || pending !== undefined }),
+      passwordPolicy: 'password_policy',
+      rotationStatements: (statements) => ({
+        root_credentials_rotate_statements: sqlFor(connection, statements),
+      }),
+      schedule: { omitted: 'reported below' },
+      isScheduleDisabled: { omitted: 'reported below' },
+      skipsImportRotation: { omitted: 'reported below' },
+      limits: { omitted: 'a copy of the TTLs of the mount' },
+    }),
+  );
+  if (pending !== undefined) {
+    const login = { ConnectionName: name, UserName: connection_details['username'] };
+    putIntent(item, 'rotateRootWALKey', { ...login, NewPassword: pending, OldPassword: current });
+    item.note(
+      path,
+      'a rotation of its root password is unfinished; the target rolls it back within a minute',
+    );
+  }
+  reportRootSchedule(item, path, schedule, connection.isScheduleDisabled);
+  if (connection.skipsImportRotation)
+    item.note(
+      path,
+      'the target lacks skip_static_role_import_rotation, and rotates each new static role at once',
+    );
+  item.verify(path, {
+    except: [
+      ...changed,
+      ...Object.keys(connection.shownDetails).filter((field) => !Object.hasOwn(own, field)),
+      ...ROTATION_FIELDS,
+      ...['skip_static_role_import_rotation', 'plugin_name', 'plugin_version', 'running_plugin_version'],
+      ...(pending === undefined ? [] : ['verify_connection']),
+      ...(sqlFor(connection, connection.rotationStatements) === connection.rotationStatements
+        ? []
+        : ['root_credentials_rotate_statements']),
+      // Each product hides a password in a URL in its own way.
+      ...(details.connection_url?.includes('{{password}}') ? [] : ['connection_url']),
+    ],
+  });
+}
+
+async function pluginOf(
+  item: ExportItem,
+  connection: Connection,
+): Promise<readonly [name: string, version: string]> {
+  const id = pluginOfConnection(connection);
+  if (id !== undefined) return [id.name, await mustRunOnTarget(item, id)];
+  // Only OpenBao has the second name of the Redis plugin.
+  const isVaultName = item.target.product === 'vault' && dialectOf(connection)?.kind === 'redis';
+  const name = isVaultName ? 'redis-database-plugin' : connection.plugin;
+  if (!item.target.has('database', name))
+    throw new Unconvertible(`the target has no built-in plugin ${name}`);
+  return [name, ''];
+}
+
+/** In the types that the client sent. */
+function detailsOf(connection: Connection): Json {
+  if (connection.external) return settingsOf(connection);
+  const { details, shownDetails } = connection;
+  const given = (name: keyof Details) => (value: unknown) =>
+    value === undefined ? {} : { [name]: typeof value === 'string' ? value : (shownDetails[name] ?? value) };
+  const undeclared = Object.entries(shownDetails).filter(
+    ([name]) => !Object.hasOwn(CONNECTION_DETAILS, name.toLowerCase()) && !ONLY_OF_GO.test(name),
+  );
+  return {
+    ...Object.fromEntries(undeclared),
+    ...fieldsOf(details, {
+      connection_url: given('connection_url'),
+      host: given('host'),
+      port: given('port'),
+      username: given('username'),
+      username_template: given('username_template'),
+      password_authentication: given('password_authentication'),
+      self_managed: given('self_managed'),
+      tls: given('tls'),
+      insecure_tls: given('insecure_tls'),
+      ca_cert: given('ca_cert'),
+      tls_ca: given('tls_ca'),
+      tls_certificate: given('tls_certificate'),
+      private_key: given('private_key'),
+      tls_certificate_key: given('tls_certificate_key'),
+      tls_server_name: given('tls_server_name'),
+      tls_skip_verify: given('tls_skip_verify'),
+      max_open_connections: given('max_open_connections'),
+      max_idle_connections: given('max_idle_connections'),
+      max_connection_lifetime: (ms) => given('max_connection_lifetime')(ms === undefined ? ms : ms / 1000),
+      disable_escaping: given('disable_escaping'),
+      auth_type: { omitted: 'Holdfast accepts only the default' },
+      service_account_json: { omitted: 'Holdfast does not use it' },
+    }),
+  };
+}
+
+/** A connection that the target would protect less goes without its address. Its root password may have no other copy. */
+function changesOf(item: ExportItem, connection: Connection, password: string): Changes {
+  const { name, details } = connection;
+  const kind = dialectOf(connection)?.kind;
+  if (kind === undefined) return {};
+  try {
+    const changes = ADDRESS_CHANGES[kind]({ details, password, product: item.target.product });
+    if ('connection_url' in changes && changes.connection_url !== details.connection_url)
+      item.note(
+        `config/${name}`,
+        'its connection_url is rewritten, so that the target uses the same login and TLS settings',
+      );
+    return changes;
+  } catch (error) {
+    if (!(error instanceof Unconvertible)) throw error;
+    item.lose(
+      `config/${name}`,
+      `${error.message}. It is exported with its passwords but without its address, so it creates, rotates and revokes nothing until you write the address in the target`,
+    );
+    return {
+      connection_url: undefined,
+      host: undefined,
+      private_key: undefined,
+      tls_certificate_key: undefined,
+    };
+  }
+}
