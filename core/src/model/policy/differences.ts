@@ -23,11 +23,12 @@ const UNENFORCED = [
   'list_scan_response_keys_filter_path',
 ];
 /** An ID has no special characters. */
-const FREE_TEMPLATE = /(?:\.name\s*\}\}|metadata\.)/;
+export const FREE_TEMPLATE: RegExp = /(?:\.name\s*\}\}|metadata\.)/;
 /** Every `default` policy has it, and it only reads the caller's own entity. */
-const OWN_ENTITY = 'identity/entity/name/{{identity.entity.name}}';
-const WITH_EQUIVALENTS = /(?:^|\/)(?:sys|identity|auth)\/[^*]/;
-const WITH_CASELESS_NAMES = /(?:^|\/)(?:sys|identity|auth|(?:static-)?(?:role|creds?)|library|issuer|key)\//;
+export const OWN_ENTITY = 'identity/entity/name/{{identity.entity.name}}';
+export const WITH_EQUIVALENTS: RegExp = /(?:^|\/)(?:sys|identity|auth)\/[^*]/;
+export const WITH_CASELESS_NAMES: RegExp =
+  /(?:^|\/)(?:sys|identity|auth|(?:static-)?(?:role|creds?)|library|issuer|key)\//;
 
 /** Unlike `parsePolicy`, it accepts any key. It ends at a syntax error, which the write of the policy reports. */
 export function* policyOutline(text: string): Steps<Outline> {

@@ -22,7 +22,7 @@ export type PasswordPolicy = {
 export const PASSWORD_POLICIES = 'shared/core/policy/password/';
 
 /** `entropy_source` is kept only because Terraform compares it. */
-type StoredPolicy = { readonly policy: string; readonly entropy_source?: 'platform' };
+export type StoredPolicy = { readonly policy: string; readonly entropy_source?: 'platform' };
 
 /** Refusal 404 when there is none. */
 export async function storedPasswordPolicy(tx: ReadTx, name: string): Promise<StoredPolicy> {

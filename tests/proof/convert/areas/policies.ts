@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { inspectPolicy } from '@holdfast/server/inspect';
 import { generator } from '../../../../core/src/model/policy/testing/generator.ts';
 import type { Site } from '../../../acceptance/site.ts';
-import type { Area } from '../area.ts';
+import { type Area, findingAt } from '../area.ts';
 
 type Asked = readonly [method: string, path: string, body: object | undefined];
 type Case = {
@@ -29,7 +29,8 @@ const NAMES = ['a', 'b', 'ab'];
 const below = (paths: readonly string[]) => paths.flatMap((path) => NAMES.map((name) => `${path}/${name}`));
 const PATHS = below(['acl', ...below(['acl', ...below(['acl'])])]);
 
-const area: Area = async (source, { name }) => {
+const area: Area = async (source, { name, exported }) => {
+  const product = name === 'openbao' ? name : 'vault';
   const random = generator(61);
   const pick = (items: readonly string[]) => items[random(items.length)] ?? '';
   const several = <T>(max: number, one: () => T) => Array.from({ length: 1 + random(max) }, one);
@@ -47,8 +48,9 @@ const area: Area = async (source, { name }) => {
   };
   const write = async (site: Site, policies: Case['policies']) => {
     const settings = name === 'openbao' ? { allow_slashes_in_identity_templates: true } : {};
+    const semantics = site === source && exported?.origin === 'holdfast' ? product : undefined;
     for (const [one, policy] of policies)
-      await site.must('POST', `sys/policies/acl/${one}`, { policy, ...settings });
+      await site.must('POST', `sys/policies/acl/${one}`, { policy, semantics, ...settings });
   };
 
   await source.must('POST', 'sys/mounts/acl', { type: 'kv' });
@@ -72,11 +74,16 @@ const area: Area = async (source, { name }) => {
       for (const [n, [one, theirs]] of [...before].entries()) {
         if (n % 2 === 1) await write(target, one.policies);
         const texts = [...one.policies.values()];
-        const notes = texts.flatMap(
-          (text) => inspectPolicy(text, name === 'openbao' ? name : 'vault').differences,
-        );
+        const notes = texts.flatMap((text) => inspectPolicy(text, product).differences);
         const isNamed = notes.some((note) => note.includes('refuses listing'));
+        const losses = exported?.report().losses ?? [];
+        const hasLoss = [...one.policies.keys()].some((policy) =>
+          findingAt(losses, `sys/policies/acl/${policy}`),
+        );
         for (const [question, ours] of await decisions(target, one)) {
+          const isHoldfastsDenial = exported?.origin === 'holdfast' && theirs.get(question) === 'deny';
+          if ((hasLoss && ours === 'deny') || (isNamed && isHoldfastsDenial && question.endsWith('/')))
+            continue;
           if (ours === theirs.get(question) || (isNamed && ours === 'deny' && question.endsWith('/')))
             continue;
           wrong.push(`${question}: ${theirs.get(question)} became ${ours}\n${texts.join('\n')}`);

@@ -7,7 +7,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf } from '../../source/stored.ts';
 
 /** Until it is true, the default exempt paths apply instead of the stored ones. */
-const HAS_EXEMPT_PATHS = 'sys/quotas/default_rate_limit_exempt_paths_toggle';
+export const HAS_EXEMPT_PATHS = 'sys/quotas/default_rate_limit_exempt_paths_toggle';
 
 export const QUOTA_SECTIONS: readonly Section[] = [
   { entries: 'sys/quotas/config', path: () => 'quotas/config', convert: convertConfig },

@@ -13,8 +13,8 @@ import { OPERATIONS_MAX, OPERATIONS_MIN, putRotationConfig } from '../../../stor
 import type { Item, Section } from '../../contract/converter.ts';
 
 const AUTOPILOT = 'storage/raft/autopilot/configuration';
-const CORS = 'config/cors';
-const GROUP_POLICY = 'config/group-policy-application';
+export const CORS = 'config/cors';
+export const GROUP_POLICY = 'config/group-policy-application';
 
 export const SETTING_SECTIONS: readonly Section[] = [
   { entries: 'sys/config/cors', path: () => CORS, convert: convertCors },

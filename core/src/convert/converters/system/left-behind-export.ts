@@ -1,0 +1,148 @@
+/** The entries of `sys/` that the target does not get, each with its reason, and what an operator must know about them. */
+import { SETTINGS_PREFIX } from '../../../backup/rows.ts';
+import type { ClosedItem } from '../../../model/mounts/closed.ts';
+import { recentInterruptions } from '../../../model/mounts/interruptions.ts';
+import { RETAINED, type Retained } from '../../../model/mounts/retained.ts';
+import { SECONDARIES_PREFIX as DR_SECONDARIES } from '../../../replication/dr/known-secondaries.ts';
+import { SECONDARIES_PREFIX } from '../../../replication/performance/rows.ts';
+import { STRANDED_PREFIX } from '../../../replication/skeleton/stranded/set.ts';
+import { ADOPTION_KEY } from '../../../storage/barrier/barrier.ts';
+import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
+
+type Finding = readonly [folder: string, report: 'note' | 'lose', path: string, text: string];
+
+const DELETED = 'local/core/recently-deleted/';
+
+const inBoth = (...keys: string[]) => keys.flatMap((key) => [`shared/core/${key}`, `local/core/${key}`]);
+
+const SKIPPED: readonly (readonly [reason: string, ...keys: string[]])[] = [
+  [
+    'the tables are written last, with the mounts and namespaces that have arrived',
+    ...inBoth('mounts', 'mounts-pages/', 'auth', 'auth-pages/'),
+    'shared/core/namespaces/',
+    'shared/core/namespaces/child/',
+  ],
+  [
+    'a mount leaves or changes its row in one commit, and only mounts with a row are read',
+    ...inBoth('mount-deletions/', 'mount-migrations/'),
+    'shared/core/tombstones/',
+    'local/core/mount-departures/',
+  ],
+  ['the tables hide the mounts whose data this cluster lacks', 'local/core/held-mounts'],
+  ['the view of a mount has its entries in every layout', 'local/core/layout/'],
+  ['they belong to the closed items, which are reported', 'local/core/closed/entries/'],
+  ['they are reported once if they are in use', DELETED, SETTINGS_PREFIX, SECONDARIES_PREFIX],
+  [
+    'only a performance secondary applies them, and it cannot export',
+    'local/core/staged-writes/',
+    'local/core/set-read-only',
+  ],
+  [
+    'the target has its own seal and keyring',
+    ...['seal-config', 'sealed-root-key', 'unseal-keys-backup', 'root-keys', 'keyring', 'set-keyring'].map(
+      (key) => `shared/core/${key}`,
+    ),
+  ],
+  ['the engines export the passwords that derive from them', ...inBoth('password-salt')],
+  [
+    'they are the state of replication and backups, which the target lacks',
+    ...inBoth('synchronous/'),
+    'shared/core/epochs',
+    'shared/core/performance/',
+    'shared/core/performance/filters/',
+    'local/replication/dr/roster',
+    'local/replication/performance/',
+    'local/core/restores/',
+    'local/core/warm-standby/',
+    'local/core/mended/',
+    'local/core/wal-purge',
+    'local/backup/',
+  ],
+  [
+    'they describe the nodes, the setup and the upgrades of this cluster',
+    ...inBoth('features/'),
+    'local/core/raft/autopilot',
+    'shared/core/plugins/reloads',
+    'shared/core/setup',
+    'shared/core/version-history',
+    'shared/import/',
+  ],
+];
+
+const IN_EACH_NAMESPACE: readonly Finding[] = [
+  [
+    DELETED,
+    'note',
+    'mounts',
+    'deleted mounts and namespaces are not exported: recover any that you need before the export',
+  ],
+];
+
+const IN_ROOT: readonly Finding[] = [
+  ...IN_EACH_NAMESPACE,
+  [
+    SECONDARIES_PREFIX,
+    'lose',
+    'replication/performance',
+    'the local mounts, tokens and leases of performance secondaries are not exported. Stop the secondaries: they would go on serving, rotating and revoking',
+  ],
+  [
+    DR_SECONDARIES,
+    'note',
+    'replication/dr',
+    'the target has no DR replication; the secondaries stop together with this cluster',
+  ],
+  [
+    SETTINGS_PREFIX,
+    'note',
+    'replication/dr/backup',
+    'backups are not exported, and the target cannot read them: schedule snapshots there',
+  ],
+  [
+    STRANDED_PREFIX,
+    'note',
+    'replication/dr/stranded',
+    'stranded writes are not exported: put back any that you need before the export',
+  ],
+];
+
+export const LEFT_BEHIND_EXPORTS: readonly ExportSection[] = [
+  ...SKIPPED.flatMap(([skipped, ...all]) => all.map((keys) => ({ keys, skipped }))),
+  reported('local/core/closed/items/', async (item) =>
+    item.lose(
+      `/${item.json<ClosedItem>().path}`,
+      'not exported: it was kept closed when it came from Vault or OpenBao (see sys/closed)',
+    ),
+  ),
+  reported(RETAINED, async (item) => {
+    const { path, isDiscarded } = item.json<Retained>();
+    if (!isDiscarded)
+      item.lose(
+        `/${path}`,
+        'not exported: its local data is retained, because its shared mount or namespace is missing',
+      );
+  }),
+  reported('local/core/interrupted-calls', async (item) => {
+    for (const path of (await recentInterruptions(item.tx, item.now)).paths)
+      item.note(
+        `/${path}`,
+        'a call to its external system was interrupted recently: check that its stored credentials work',
+      );
+  }),
+  reported(ADOPTION_KEY, async (item) =>
+    item.note(
+      'replication/reindex',
+      'this cluster once adopted damaged or partially synced data: entries that were lost then are missing on the target too',
+    ),
+  ),
+];
+
+export async function reportFeaturesInUse(item: ExportItem): Promise<void> {
+  for (const [folder, report, path, text] of item.mount.entry.namespace ? IN_EACH_NAMESPACE : IN_ROOT) {
+    if ((await item.tx.scan(folder, 1)).length > 0) item[report](path, text);
+  }
+}
+
+function reported(keys: string, report: (item: ExportItem) => Promise<void>): ExportSection {
+  return { keys, export: report, ifLeftOut: 'nothing' };
+}

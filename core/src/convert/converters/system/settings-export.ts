@@ -1,0 +1,54 @@
+/** The inverse of `settings.ts`. */
+import { ANY_MODE_KEY } from '../../../model/identity/policy-mode.ts';
+import type { CorsRules } from '../../../requests/kernel/answer.ts';
+import { CORS_KEY } from '../../../requests/system/config/cors.ts';
+import { UI_HEADERS_KEY } from '../../../requests/system/config/ui/headers.ts';
+import { CONFIG_KEY, type RotationConfig } from '../../../storage/seal/rotation.ts';
+import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
+import { fieldsOf } from '../../contract/fields.ts';
+import { CORS, GROUP_POLICY } from './settings.ts';
+
+export const SETTING_EXPORTS: readonly ExportSection[] = [
+  { keys: CORS_KEY, path: () => CORS, export: exportCors, ifLeftOut: 'nothing' },
+  { keys: UI_HEADERS_KEY, path: () => 'config/ui/headers', export: exportUiHeaders, ifLeftOut: 'nothing' },
+  { keys: ANY_MODE_KEY, path: () => GROUP_POLICY, export: exportAnyMode, ifLeftOut: 'nothing' },
+  { keys: CONFIG_KEY, path: () => 'rotate/config', export: exportRotation, ifLeftOut: 'nothing' },
+];
+
+async function exportCors(item: ExportItem): Promise<void> {
+  item.put(
+    `sys/${CORS}`,
+    fieldsOf(item.json<CorsRules>(), {
+      enabled: (enabled) => ({ enabled: Number(enabled) }),
+      allowedOrigins: 'allowed_origins',
+      allowedHeaders: 'allowed_headers',
+    }),
+  );
+  item.verify(CORS);
+}
+
+/** The target writes the copy for a sealed server itself, when it first reads them. */
+async function exportUiHeaders(item: ExportItem): Promise<void> {
+  const headers = item.json<Readonly<Record<string, readonly string[]>>>();
+  const names = Object.keys(headers);
+  if (names.length > 0) item.put('sys/uiconfig', { headers });
+  for (const name of names) if (/^[\w-]+$/.test(name)) item.verify(`config/ui/headers/${name}`);
+}
+
+/** Without namespaces both modes are the same. */
+async function exportAnyMode(item: ExportItem): Promise<void> {
+  if (item.namespaces().length === 1) return;
+  item.put('core/group-policy-application-mode', { group_policy_application_mode: 'any' });
+  item.note(GROUP_POLICY, 'OpenBao obeys the mode "any", but has no endpoint that shows or changes it');
+}
+
+/** It is stored in the keyring, which only the target writes. */
+async function exportRotation(item: ExportItem): Promise<void> {
+  const body = fieldsOf(item.json<RotationConfig>(), {
+    maxOperations: 'max_operations',
+    intervalMs: (ms) => ({ interval: Math.round(ms / 1000) }),
+    enabled: 'enabled',
+  });
+  if (item.isDryRun) item.prepare('sys/rotate/config', body);
+  item.verify('rotate/config');
+}
