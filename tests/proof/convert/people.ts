@@ -7,19 +7,34 @@ import { type Checks, sameReads } from './area.ts';
 
 const HASHES = { RS256: 'sha256', ES384: 'sha384', EdDSA: null };
 
-/** `namespace` is '' or has a trailing slash. */
-export async function fillIdentity(source: Site, namespace: string): Promise<Checks> {
+/** `namespace` is '' or has a trailing slash. `gainsSuffix`: the target appends the ID of the namespace to each ID. */
+export async function fillIdentity(source: Site, namespace: string, gainsSuffix = false): Promise<Checks> {
   const at = (site: Site) => new Place(site, namespace);
   const accessors: string[] = [];
   for (const mount of ['identity-users', 'identity-local', 'identity-gone']) {
     await at(source).write(`sys/auth/${mount}`, { type: 'userpass', local: mount === 'identity-local' });
     accessors.push((await at(source).read(`sys/auth/${mount}`)).data.accessor);
   }
-  return {
+  const checks = {
     ...(await people(source, at, accessors)),
     ...(await mfa(source, at)),
-    ...(await oidc(source, at)),
+    ...(await oidc(source, at, gainsSuffix)),
   };
+  if (!gainsSuffix) return checks;
+  const suffix = `.${(await at(source).read('identity/entity/name/identity-eve')).data.namespace_id}`;
+  return Object.fromEntries(
+    Object.entries(checks).map(([what, check]) => [what, (target) => check(withFormerIds(target, suffix))]),
+  );
+}
+
+/** Adds `suffix` to the ID in a path, and removes it from those in a response. */
+function withFormerIds(site: Site, suffix: string): Site {
+  const call: Site['call'] = async (method, path, ...rest) => {
+    const answer = await site.call(method, path.replace(/\/id\/[\w-]+$/, `$&${suffix}`), ...rest);
+    const text = answer.text.replaceAll(new RegExp(`(?<=-[\\da-f]{12})\\${suffix}`, 'g'), '');
+    return { ...answer, text, json: JSON.parse(text || '{}') };
+  };
+  return Object.create(site, { call: { value: call } });
 }
 
 class Place {
@@ -170,7 +185,7 @@ async function mfa(source: Site, at: At): Promise<Checks> {
   };
 }
 
-async function oidc(source: Site, at: At): Promise<Checks> {
+async function oidc(source: Site, at: At, gainsSuffix: boolean): Promise<Checks> {
   const old = at(source);
   const ann = await old.logIn('ann');
   const template = '{"team": {{identity.entity.metadata.team}}}';
@@ -210,9 +225,12 @@ async function oidc(source: Site, at: At): Promise<Checks> {
       ['authorization_code'],
     ),
     async 'the token of a retired key stays valid'(target) {
+      const served = await keysOf(at(target));
+      for (const [kid, key] of held) assert.deepEqual(served.get(kid), key);
+      // Introspection also looks for the entity that `sub` names.
       assert.equal(
         (await at(target).call('POST', 'identity/oidc/introspect', { token: ofRetiredKey })).json.active,
-        true,
+        !gainsSuffix,
       );
     },
     async 'the key set of the source verifies new tokens, also after a rotation'(target) {

@@ -6,7 +6,7 @@ import { fillIdentity } from '../people.ts';
 
 const [OUTER, INNER, LOCKED] = ['namespaces-a/', 'namespaces-a/inner/', 'namespaces-locked/'];
 
-const area: Area = async (source, { name }) => {
+const area: Area = async (source, { name, exported }) => {
   if (name !== 'openbao') return {};
   const entries = [
     'sys/namespaces/namespaces-a',
@@ -42,7 +42,7 @@ const area: Area = async (source, { name }) => {
       // The token type `default` acts as `default-service`.
       ['uuid', 'locked', 'token_type', 'running_plugin_version', 'deprecation_status'],
     ),
-    ...(await fillIdentity(source, INNER)),
+    ...(await fillIdentity(source, INNER, exported?.origin === 'holdfast')),
     async 'a locked namespace opens only with its key'(target) {
       const unlock = 'sys/namespaces/api-lock/unlock/namespaces-locked';
       assert.equal((await target.call('POST', unlock, { unlock_key: 'another' })).status, 400);

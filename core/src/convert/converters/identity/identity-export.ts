@@ -15,6 +15,7 @@ import { ENTITY_EXPORT } from './entities-export.ts';
 import { GROUP_EXPORT } from './groups-export.ts';
 import { MFA_EXPORTS } from './mfa-export.ts';
 import { exportOidcDefaults, OIDC_EXPORTS } from './oidc-export.ts';
+import { noteAliasMetadata } from './policy-uses-export.ts';
 
 const SECTIONS: readonly ExportSection[] = [
   ...MFA_EXPORTS,
@@ -33,4 +34,10 @@ const SECTIONS: readonly ExportSection[] = [
     .map(({ keys }) => ({ keys, skipped: 'the target builds its indexes at each unseal' })),
 ];
 
-export const identityExporter: Exporter = { start: exportOidcDefaults, sections: () => SECTIONS };
+export const identityExporter: Exporter = {
+  async start(item) {
+    await noteAliasMetadata(item);
+    await exportOidcDefaults(item);
+  },
+  sections: () => SECTIONS,
+};

@@ -7,6 +7,7 @@ import { toBase32 } from '../../../backends/engines/totp/base32.ts';
 import { fromBase64 } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { isWithin, namespaceId, namespacePath, sameNamespace } from '../../../base/namespace.ts';
+import { entityOfToken } from '../../../model/identity/entity.ts';
 import { ENFORCEMENTS, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import {
   METHODS,
@@ -25,7 +26,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { MFA_ENFORCEMENTS, MFA_METHODS } from '../system/login-mfa.ts';
 import { ENFORCEMENT, MFA_METHOD, TOTP_ALGORITHMS } from './messages.ts';
 import { TOTP_KEYS } from './mfa-secrets.ts';
-import { idInTarget, withSuccessors } from './names-export.ts';
+import { idInTarget } from './names-export.ts';
 import { atRoot } from './policy-uses-export.ts';
 
 /** Before the entities: an enforcement may take auth mounts with it. One without its method refuses more logins, and never fewer. */
@@ -137,6 +138,13 @@ async function writeEnforcement(item: ExportItem, path: string, enforcement: Enf
     item.verify(path, {
       except: item.tx.namespace ? ['id', 'identity_group_ids', 'identity_entity_ids'] : [],
     });
+}
+
+/** Here an enforcement that names a merged entity covers its successor. The target does not follow a merge. */
+async function withSuccessors(item: ExportItem, ids: readonly string[]): Promise<readonly string[]> {
+  const all = new Set(ids);
+  for (const id of ids) all.add((await entityOfToken(item.tx, id))?.id ?? id);
+  return [...all].map((id) => idInTarget(item, id));
 }
 
 async function noteUse(item: ExportItem): Promise<void> {

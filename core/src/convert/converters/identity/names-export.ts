@@ -2,7 +2,6 @@
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { type Migrated, shownTime } from '../../../base/as-migrated.ts';
 import type { StringMap } from '../../../model/identity/alias.ts';
-import { entityOfToken } from '../../../model/identity/entity.ts';
 import { localKey } from '../../../model/identity/keys.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
@@ -34,17 +33,10 @@ export async function ownId(item: ExportItem, id: string): Promise<string> {
   await item.once('renamed', () =>
     item.note(
       'entity',
-      "OpenBao appends the namespace's ID to the IDs of entities, groups and aliases, so policy templates and the sub claim of identity tokens give other values",
+      "OpenBao appends the namespace's ID to the IDs of entities, groups and aliases, so policy templates and the sub claim give other values, and earlier identity tokens fail introspection",
     ),
   );
   return renamed;
-}
-
-/** Holdfast follows a merge when it checks a list of entities, and the target does not. */
-export async function withSuccessors(item: ExportItem, ids: readonly string[]): Promise<readonly string[]> {
-  const all = new Set(ids);
-  for (const id of ids) all.add((await entityOfToken(item.tx, id))?.id ?? id);
-  return [...all].map((id) => idInTarget(item, id));
 }
 
 /**

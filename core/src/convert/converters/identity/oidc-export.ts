@@ -31,7 +31,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 import { asDuration, fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
-import { idInTarget, withSuccessors } from './names-export.ts';
+import { idInTarget } from './names-export.ts';
 import { PROVIDER_KEYS, PUBLIC_CLIENT } from './oidc-provider.ts';
 import { TOKEN_KEYS } from './oidc-tokens.ts';
 
@@ -129,14 +129,12 @@ async function writeRole(item: ExportItem, name: string, role: OidcRole): Promis
 }
 
 async function writeAssignment(item: ExportItem, name: string, assignment: Assignment): Promise<void> {
-  const entityIds = await withSuccessors(item, assignment.entityIds);
   const fields = fieldsOf(assignment, {
-    entityIds: () => ({ entity_ids: entityIds }),
+    entityIds: (ids) => ({ entity_ids: ids.map((id) => idInTarget(item, id)) }),
     groupIds: (ids) => ({ group_ids: ids.map((id) => idInTarget(item, id)) }),
   });
   item.put(PROVIDER_KEYS.assignments + name, fields);
-  if (item.tx.namespace === undefined && entityIds.length === assignment.entityIds.length)
-    item.verify(`oidc/assignment/${name}`);
+  if (item.tx.namespace === undefined) item.verify(`oidc/assignment/${name}`);
 }
 
 async function writeScope(item: ExportItem, name: string, scope: Scope): Promise<void> {

@@ -12,19 +12,30 @@ type PolicyUses = {
   readonly restricting: ReadonlySet<string>;
   /** Of the mounts whose aliases a template reads. */
   readonly accessors: ReadonlySet<string>;
+  /** The policies with a template that reads the metadata of an alias. */
+  readonly byAliasMetadata: ReadonlySet<string>;
   /** A restricting policy with a template that reads groups. */
   readonly byGroups: string | undefined;
   /** The UUIDs that a restricting policy names only without a suffix, and that policy. */
   readonly bareIds: ReadonlyMap<string, string>;
 };
 
-const ALIAS_TEMPLATE = /identity\.entity\.aliases\.([^.}]+)/g;
+const ALIAS_TEMPLATE = /identity\.entity\.aliases\.([^.}]+)(\.metadata)?/g;
 /** A dot that begins the field of a template is no suffix. */
 const UUID = /([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})(\*|\.(?!(?:name|metadata)\b))?/g;
 
 /** Those of the item's namespace. */
 export function policyUsesOf(item: ExportItem): Promise<PolicyUses> {
   return usesIn(item, item.tx);
+}
+
+/** It is a difference between the products, which no entry of the target can change. */
+export async function noteAliasMetadata(item: ExportItem): Promise<void> {
+  for (const name of (await policyUsesOf(item)).byAliasMetadata)
+    item.note(
+      `/${namespacePath(item.tx.namespace)}sys/policies/acl/${name}`,
+      "its template reads the metadata of an alias, which in the target is that of the alias's latest login: logins that share an alias, as the secret IDs of a role do, get each other's paths",
+    );
 }
 
 /** A policy that restricts by `id` as it is now. That of an ancestor has paths in this namespace too. */
@@ -51,17 +62,21 @@ async function usesIn(item: ExportItem, tx: ReadTx): Promise<PolicyUses> {
       new Set<string>(),
       new Map<string, string>(),
     ];
+    const byAliasMetadata = new Set<string>();
     let byGroups: string | undefined;
     for (const name of await listPolicies(tx)) {
       await pace();
       const text = (await getPolicy(tx, name))?.text ?? '';
-      for (const [, accessor = ''] of text.matchAll(ALIAS_TEMPLATE)) accessors.add(accessor);
+      for (const [, accessor = '', metadata] of text.matchAll(ALIAS_TEMPLATE)) {
+        accessors.add(accessor);
+        if (metadata) byAliasMetadata.add(name);
+      }
       if (!RESTRICTS.test(text)) continue;
       restricting.add(name);
       if (text.includes('identity.groups.')) byGroups ??= name;
       for (const [id, uses] of Map.groupBy(text.matchAll(UUID), ([, id = '']) => id))
         if (uses.every(([, , suffix]) => suffix === undefined)) bareIds.set(id, name);
     }
-    return { restricting, accessors, byGroups, bareIds };
+    return { restricting, accessors, byAliasMetadata, byGroups, bareIds };
   });
 }
