@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import type { AnyJson, ApiOptions } from '../../../tools/cluster/api.ts';
 import type { Site } from '../../acceptance/site.ts';
-import { sameReads } from './area.ts';
+import { type Area, type Checks, findingAt, sameReads } from './area.ts';
 
 type Body = Readonly<Record<string, unknown>>;
+type Context = Parameters<Area>[1];
 
 /** None has its default. */
 export const TOKEN_FIELDS = {
@@ -85,6 +86,30 @@ export async function authMount(source: Site, type: string, name: string) {
           assert.deepEqual(rightsOf(await logIn(target)), rightsOf(before));
         },
       };
+    },
+  };
+}
+
+/** Whether the data begins on Holdfast and goes to OpenBao, which lacks some of its settings. */
+export function isNewToOpenBao({ name, exported }: Context): boolean {
+  return name === 'openbao' && exported?.origin === 'holdfast';
+}
+
+/** The fields of a read that an export drops. */
+export function dropped(context: Context, ...more: readonly string[]): readonly string[] {
+  return isNewToOpenBao(context) ? ['alias_metadata', ...more] : [];
+}
+
+/** The checks of an auth method that OpenBao lacks. */
+export async function absentFromOpenBao(source: Site, context: Context, type: string): Promise<Checks> {
+  if (!isNewToOpenBao(context)) return {};
+  const path = `absent-${type}`;
+  await source.must('POST', `sys/auth/${path}`, { type });
+  return {
+    async [`the ${type} auth method is left out, and named`](target: Site) {
+      assert.equal((await target.must('GET', 'sys/auth')).data[`${path}/`], undefined);
+      const losses = context.exported?.report().losses ?? [];
+      assert.match(findingAt(losses, `auth/${path}/`), /no built-in auth method/);
     },
   };
 }

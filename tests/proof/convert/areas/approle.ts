@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { until } from '../../../../tools/cluster/node.ts';
 import type { Site } from '../../../acceptance/site.ts';
 import type { Area } from '../area.ts';
-import { authMount, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { authMount, dropped, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
 
-const approle: Area = async (source) => {
+const approle: Area = async (source, context) => {
   const mount = await authMount(source, 'approle', 'approle-area');
   const { at, write, tryLogin } = mount;
   const limits = { secret_id_bound_cidrs: '127.0.0.0/8', secret_id_num_uses: 9, secret_id_ttl: 3600 };
@@ -58,11 +58,10 @@ const approle: Area = async (source) => {
   }
   const before = await lookUp(source);
   return {
-    'roles read the same': await mount.sameReads([
-      'role?list=true',
-      'role/plain/role-id',
-      'role/full/secret-id?list=true',
-    ]),
+    'roles read the same': await mount.sameReads(
+      ['role?list=true', 'role/plain/role-id', 'role/full/secret-id?list=true'],
+      dropped(context),
+    ),
     'a secret ID keeps its accessor, times and limits': async (target) =>
       assert.deepEqual(await lookUp(target), before),
     'tokens renew and clients log in': each(...logins.map(({ carriesOn }) => carriesOn)),

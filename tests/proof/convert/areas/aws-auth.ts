@@ -12,7 +12,7 @@ import {
 } from '@holdfast/core/testing/backends/aws-auth';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Area } from '../area.ts';
-import { authMount, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { absentFromOpenBao, authMount, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
 
 const [ANN, ROLE, PROFILE] = [arnOf('user/staff/ann'), arnOf('role/apps/web'), arnOf('instance-profile/web')];
 const OF_ENTERPRISE = [
@@ -68,8 +68,9 @@ function awsAccount(url: string) {
   return { url, instance, asked, answer };
 }
 
-const awsAuth: Area = async (source, { t, name }) => {
-  if (name === 'openbao') return {};
+const awsAuth: Area = async (source, context) => {
+  const { t, name } = context;
+  if (name === 'openbao') return absentFromOpenBao(source, context, 'aws');
   const { server: aws } = await serveOutside(t, awsAccount, 'http');
   const signer = new DocumentSigner('rsa');
   const [mount, full] = [

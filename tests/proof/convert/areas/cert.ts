@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { certify, type Holder, responder, revocationList } from '@holdfast/core/base/x509/testing/authority';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Area } from '../area.ts';
-import { authMount, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { authMount, dropped, each, isNewToOpenBao, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
 
 const showing = ({ pem, keyPem }: Holder) => ({ shows: { cert: pem, key: keyPem } });
 
-const cert: Area = async (source, { t }) => {
+const cert: Area = async (source, context) => {
+  const { t } = context;
   const root = await certify('CN=Root', { authority: {} });
   const names = { dns: ['web.test'], emails: ['web@shop.test'], uris: ['spiffe://shop/web'] };
   const extensions = { '1.2.3.4': Buffer.from('\x0c\x04blue') };
@@ -43,7 +44,7 @@ const cert: Area = async (source, { t }) => {
       allowed_dns_sans: names.dns,
       allowed_email_sans: names.emails,
       allowed_uri_sans: names.uris,
-      allowed_organizations: 'shop',
+      allowed_organizations: isNewToOpenBao(context) ? [] : 'shop',
       allowed_organizational_units: ['ops', 'Sales, East'],
       required_extensions: '1.2.3.4:bl*',
       allowed_metadata_extensions: '1.2.3.4',
@@ -52,7 +53,7 @@ const cert: Area = async (source, { t }) => {
       ocsp_servers_override: ocsp.url,
       ocsp_fail_open: true,
       ocsp_query_all_servers: true,
-      ocsp_this_update_max_age: 86_400,
+      ocsp_this_update_max_age: isNewToOpenBao(context) ? 0 : 86_400,
       ocsp_max_retries: 0,
     },
     ['lease', 'ocsp_enabled'],
@@ -77,8 +78,11 @@ const cert: Area = async (source, { t }) => {
   fetches = 0;
   return {
     'roles and CRLs read the same': each(
-      await mount.sameReads(),
-      await unbound.sameReads([], ['enable_metadata_on_failures']),
+      await mount.sameReads([], dropped(context, 'ocsp_max_retries')),
+      await unbound.sameReads(
+        [],
+        ['enable_metadata_on_failures', ...dropped(context, 'ocsp_max_retries', 'role_cache_size')],
+      ),
     ),
     async 'clients carry on, and the responder is asked'(target) {
       await each(full.carriesOn, plain.carriesOn, old.carriesOn)(target);

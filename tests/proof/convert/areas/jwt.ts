@@ -5,13 +5,14 @@ import { REVIEWER, testApiServer } from '@holdfast/core/backends/auth/kubernetes
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Area } from '../area.ts';
-import { authMount, each, externalGroup, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { authMount, dropped, each, externalGroup, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
 
 const CALLBACK = 'http://127.0.0.1:8250/oidc/callback';
 const NOT_SHOWN = ['callback_mode', 'status', 'unsupported_critical_cert_extensions'];
 const inAnHour = () => ({ iat: Math.floor(Date.now() / 1000), exp: Math.floor(Date.now() / 1000) + 3600 });
 
-const jwt: Area = async (source, { t, name }) => {
+const jwt: Area = async (source, context) => {
+  const { t, name, exported } = context;
   const { server: issuer, caPem } = await serveOutside(t, (url) => testIssuer(nodeCrypto(), url, Date.now));
   const key = await signer(nodeCrypto(), 'ES256');
   const oidc = await authMount(source, 'oidc', 'jwt-oidc');
@@ -30,7 +31,7 @@ const jwt: Area = async (source, { t, name }) => {
       default_role: 'browser',
       provider_config: { provider: 'secureauth' },
       namespace_in_state: false,
-      unsupported_critical_cert_extensions: ['2.5.29.54'],
+      unsupported_critical_cert_extensions: exported?.origin === 'holdfast' ? [] : ['2.5.29.54'],
     },
     [
       ...Object.keys(published),
@@ -82,7 +83,10 @@ const jwt: Area = async (source, { t, name }) => {
     groups: 'dev,ops',
   };
   const logins = [await found.login({ role: 'full', jwt: await issuer.sign(claims) })];
-  const reads = [await oidc.sameReads([], NOT_SHOWN), await found.sameReads([], NOT_SHOWN)];
+  const reads = [
+    await oidc.sameReads([], NOT_SHOWN),
+    await found.sameReads([], [...NOT_SHOWN, ...dropped(context)]),
+  ];
   const configs = {
     static: { jwt_validation_pubkeys: key.pem },
     published,
@@ -104,7 +108,10 @@ const jwt: Area = async (source, { t, name }) => {
   }
   issuer.asked.length = 0;
   return {
-    'the restore does not call the issuer': async () => assert.deepEqual(issuer.asked, []),
+    // OpenBao asks the issuer at each read of a configuration, and an export ends with such reads.
+    ...(!(exported && name === 'openbao') && {
+      'the restore does not call the issuer': async () => assert.deepEqual(issuer.asked, []),
+    }),
     'configurations and roles read the same': each(...reads),
     'clients carry on': each(...logins.map(({ carriesOn }) => carriesOn)),
     async 'bound claims hold'(target) {
@@ -123,7 +130,8 @@ const jwt: Area = async (source, { t, name }) => {
   };
 };
 
-const kubernetes: Area = async (source, { t }) => {
+const kubernetes: Area = async (source, context) => {
+  const { t } = context;
   const { server: api, caPem } = await serveOutside(t, testApiServer);
   api.accounts.set('u1', { namespace: 'team', name: 'app' });
   const key = await signer(nodeCrypto(), 'ES256');
@@ -159,7 +167,10 @@ const kubernetes: Area = async (source, { t }) => {
   });
   const [byName, byUid] = [await full.login(await pod('cluster')), await plain.login(await pod('any'))];
   return {
-    'Kubernetes reads the same': each(await full.sameReads(), await plain.sameReads()),
+    'Kubernetes reads the same': each(
+      await full.sameReads([], dropped(context, 'use_annotations_as_alias_metadata')),
+      await plain.sameReads(),
+    ),
     async 'pods carry on, with the same reviewer and issuer'(target) {
       await each(byUid.carriesOn, byName.carriesOn)(target);
       assert.equal(api.asked.at(-1)?.bearer, reviewer);

@@ -5,9 +5,17 @@ import { ACME, ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/githu
 import { serveOutside } from '../../../acceptance/outside.ts';
 import { GROUPS, PASSWORD, PEOPLE, startOpenLdap } from '../../ldap/servers.ts';
 import type { Area } from '../area.ts';
-import { authMount, each, externalGroup, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import {
+  absentFromOpenBao,
+  authMount,
+  dropped,
+  each,
+  externalGroup,
+  OLD_TOKEN_FIELDS,
+  TOKEN_FIELDS,
+} from '../auth-mount.ts';
 
-const userpass: Area = async (source) => {
+const userpass: Area = async (source, context) => {
   const mount = await authMount(source, 'userpass', 'logins-userpass');
   const secret = { password: 'grün und blau' };
   await mount.writeAll('users/Full', { ...TOKEN_FIELDS, ...secret }, ['password_hash']);
@@ -15,7 +23,7 @@ const userpass: Area = async (source) => {
   await mount.write('users/plain', secret);
   const [full, old] = [await mount.login(secret, 'login/FULL'), await mount.login(secret, 'login/old')];
   return {
-    'users read the same': await mount.sameReads(),
+    'users read the same': await mount.sameReads([], dropped(context)),
     'users carry on': each(full.carriesOn, old.carriesOn),
     async 'a wrong password and changed policies are refused'(target) {
       assert.equal((await mount.tryLogin(target, { password: 'x' }, 'login/plain')).status, 400);
@@ -48,7 +56,7 @@ const github: Area = async (source, { t }) => {
   };
 };
 
-const ldap: Area = async (source, { t }) => {
+const ldap: Area = async (source, { t, exported }) => {
   const { logins, url, tlsUrl, tls } = await startOpenLdap(t);
   const mountAt = (name: string) => authMount(source, 'ldap', `logins-ldap-${name}`);
   const [full, searching, binding] = [
@@ -115,7 +123,8 @@ const ldap: Area = async (source, { t }) => {
   const bound = await binding.login({ password: PASSWORD }, 'login/ann');
   return {
     'LDAP reads the same': each(
-      await full.sameReads(),
+      // An export sets it, because Holdfast refuses an empty password in any case.
+      await full.sameReads([], exported ? ['deny_null_bind'] : []),
       await searching.sameReads(['groups?list=true']),
       await binding.sameReads(),
     ),
@@ -133,7 +142,12 @@ const ldap: Area = async (source, { t }) => {
 /** OpenBao has only userpass built in. */
 const people: Area = async (source, context) => ({
   ...(await userpass(source, context)),
-  ...(context.name !== 'openbao' && { ...(await github(source, context)), ...(await ldap(source, context)) }),
+  ...(context.name === 'openbao'
+    ? {
+        ...(await absentFromOpenBao(source, context, 'github')),
+        ...(await absentFromOpenBao(source, context, 'ldap')),
+      }
+    : { ...(await github(source, context)), ...(await ldap(source, context)) }),
 });
 
 export default people;
