@@ -102,7 +102,8 @@ const database: Area = async (source, { name, t, exported }) => {
   return {
     'connections, roles and passwords read the same': await sameReads(
       [...paths, 'static-creds/reports', 'static-creds/yearly'],
-      ['ttl'],
+      // OpenBao does not show verify_connection.
+      ['ttl', ...(exported && name === 'openbao' ? ['verify_connection'] : [])],
     ),
     async 'a rotated root password creates users, also when its rotation was cut off'(target) {
       // The target of an export finishes the rotation within a minute, unless Holdfast already has.

@@ -160,11 +160,6 @@ function changesOf(item: ExportItem, connection: Connection, password: string): 
       `config/${name}`,
       `${error.message}. It is exported with its passwords but without its address, so it creates, rotates and revokes nothing until you write the address in the target`,
     );
-    return {
-      connection_url: undefined,
-      host: undefined,
-      private_key: undefined,
-      tls_certificate_key: undefined,
-    };
+    return { connection_url: undefined, host: undefined };
   }
 }
