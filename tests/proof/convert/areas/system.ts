@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Site } from '../../../acceptance/site.ts';
-import { type Area, findingAt, sameReads } from '../area.ts';
+import { type Area, sameReads } from '../area.ts';
 
 const TUNING = {
   description: 'tuned',
@@ -50,9 +50,7 @@ const SETTINGS = {
 /** The target keeps its own built-in mounts, and OpenBao counts only by address. */
 const NOT_EXPORTED = ['uuid', 'group_by'];
 
-const area: Area = async (source, { name, exported }) => {
-  // OpenBao takes its devices from its configuration file.
-  const losesAudit = exported !== undefined && name === 'openbao';
+const area: Area = async (source, { exported }) => {
   for (const [path, body] of Object.entries(SETTINGS)) await source.must('POST', path, body);
   const { policy } = (await source.must('GET', 'sys/policies/acl/default')).data;
   await source.must('POST', 'sys/policies/acl/default', {
@@ -82,13 +80,7 @@ const area: Area = async (source, { name, exported }) => {
   return {
     'mounts, policies and settings read the same': await sameReads(
       source,
-      [
-        ...Object.keys(SETTINGS),
-        ...builtIn,
-        'sys/policies/acl/default',
-        ...(losesAudit ? [] : ['sys/audit']),
-        'system/generic/a',
-      ],
+      [...Object.keys(SETTINGS), ...builtIn, 'sys/policies/acl/default', 'sys/audit', 'system/generic/a'],
       [
         'running_plugin_version',
         'deprecation_status',
@@ -98,8 +90,6 @@ const area: Area = async (source, { name, exported }) => {
       ],
     ),
     async 'the audit log goes on with the same hashes'(target) {
-      if (losesAudit)
-        return assert.match(findingAt(exported.report().losses, 'sys/audit/system'), /configuration file/);
       await target.must('POST', 'system/kv/a', { value: 'after the restore' });
       assert.ok(readFileSync(log, 'utf8').includes(`"value":"${hash}"`));
     },
