@@ -23,7 +23,9 @@ async function begin(site: Site, target: Site, tokens: readonly string[] = []) {
   const child = spawn(join(ROOT, 'bin', 'holdfast'), args, { env: { ...process.env, ...env } });
   const [ended, output] = [once(child, 'close'), { text: '' }];
   for (const stream of [child.stdout, child.stderr])
-    stream.on('data', (piece) => void (output.text += piece));
+    stream.on('data', (piece) => {
+      output.text += piece;
+    });
   child.stdin.end(quorumOf(target).join('\n'));
   const nonce = await until(
     () => `a nonce in ${output.text}`,
@@ -82,7 +84,7 @@ test('an export of a DR pair', async (t) => {
     assert.match(loss.stdout + loss.stderr, /only OpenBao takes namespaces[\s\S]*-partial/);
     await a.must('DELETE', 'sys/namespaces/team');
     const own = await runExport(a, await startSite(inner, 'other'));
-    assert.match(own.stderr, /neither Vault nor OpenBao/);
+    assert.match(own.stderr, /not a snapshot of Vault or OpenBao/);
     assert.deepEqual(
       [wrongTarget, wrongShare, loss, own].map(({ status }) => status),
       [2, 2, 2, 2],
@@ -90,25 +92,31 @@ test('an export of a DR pair', async (t) => {
     assert.ok(await isEmpty(target));
   });
 
-  await t.test(
-    'if the command is killed while writes are stopped, the cluster resumes, and the target stays empty',
-    async () => {
-      const { child, ended, output, consent } = await begin(a, target);
-      child.stderr.on('data', () => output.text.includes('Export: ') && child.kill('SIGKILL'));
-      await consent();
-      await ended;
-      assert.match((await put(a, 'meanwhile', 1)).text, /takes no writes/);
-      await until('writes resume', async () => (await put(a, 'meanwhile', 1)).status === 200);
-      assert.ok(await isEmpty(target));
-    },
-  );
+  for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+    await t.test(
+      `after ${signal} while writes are stopped, the cluster resumes, and the target stays empty`,
+      async () => {
+        const { child, ended, output, consent } = await begin(a, target);
+        process.kill(target.node.pid ?? assert.fail(), 'SIGSTOP');
+        await consent();
+        await until('writes stop', async () => /takes no writes/.test((await put(a, 'meanwhile', 1)).text));
+        child.kill(signal);
+        process.kill(target.node.pid ?? assert.fail(), 'SIGCONT');
+        await ended;
+        if (signal === 'SIGINT') assert.match(output.text, /interrupted[\s\S]*serves as before/);
+        assert.equal((await put(a, 'meanwhile', 1)).status, signal === 'SIGINT' ? 200 : 503);
+        await until('writes resume', async () => (await put(a, 'meanwhile', 1)).status === 200);
+        assert.ok(await isEmpty(target));
+      },
+    );
+  }
 
   await t.test('if the target is lost before the snapshot, the cluster resumes at once', async () => {
     const { ended, output, consent } = await begin(a, target);
     await target.stop('SIGKILL');
     await consent();
     assert.deepEqual(await ended, [2, null]);
-    assert.match(output.text, /Error sending the snapshot[\s\S]*serves as before/);
+    assert.match(output.text, /the target[\s\S]*serves as before/);
     assert.equal((await put(a, 'meanwhile', 2)).status, 200);
     await target.node.start();
     await target.unseal();

@@ -37,6 +37,7 @@ type Exported = {
   readonly doubt: string | undefined;
 };
 
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const PROGRESS_MS = 5000;
 /** For a target that may never have got the whole snapshot. */
 const DOUBTFUL_MS_MAX = 60_000;
@@ -111,32 +112,40 @@ async function prepare(
   });
 }
 
-function read(session: Session, nonce: string, what: string): Promise<ExportStatus> {
+function read(session: Session, nonce: string, what: string, signal?: AbortSignal): Promise<ExportStatus> {
   let shown = Number.NEGATIVE_INFINITY;
   return awaitEndOf(session, nonce, 'exporting', ({ items }) => {
+    signal?.throwIfAborted();
     if (Date.now() - shown < PROGRESS_MS) return;
     shown = Date.now();
     session.host.stderr.write(`${what}: ${items} items read.\n`);
   });
 }
 
+/** From the stop of writes to the last byte. An interruption cancels the export at once, instead of after the server's wait. */
 async function transfer(session: Session, target: Target, nonce: string): Promise<Exported> {
-  session.host.stderr.write('Stopping writes, rotation and revocation.\n');
-  await send(session, 'start', { nonce });
-  const status = await read(session, nonce, 'Export');
-  if (status.state !== 'ready') {
-    if (status.report !== undefined) printExport(session.terminal, status);
-    throw new Failure(2, `Error: ${status.message}.`);
-  }
+  const interruption = new AbortController();
+  const interrupt = () => interruption.abort(new Failure(2, 'The export was interrupted.'));
+  const { signal } = interruption;
   // A step that fails reports it.
   const heartbeat = setInterval(() => void readStatus(session).catch(() => undefined), EXPORT_SILENCE_MS / 6);
+  for (const name of SIGNALS) process.on(name, interrupt);
   try {
+    session.host.stderr.write('Stopping writes, rotation and revocation.\n');
+    await send(session, 'start', { nonce });
+    const status = await read(session, nonce, 'Export', signal);
+    if (status.state !== 'ready') {
+      if (status.report !== undefined) printExport(session.terminal, status);
+      throw new Failure(2, `Error: ${status.message}.`);
+    }
     const accessor = await orFail('Error reading the token store', tokenAccessor(session.client));
     const readings = await readAll(session.client, status.report?.checks ?? []);
-    const handover = await handOver(session, target, nonce);
+    signal.throwIfAborted();
+    const handover = await handOver(session, target, nonce, signal);
     return { status, accessor, readings, doubt: handover.kind === 'unknown' ? handover.reason : undefined };
   } finally {
     clearInterval(heartbeat);
+    for (const name of SIGNALS) process.off(name, interrupt);
   }
 }
 

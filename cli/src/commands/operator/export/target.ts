@@ -16,6 +16,8 @@ export type Target = {
   readonly keys: readonly string[];
   /** For `target_plugins`. */
   readonly plugins: readonly string[];
+  /** The paths of its mounts at the beginning. */
+  readonly mounts: string;
 };
 
 export const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
@@ -27,6 +29,7 @@ const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;
 /** A server loads every lease and entity before it serves. */
 const RESTORED_MS_MAX = 15 * 60_000;
 const POLL_MS = 100;
+const PROBE_MS_MAX = 10_000;
 const AUDIT_DEVICES = ['audit/file', 'audit/socket', 'audit/syslog'];
 
 /** Checks the target, and asks for its unseal keys. */
@@ -40,6 +43,11 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
   if (seal.get('recovery_seal') === true)
     throw refuse(
       'it has an auto seal. Initialize it with a Shamir seal, and migrate its seal after the export',
+    );
+  const leader = await orFail('Error reading the status of the target', client.json('GET', 'sys/leader'));
+  if (leader.get('is_self') !== true)
+    throw refuse(
+      `it is a standby node. Give -to the address of the active node, ${textOf(leader.get('leader_address'))}`,
     );
   const token = await orFail(
     'Error checking the token of the target',
@@ -76,7 +84,12 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
         `Too few unseal keys of the target: the input ended after ${keys.length} of ${threshold}. Give different keys, one on each line.`,
       ),
     );
-  return { client, keys, plugins: [...builtIn.map((one) => `${one['type']}/${one['name']}`), ...devices] };
+  return {
+    client,
+    keys,
+    mounts: await mountsOf(client),
+    plugins: [...builtIn.map((one) => `${one['type']}/${one['name']}`), ...devices],
+  };
 }
 
 function whyUnsupported(product: keyof typeof OLDEST, version: string): string | undefined {
@@ -86,6 +99,22 @@ function whyUnsupported(product: keyof typeof OLDEST, version: string): string |
   const [majorMin, minorMin] = OLDEST[product];
   if (major > majorMin || (major === majorMin && minor >= minorMin)) return undefined;
   return `it runs ${product} ${version}, which would ignore some restrictions. Use ${product} ${majorMin}.${minorMin} or later`;
+}
+
+/** Just before this cluster stops: the target still answers, and nobody has begun to use it. */
+export async function mustBeUnchanged({ client, mounts }: Target): Promise<void> {
+  const transport = { ...client.settings.transport, timeoutMs: PROBE_MS_MAX, maxRetries: 0 };
+  if ((await mountsOf(client.with({ transport }))) !== mounts)
+    throw new Failure(2, 'The target is no longer empty: its mounts have changed since the export began.');
+}
+
+async function mountsOf(client: Client): Promise<string> {
+  const tables = ['sys/mounts', 'sys/auth'].map((path) => dataOf(client, path));
+  return JSON.stringify(
+    (await orFail('Error reading the mounts of the target', Promise.all(tables))).map((table) =>
+      Object.keys(table).sort(),
+    ),
+  );
 }
 
 /** In base64. */
