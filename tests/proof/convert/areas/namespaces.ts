@@ -43,11 +43,11 @@ const area: Area = async (source, { name, exported }) => {
       ['uuid', 'locked', 'token_type', 'running_plugin_version', 'deprecation_status'],
     ),
     ...(await fillIdentity(source, INNER, exported?.origin === 'holdfast')),
-    async 'a locked namespace opens only with its key'(target) {
+    async 'a locked namespace opens only with its key, or after an export with a root token'(target) {
       const unlock = 'sys/namespaces/api-lock/unlock/namespaces-locked';
       assert.equal((await target.call('POST', unlock, { unlock_key: 'another' })).status, 400);
       assert.deepEqual(await reach(target, target.rootToken), [200, 200, 503]);
-      await target.must('POST', unlock, { unlock_key });
+      await target.must('POST', unlock, exported ? {} : { unlock_key });
       assert.deepEqual(await reach(target, target.rootToken), [200, 200, 200]);
     },
     async 'old and new tokens stay within their namespace'(target) {

@@ -10,7 +10,8 @@ import { type Area, type Checks, sameReads } from '../area.ts';
 const POLICY = 'path "*" { capabilities = ["create", "read", "update", "list", "sudo"] }';
 const CALLBACK = 'http://127.0.0.1:9/callback';
 
-const area: Area = async (source, { name }) => {
+const area: Area = async (source, { name, exported }) => {
+  const isExport = exported !== undefined;
   await source.must('PUT', 'sys/policy/tokens', { policy: POLICY });
   await source.must('POST', 'sys/auth/tokens-users', { type: 'userpass' });
   await source.must('POST', 'auth/tokens-users/users/ann', {
@@ -20,12 +21,13 @@ const area: Area = async (source, { name }) => {
     max_ttl: '4h',
   });
   return {
-    ...(await kinds(source)),
+    ...(await kinds(source, isExport)),
     ...(await wrapping(source)),
     ...(await leases(source)),
-    ...(await audit(source)),
-    ...(name !== 'vault-v1.1.3' && (await accessTokens(source))),
-    ...(name === 'openbao' && (await namespaces(source))),
+    // OpenBao takes no audit device from an export.
+    ...(!(isExport && name === 'openbao') && (await audit(source))),
+    ...(name !== 'vault-v1.1.3' && (await accessTokens(source, isExport))),
+    ...(name === 'openbao' && (await namespaces(source, isExport))),
   };
 };
 export default area;
@@ -66,11 +68,17 @@ async function lookup(site: Site, token: string) {
     : facts;
 }
 
-async function kinds(source: Site): Promise<Checks> {
+/** Batch tokens do not survive an export. */
+function surviving(tokens: readonly string[], isExport: boolean): readonly string[] {
+  return tokens.filter((token) => !isExport || !/^(?:hvb|b)\./.test(token));
+}
+
+async function kinds(source: Site, isExport: boolean): Promise<Checks> {
   const role = {
     period: '1h',
     explicit_max_ttl: '5h',
-    bound_cidrs: '127.0.0.1/32,10.0.0.0/8',
+    // Only Holdfast shows the /32 of a token's CIDR.
+    bound_cidrs: isExport ? '127.0.0.1,10.0.0.0/8' : '127.0.0.1/32,10.0.0.0/8',
     path_suffix: 'one',
     disallowed_policies: 'admin',
   };
@@ -107,7 +115,8 @@ async function kinds(source: Site): Promise<Checks> {
   const owners = [held.chosen, held.login, held.secondRoot];
   for (const [n, token] of owners.entries())
     await source.must('POST', 'cubbyhole/tokens/note', { n }, { token });
-  const lookups = (site: Site) => Promise.all(Object.values(held).map((token) => lookup(site, token)));
+  const lookups = (site: Site) =>
+    Promise.all(surviving(Object.values(held), isExport).map((token) => lookup(site, token)));
   const before = await lookups(source);
   return {
     roles: await sameReads(source, ['auth/token/roles/tokens', 'auth/token/roles/tokens-far']),
@@ -133,8 +142,8 @@ async function kinds(source: Site): Promise<Checks> {
       assert.equal((await target.call('POST', 'auth/token/renew', { token: held.fixed })).status, 400);
     },
     async 'restrictions and revocations hold'(target) {
-      for (const token of [held.counted, held.child, held.batchChild, held.batch, orphaned])
-        assert.ok(await works(target, token));
+      for (const token of [held.counted, held.child, orphaned]) assert.ok(await works(target, token));
+      for (const token of [held.batchChild, held.batch]) assert.equal(await works(target, token), !isExport);
       await target.must('POST', 'auth/token/revoke', { token: parent });
       for (const token of [
         held.counted,
@@ -153,11 +162,15 @@ async function kinds(source: Site): Promise<Checks> {
           n,
         });
     },
-    async 'an index header of the source blocks nobody'(target) {
-      assert.ok(
-        await works(target, held.login, { 'x-vault-index': btoa(`v1:source:999999999:0:${'0'.repeat(64)}`) }),
-      );
-    },
+    ...(!isExport && {
+      async 'an index header of the source blocks nobody'(target: Site) {
+        assert.ok(
+          await works(target, held.login, {
+            'x-vault-index': btoa(`v1:source:999999999:0:${'0'.repeat(64)}`),
+          }),
+        );
+      },
+    }),
   };
 }
 
@@ -250,7 +263,7 @@ async function audit(source: Site): Promise<Checks> {
   };
 }
 
-async function accessTokens(source: Site): Promise<Checks> {
+async function accessTokens(source: Site, isExport: boolean): Promise<Checks> {
   const provider = 'identity/oidc/provider/tokens';
   await source.must('POST', 'identity/oidc/scope/tokens', { template: '{"who": {{identity.entity.name}}}' });
   await source.must('POST', 'identity/oidc/client/tokens', {
@@ -266,6 +279,12 @@ async function accessTokens(source: Site): Promise<Checks> {
   const { access_token } = await source.must('POST', `${provider}/token`, grant, { token: '' });
   const bearer = { token: '', headers: { authorization: `Bearer ${access_token}` } };
   const before = await source.must('GET', `${provider}/userinfo`, undefined, bearer);
+  if (isExport)
+    return {
+      async 'an OIDC access token is refused'(target) {
+        assert.equal((await target.call('GET', `${provider}/userinfo`, undefined, bearer)).status, 401);
+      },
+    };
   return {
     async 'an OIDC access token works at its provider only'(target) {
       assert.deepEqual(await target.must('GET', `${provider}/userinfo`, undefined, bearer), before);
@@ -278,7 +297,7 @@ async function accessTokens(source: Site): Promise<Checks> {
   };
 }
 
-async function namespaces(source: Site): Promise<Checks> {
+async function namespaces(source: Site, isExport: boolean): Promise<Checks> {
   await source.must('POST', 'sys/namespaces/tokens-team', {});
   await source.must('PUT', 'tokens-team/sys/policy/tokens', { policy: POLICY });
   await source.must('POST', 'tokens-team/auth/token/roles/web', { token_period: '1h' });
@@ -288,18 +307,20 @@ async function namespaces(source: Site): Promise<Checks> {
   const owners = [parent, child];
   for (const [n, token] of owners.entries())
     await source.must('POST', 'tokens-team/cubbyhole/note', { n }, { token });
-  const before = [await lookup(source, child), await lookup(source, batch)];
+  const held = surviving([child, batch], isExport);
+  const lookups = (site: Site) => Promise.all(held.map((token) => lookup(site, token)));
+  const before = await lookups(source);
   return {
     ...(await leases(source, 'tokens-team/')),
     async 'the tokens of a namespace stay in it, and end with their parent above it'(target) {
-      assert.deepEqual([await lookup(target, child), await lookup(target, batch)], before);
+      assert.deepEqual(await lookups(target), before);
       assert.equal(await renew(target, child), 3600);
-      for (const [n, token] of owners.entries())
-        assert.deepEqual(
-          (await target.must('GET', 'tokens-team/cubbyhole/note', undefined, { token })).data,
-          { n },
-        );
-      for (const token of [child, batch]) {
+      for (const [n, token] of owners.entries()) {
+        // An export puts a cubbyhole into the namespace of its token.
+        const path = `${isExport && token === parent ? '' : 'tokens-team/'}cubbyhole/note`;
+        assert.deepEqual((await target.must('GET', path, undefined, { token })).data, { n });
+      }
+      for (const token of held) {
         await target.must('GET', 'tokens-team/sys/mounts', undefined, { token });
         assert.equal((await target.call('GET', 'sys/mounts', undefined, { token })).status, 403);
       }

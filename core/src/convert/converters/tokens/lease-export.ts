@@ -151,16 +151,17 @@ async function lifeOf(
     );
     return ended;
   }
-  if (token !== undefined && lease.tokenExpireTime === undefined) return { expireTime, holder: token };
-  return {
-    expireTime,
-    holder: await putHolder(item, tokens, token, token?.home ?? home, lease.tokenExpireTime ?? expireTime),
-  };
+  if (token?.home === home && lease.tokenExpireTime === undefined) return { expireTime, holder: token };
+  const maxTtlMs = item.mount.entry.config.maxLeaseTtlMs || item.config.maxLeaseTtlMs;
+  const end = lease.tokenExpireTime ?? (token ? Math.max(expireTime, item.now + maxTtlMs) : expireTime);
+  return { expireTime, holder: await putHolder(item, tokens, token, home, end) };
 }
 
 /**
- * A service token without policies takes the place of a batch token: the lease ends with it, and with its parent. A lease without
- * any token gets one too, because `sys/leases/tidy` would revoke it.
+ * A service token without policies holds a lease that the target would otherwise mishandle. The lease ends with it, and with its parent.
+ * - That of a batch token, which does not return.
+ * - One without any token, which `sys/leases/tidy` would revoke.
+ * - That of a token from a parent namespace, because OpenBao revokes only the leases in a token's own namespace.
  */
 async function putHolder(
   item: ExportItem,

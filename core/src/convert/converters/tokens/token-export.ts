@@ -16,6 +16,7 @@ import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { durationOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { idInTarget } from '../identity/names-export.ts';
 import { LEASES } from './source-lease.ts';
 import { ACCESSORS, PARENTS, TOKENS, tokenLeaseId } from './source-token.ts';
 import { builtInMount, type ReturningToken, type TargetTokens, targetTokens } from './target-tokens.ts';
@@ -29,6 +30,8 @@ const NO_LOGIN =
   'no auth method issued these tokens, so their clients cannot log in again: put each that is still needed into the -tokens file';
 const UNREAD =
   'these wrapped responses can no longer be unwrapped, unless their tokens are in the -tokens file';
+const TIDY_UNLINKS =
+  'in OpenBao 2.7, a tidy of tokens unlinks each child in a namespace from its parent, and it then outlives the revocation of that parent';
 
 export async function exportToken(root: ExportItem): Promise<void> {
   const tokens = await targetTokens(root);
@@ -43,7 +46,8 @@ export async function exportToken(root: ExportItem): Promise<void> {
   await item.part(`/${client}`, async () => {
     const entity = await entityOf(item, token);
     const auth = { ...(await aliasesOf(item, token, entity)), ...(await renewalOf(item, token)) };
-    await putToken(item, tokens, { ...token, entry: withEntity(token.entry, entity) }, auth);
+    await putToken(item, tokens, { ...token, entry: withEntity(item, token.entry, entity) }, auth);
+    if (token.parent && token.home.namespace) item.note('tidy', TIDY_UNLINKS);
     if (token.isGiven) return;
     const type = token.mount?.entry.type;
     item.needsLogin(client, type === undefined ? UNREAD : type === 'token' ? NO_LOGIN : LOG_IN);
@@ -154,10 +158,10 @@ async function entityOf(
 }
 
 /** The target follows only the merges that the entity lists. */
-function withEntity(token: TokenEntry, entity: Entity | undefined): TokenEntry {
-  return entity === undefined || entity.mergedEntityIds?.includes(token.entityId)
-    ? token
-    : { ...token, entityId: entity.id };
+function withEntity(item: ExportItem, token: TokenEntry, entity: Entity | undefined): TokenEntry {
+  const id =
+    entity === undefined || entity.mergedEntityIds?.includes(token.entityId) ? token.entityId : entity.id;
+  return { ...token, entityId: id && idInTarget(item, id) };
 }
 
 /**
