@@ -6,7 +6,7 @@ import { tlsFiles } from '../../client/tls-files.ts';
 import { type Call, command } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
-import { tokenFor } from './source-server.ts';
+import { credentialsIn, tokenFor } from './source-server.ts';
 
 const exportFlags = flags({
   to: {
@@ -108,8 +108,8 @@ Usage: {program} operator export -to=ADDRESS [options]
       if (mode === 'nonce') return submitOneShare(session, call.flags.nonce.trim());
       return mode === 'status' ? showExport(session) : cancelExport(session, call.flags.force);
     }
-    const { exportTo, tokensIn } = await import('./export/procedure.ts');
-    const tokens = call.flags.tokens === '' ? [] : tokensIn(call.flags.tokens);
+    const { exportTo } = await import('./export/procedure.ts');
+    const tokens = call.flags.tokens === '' ? [] : credentialsIn(call.flags.tokens);
     return exportTo(session, await targetOf(call, client), {
       isDryRun: call.flags['dry-run'],
       isPartial: call.flags.partial,

@@ -61,8 +61,20 @@ export async function tokenFor(
 }
 
 export function credentialIn(file: string): string {
+  return pastedText(textIn(file));
+}
+
+/** One on each line. Blank lines and comments are skipped. */
+export function credentialsIn(file: string): readonly string[] {
+  const lines = textIn(file)
+    .split(/[\r\n]+/)
+    .map(pastedText);
+  return lines.filter((line) => line !== '' && !line.startsWith('#'));
+}
+
+function textIn(file: string): string {
   try {
-    return pastedText(readTextFile(file));
+    return readTextFile(file);
   } catch (error) {
     throw new Failure(1, `Error reading ${file}: ${fileCause(error)}`);
   }

@@ -1,13 +1,11 @@
 /** The steps of an export: dry run, preparation of the target, key shares, reading, handover, verification. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { EXPORT_SILENCE_MS, type ExportReport, type ExportStatus } from '@holdfast/api/export-status';
-import { pastedText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import type { Client } from '../../../client/client.ts';
 import type { ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { credentialIn } from '../source-server.ts';
 import { collectShares } from './control.ts';
 import { handOver } from './handover.ts';
 import { printExport } from './report.ts';
@@ -43,14 +41,6 @@ const PROGRESS_MS = 5000;
 const DOUBTFUL_MS_MAX = 60_000;
 const UNDO_ATTEMPTS = 10;
 const UNDO_PAUSE_MS = 2000;
-
-/** Blank lines and comments are skipped. */
-export function tokensIn(file: string): readonly string[] {
-  const lines = credentialIn(file)
-    .split(/\r\n?|\n/)
-    .map(pastedText);
-  return lines.filter((line) => line !== '' && !line.startsWith('#'));
-}
 
 export async function exportTo(session: Session, targetClient: Client, options: Options): Promise<ExitCode> {
   const { terminal, host } = session;
