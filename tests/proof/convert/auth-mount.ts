@@ -78,6 +78,12 @@ export async function authMount(source: Site, type: string, name: string) {
         site.call('POST', 'auth/token/renew', { token: before.client_token }, shown);
       return {
         renew,
+        /** The token works but is not renewed, and a new login gets the same entity and rights. */
+        logsInAgain: (refusal: RegExp) => async (target: Site) => {
+          await target.must('POST', 'auth/token/lookup', { token: before.client_token });
+          assert.match((await renew(target)).text, refusal);
+          assert.deepEqual(rightsOf(await logIn(target)), rightsOf(before));
+        },
         /** The token is renewed, and a new login gets the same entity and rights. */
         async carriesOn(target: Site): Promise<void> {
           const { status, text, json } = await renew(target);

@@ -182,7 +182,10 @@ const awsAuth: Area = async (source, context) => {
       for (const login of [host, web]) assert.match((await login.renew(target)).text, /running/);
       // Her ARN without its path would match.
       await target.must('POST', mount.at('role/staff'), { bound_iam_principal_arn: arnOf('user/a*') });
-      assert.match((await staff.renew(target)).text, /does not belong/);
+      assert.match(
+        (await staff.renew(target)).text,
+        context.exported ? /no longer bound to ARN/ : /does not belong/,
+      );
     },
   };
 };

@@ -76,6 +76,8 @@ const cert: Area = async (source, context) => {
   // The responder does not read the requests of the source, which leaves their base64 unescaped.
   await mount.write('certs/Full', { ocsp_enabled: true });
   fetches = 0;
+  // OpenBao renews a token only with the certificate of its login, which Holdfast does not store.
+  const isRenewed = !(context.exported && context.name === 'openbao');
   return {
     'roles and CRLs read the same': each(
       await mount.sameReads([], dropped(context, 'ocsp_max_retries')),
@@ -85,11 +87,17 @@ const cert: Area = async (source, context) => {
       ),
     ),
     async 'clients carry on, and the responder is asked'(target) {
-      await each(full.carriesOn, plain.carriesOn, old.carriesOn)(target);
+      const bound = [full, plain].map((login) =>
+        isRenewed ? login.carriesOn : login.logsInAgain(/not renewable/),
+      );
+      await each(...bound, old.carriesOn)(target);
       assert.notEqual(ocsp.asked.length, 0);
     },
     async 'a renewal needs the same certificate, unless binding is disabled'(target) {
-      assert.match((await plain.renew(target, showing(web))).text, /not matching client identity/);
+      assert.match(
+        (await plain.renew(target, showing(web))).text,
+        isRenewed ? /not matching client identity/ : /not renewable/,
+      );
       assert.equal((await old.renew(target, {})).status, 200);
     },
     async 'revocations and constraints hold, without a fetch'(target) {

@@ -67,6 +67,7 @@ const jwt: Area = async (source, context) => {
     },
     [
       'callback_mode',
+      'groups_claim_optional',
       'oauth2_metadata',
       'oidc_disable_confirmation',
       'poll_interval',
@@ -172,7 +173,9 @@ const kubernetes: Area = async (source, context) => {
       await plain.sameReads(),
     ),
     async 'pods carry on, with the same reviewer and issuer'(target) {
-      await each(byUid.carriesOn, byName.carriesOn)(target);
+      const isRenewed = !(context.exported && context.name === 'openbao');
+      for (const login of [byUid, byName])
+        await (isRenewed ? login.carriesOn : login.logsInAgain(/not renewable/))(target);
       assert.equal(api.asked.at(-1)?.bearer, reviewer);
       assert.equal((await full.tryLogin(target, await pod('other'))).status, 403);
     },

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { ACME, ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
 import { serveOutside } from '../../../acceptance/outside.ts';
+import type { Site } from '../../../acceptance/site.ts';
 import { GROUPS, PASSWORD, PEOPLE, startOpenLdap } from '../../ldap/servers.ts';
 import type { Area } from '../area.ts';
 import {
@@ -33,7 +34,7 @@ const userpass: Area = async (source, context) => {
   };
 };
 
-const github: Area = async (source, { t }) => {
+const github: Area = async (source, { t, exported }) => {
   const { server } = await serveOutside(t, testGitHub, 'http');
   const [full, old] = [
     await authMount(source, 'github', 'logins-github'),
@@ -48,7 +49,17 @@ const github: Area = async (source, { t }) => {
   const [ann, annOfOld] = [await full.login({ token: ANNS_TOKEN }), await old.login({ token: ANNS_TOKEN })];
   return {
     'GitHub reads the same': each(await full.sameReads(), await old.sameReads()),
-    'GitHub users carry on': each(ann.carriesOn, annOfOld.carriesOn),
+    'GitHub users carry on': each(
+      exported ? ann.logsInAgain(/policies do not match/) : ann.carriesOn,
+      annOfOld.carriesOn,
+    ),
+    ...(exported && {
+      async 'Vault does not renew its own tokens with token_policies either'(target: Site) {
+        const own = await target.must('POST', full.at('login'), { token: ANNS_TOKEN });
+        const renewal = await target.call('POST', 'auth/token/renew', { token: own.auth.client_token });
+        assert.match(renewal.text, /policies do not match/);
+      },
+    }),
     async 'a renewal asks GitHub'(target) {
       server.ann.organizations = [];
       assert.match((await ann.renew(target)).text, /not part of required org/);

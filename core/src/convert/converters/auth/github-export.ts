@@ -36,6 +36,11 @@ async function exportConfig(item: ExportItem): Promise<void> {
     }),
     ...(await storedTokenFields(item, 'config', config, TWINS)),
   });
+  if (config.token.policies.length > 0)
+    item.note(
+      'config',
+      'Vault renews no token that has policies from token_policies; assign them in map/teams/default instead',
+    );
   item.verify('config');
 }
 

@@ -21,7 +21,13 @@ export const kubernetesExporter: Exporter = {
     { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
     { keys: ROLES, path: (name) => `role/${name}`, export: exportRole, ifLeftOut: 'nothing' },
   ],
-  login: async (_item, { metadata }) => ({ internal_data: { role: metadata['role'] ?? '' } }),
+  async login({ target }, { metadata }) {
+    if (target.product === 'openbao')
+      throw new Unconvertible(
+        'OpenBao renews it only with the JWT of its login, which Holdfast does not store',
+      );
+    return { internal_data: { role: metadata['role'] ?? '' } };
+  },
 };
 
 /** Without it the target refuses every login. */
