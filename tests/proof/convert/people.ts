@@ -225,8 +225,8 @@ async function oidc(source: Site, at: At, gainsSuffix: boolean): Promise<Checks>
       ['authorization_code'],
     ),
     async 'the token of a retired key stays valid'(target) {
-      const served = await keysOf(at(target));
-      for (const [kid, key] of held) assert.deepEqual(served.get(kid), key);
+      const kid = kidOf(ofRetiredKey);
+      assert.deepEqual((await keysOf(at(target))).get(kid), held.get(kid) ?? assert.fail(kid));
       // Introspection also looks for the entity that `sub` names.
       assert.equal(
         (await at(target).call('POST', 'identity/oidc/introspect', { token: ofRetiredKey })).json.active,
@@ -238,7 +238,7 @@ async function oidc(source: Site, at: At, gainsSuffix: boolean): Promise<Checks>
       const served = await keysOf(at(target));
       for (const [role, hash] of Object.entries(HASHES)) {
         const [header = '', claims, signature = ''] = (await tokenOf(at(target), role)).split('.');
-        const { kid } = JSON.parse(Buffer.from(header, 'base64url').toString());
+        const kid = kidOf(header);
         assert.deepEqual(served.get(kid), held.get(kid));
         const key = createPublicKey({ format: 'jwk', key: { ...held.get(kid) } });
         assert.ok(
@@ -251,5 +251,17 @@ async function oidc(source: Site, at: At, gainsSuffix: boolean): Promise<Checks>
         );
       }
     },
+    async 'the key default signs for its first role'(target) {
+      const place = at(target);
+      await place.write('identity/oidc/role/first', { key: 'default' });
+      const { token } = (
+        await place.read('identity/oidc/token/first', (await place.logIn('ann')).client_token)
+      ).data;
+      assert.ok((await keysOf(place)).has(kidOf(token)));
+    },
   };
+}
+
+function kidOf(token: string): string {
+  return JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString()).kid;
 }

@@ -21,6 +21,16 @@ const area: ExportArea = async (source, context) => {
     ...(await mfa(source, context)),
     ...(await provider(source)),
     ...(context.name === 'openbao' && (await namespace(source, context))),
+    async 'the target logs no error about its identity store'(target) {
+      // OpenBao may load the enforcement of a namespace before the method of its parent, which then works all the same.
+      const lines = (await target.node.log())
+        .split('\n')
+        .filter((line) => !line.includes('failed to find all MFA methods'));
+      assert.deepEqual(
+        lines.filter((line) => /\[ERROR\].*(?:identity|mfa|oidc)/i.test(line)),
+        [],
+      );
+    },
   };
 };
 
