@@ -39,8 +39,15 @@ const area: Area = async (source, { name, exported }) => {
     'namespaces keep their IDs, metadata and mounts': await sameReads(
       source,
       [...entries, quota, `${INNER}kv/a`, `${OUTER}kv/a`, `${INNER}sys/auth/token`, `${INNER}sys/mounts/kv`],
-      // The token type `default` acts as `default-service`.
-      ['uuid', 'locked', 'token_type', 'running_plugin_version', 'deprecation_status'],
+      // The token type `default` acts as `default-service`. OpenBao always groups a quota by IP address.
+      [
+        'uuid',
+        'locked',
+        'token_type',
+        'running_plugin_version',
+        'deprecation_status',
+        ...(exported ? ['group_by'] : []),
+      ],
     ),
     ...(await fillIdentity(source, INNER, exported?.origin === 'holdfast')),
     async 'a locked namespace opens only with its key, or after an export with a root token'(target) {

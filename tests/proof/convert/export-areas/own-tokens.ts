@@ -18,10 +18,11 @@ const area: ExportArea = async (source, { name, exported }) => {
   for (const user of ['ann', 'bob', 'eve'])
     await source.must('POST', `auth/${NAME}/users/${user}`, { password: 'x', policies: NAME, ttl: '2h' });
   return {
+    // First, because a tidy in OpenBao unlinks the children in namespaces, also those that it has created itself.
+    ...(name === 'openbao' && (await namespaces(source, exported))),
     ...(await trees(source, exported)),
     ...(await limits(source, exported)),
     ...(await entities(source, exported)),
-    ...(name === 'openbao' && (await namespaces(source))),
   };
 };
 export default area;
@@ -225,7 +226,7 @@ async function entities(source: Site, exported: Export): Promise<Checks> {
   };
 }
 
-async function namespaces(source: Site): Promise<Checks> {
+async function namespaces(source: Site, exported: Export): Promise<Checks> {
   const team = `${NAME}-team/`;
   await source.must('POST', `sys/namespaces/${NAME}-team`, {});
   await source.must('PUT', `${team}sys/policy/${NAME}`, { policy: POLICY });
@@ -237,6 +238,7 @@ async function namespaces(source: Site): Promise<Checks> {
   for (const token of [top, child, leaf]) issued.push(await issue(source, token, team));
   return {
     async 'a tree across namespaces ends with its leases'(target) {
+      assert.match(findingAt(exported.report().notes, 'auth/token/tidy'), /unlinks/);
       for (const one of issued) assert.ok(await hasLease(target, one, team));
       await target.must('POST', `${team}auth/token/lookup-accessor`, { accessor: leaf.accessor });
       await target.must('POST', 'auth/token/revoke-accessor', { accessor: top.accessor });

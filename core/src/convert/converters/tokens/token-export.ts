@@ -47,7 +47,6 @@ export async function exportToken(root: ExportItem): Promise<void> {
     const entity = await entityOf(item, token);
     const auth = { ...(await aliasesOf(item, token, entity)), ...(await renewalOf(item, token)) };
     await putToken(item, tokens, { ...token, entry: withEntity(item, token.entry, entity) }, auth);
-    if (token.parent && token.home.namespace) item.note('tidy', TIDY_UNLINKS);
     if (token.isGiven) return;
     const type = token.mount?.entry.type;
     item.needsLogin(client, type === undefined ? UNREAD : type === 'token' ? NO_LOGIN : LOG_IN);
@@ -79,6 +78,7 @@ export async function putToken(
   if (parent !== undefined) {
     const folder = `/${parent.home.prefix}${PARENTS}${tokens.nameOf(parent.home, parent.text)}/`;
     item.put(folder + withNamespaceSuffix(name, namespace), EMPTY);
+    if (namespace !== undefined) item.note('/auth/token/tidy', TIDY_UNLINKS);
   }
   if (entry.path === ROOT_TOKEN.path && entry.expireTime === undefined) return;
   const path = relativeTo(namespace, entry.path);
