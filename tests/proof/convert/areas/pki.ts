@@ -1,14 +1,14 @@
 /** PKI: issuers, roles, certificates, CRLs, settings and ACME. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createHmac, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import type { Site } from '../../../acceptance/site.ts';
+import { acmeClient, mountUrl } from '../acme-client.ts';
 import type { Area } from '../area.ts';
 import { mountEngine, revoke } from '../engine.ts';
 
-/** Only certificates and ACME messages name it. */
-const MOUNT_URL = 'https://pki.example.com/v1/pki';
+const MOUNT_URL = mountUrl('pki');
 const URLS = {
   issuing_certificates: '{{cluster_aia_path}}/ca',
   crl_distribution_points: `${MOUNT_URL}/crl`,
@@ -204,7 +204,7 @@ const pki: Area = async (source, { name, exported }) => {
   const lastNumber = Math.max((await crlOf(source)).number, (await crlOf(source, 'crl/delta')).number);
 
   const [spentKey, unusedKey] = [await write(source, 'acme/new-eab'), await write(source, 'acme/new-eab')];
-  const client = acmeClient();
+  const client = acmeClient('pki');
   const account = await client.register(source, spentKey);
   assert.equal(account.status, 201, account.text);
   const order = { identifiers: [{ type: 'dns', value: 'b.example.com' }] };
@@ -241,47 +241,11 @@ const pki: Area = async (source, { name, exported }) => {
     async 'an ACME account orders, and only an unused EAB key admits another'(target) {
       assert.equal((await client.send(target, 'new-order', order)).status, 201);
       assert.match(
-        (await acmeClient().register(target, spentKey)).text,
+        (await acmeClient('pki').register(target, spentKey)).text,
         exported ? /failed to verify eab/ : /used up/,
       );
-      assert.equal((await acmeClient().register(target, unusedKey)).status, 201);
+      assert.equal((await acmeClient('pki').register(target, unusedKey)).status, 201);
     },
   };
 };
 export default pki;
-
-function acmeClient() {
-  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const jwk = publicKey.export({ format: 'jwk' });
-  let identity: object = { jwk };
-  function jws(path: string, header: object, payload: object, signer: (message: Buffer) => Buffer) {
-    const parts = [{ ...header, url: `${MOUNT_URL}/acme/${path}` }, payload].map((part) =>
-      Buffer.from(JSON.stringify(part)).toString('base64url'),
-    );
-    return {
-      protected: parts[0],
-      payload: parts[1],
-      signature: signer(Buffer.from(parts.join('.'))).toString('base64url'),
-    };
-  }
-  async function send(site: Site, path: string, payload: object) {
-    const nonce = (await site.call('GET', 'pki/acme/new-nonce')).headers['replay-nonce'];
-    const body = jws(path, { alg: 'ES256', nonce, ...identity }, payload, (message) =>
-      sign('sha256', message, { key: privateKey, dsaEncoding: 'ieee-p1363' }),
-    );
-    return site.call('POST', `pki/acme/${path}`, body, { token: '' });
-  }
-  async function register(site: Site, { id, key }: AnyJson) {
-    const externalAccountBinding = jws('new-account', { alg: 'HS256', kid: id }, jwk, (message) =>
-      createHmac('sha256', Buffer.from(key, 'base64url')).update(message).digest(),
-    );
-    const answer = await send(site, 'new-account', {
-      termsOfServiceAgreed: true,
-      contact: ['mailto:ann@example.com'],
-      externalAccountBinding,
-    });
-    identity = { kid: answer.headers['location'] };
-    return answer;
-  }
-  return { send, register };
-}

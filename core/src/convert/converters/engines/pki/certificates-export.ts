@@ -147,7 +147,8 @@ async function putUnlessLocal(
   certificate: Certificate | undefined,
 ): Promise<void> {
   const local = await getRevocation(item.view, serial);
-  if (local && listsIn(revocation).every((list) => isOnList(local, list))) return;
+  // One without its certificate has a random serial number, which no other CA uses.
+  if (local && (revocation.otherLists !== undefined || isOnList(local, revocation.list))) return;
   const stored = await item.view.get(CERTIFICATE_PREFIX + serial);
   const taken = await item.once('serial numbers', () => new Map<string, string>());
   const lists = listsIn(revocation).join();
@@ -186,10 +187,16 @@ async function putEntries(
   if (isFirst && listers.length <= 1) return put(0, listers[0]?.issuer.id);
   if (isFirst) put(0);
   for (const { zeros, issuer } of listers) put(zeros, issuer.id);
-  item.note(
-    revokedPath(serial),
-    'the serial number is revoked under several issuers, or they use it for different certificates; certs/revoked on the target lists it for each, with leading zeros',
-  );
+  if (isFirst)
+    item.note(
+      revokedPath(serial),
+      'its issuer is unknown, so it goes on every CRL; certs/revoked on the target lists it again for each, with leading zeros',
+    );
+  else
+    item.lose(
+      revokedPath(serial),
+      'two CAs use this serial number. It stays on their CRLs, but the OCSP responder of the target knows it for only one',
+    );
 }
 
 function listsIn({ list, otherLists = [] }: Revocation): readonly string[] {
