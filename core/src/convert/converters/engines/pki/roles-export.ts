@@ -93,7 +93,7 @@ function forVault(item: ExportItem, path: string, role: Role): Partial<Role> {
   if ((role.allowed_domains_template && role.allow_glob_domains) || role.allowed_uri_sans_template)
     item.note(
       path,
-      'Vault inserts identity values into its templates unchecked, so a * in one is a wildcard; make sure that clients cannot choose these values',
+      'Vault may accept a wildcard or a separator in an identity value of a template; make sure that clients cannot choose these values',
     );
   if (!role.allow_ip_sans || role.allowed_ip_sans_cidr.length === 0) return {};
   item.lose(path, 'Vault has no allowed_ip_sans_cidr, so the role is exported with allow_ip_sans=false');
