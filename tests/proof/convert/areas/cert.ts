@@ -6,6 +6,14 @@ import { authMount, dropped, each, isNewToOpenBao, OLD_TOKEN_FIELDS, TOKEN_FIELD
 
 const showing = ({ pem, keyPem }: Holder) => ({ shows: { cert: pem, key: keyPem } });
 
+/** Vault and OpenBao leave the slashes in the base64 of a request unescaped. */
+function responderAt(url: string, issuer: Holder) {
+  const plain = responder(issuer, Date.now);
+  const answer: typeof plain.answer = (question) =>
+    plain.answer({ ...question, url: `${url}/${question.url.slice(url.length + 1).replaceAll('/', '%2F')}` });
+  return { ...plain, url, answer };
+}
+
 const cert: Area = async (source, context) => {
   const { t } = context;
   const root = await certify('CN=Root', { authority: {} });
@@ -25,7 +33,7 @@ const cert: Area = async (source, context) => {
     return { status: 200, headers: {}, body: der };
   }
   const { server: publisher } = await serveOutside(t, (url) => ({ url, answer }), 'http');
-  const { server: ocsp } = await serveOutside(t, (url) => ({ url, ...responder(root, Date.now) }), 'http');
+  const { server: ocsp } = await serveOutside(t, (url) => responderAt(url, root), 'http');
   ocsp.statuses.set(web.serial, 'good');
 
   const [mount, unbound] = [
@@ -73,7 +81,7 @@ const cert: Area = async (source, context) => {
   const full = await mount.login({ name: 'full' }, 'login', showing(web));
   const plain = await mount.login({ name: 'plain' }, 'login', showing(other));
   const old = await unbound.login({}, 'login', showing(web));
-  // The responder does not read the requests of the source, which leaves their base64 unescaped.
+  // Only the target asks the responder.
   await mount.write('certs/Full', { ocsp_enabled: true });
   fetches = 0;
   // OpenBao renews a token only with the certificate of its login, which Holdfast does not store.
