@@ -26,6 +26,8 @@ export type ExportReport = {
   readonly blockers: readonly ConversionFinding[];
   /** What does not return, or returns so that it grants less. The export needs `partial` for them. */
   readonly losses: readonly ConversionFinding[];
+  /** Where the target itself decides less strictly than Holdfast, whatever it stores. */
+  readonly warnings: readonly ConversionFinding[];
   /** The clients that must log in again. */
   readonly logins: readonly ConversionFinding[];
   readonly notes: readonly ConversionFinding[];

@@ -80,6 +80,8 @@ export type ExportItem = {
   part(path: string, work: () => Promise<void>): Promise<boolean>;
   /** Tells of a difference that weakens nothing and loses nothing. Equal texts are merged. */
   note(path: string, text: string): void;
+  /** Tells where the target itself decides less strictly, and no entry could change that. The operator sees it before the key holders are asked. */
+  warn(path: string, text: string): void;
   /** Tells that `path` does not return, or returns so that it grants less. The writes stay. The export then needs `-partial`. */
   lose(path: string, reason: string): void;
   /** Names a client that must log in again. */

@@ -114,6 +114,10 @@ export class Item implements ExportItem {
     this.#report('notes', path, text);
   }
 
+  warn(path: string, text: string): void {
+    this.#report('warnings', path, text);
+  }
+
   lose(path: string, reason: string): void {
     this.#report('losses', path, reason);
   }

@@ -6,7 +6,7 @@ import type { Product } from '../contract/converter.ts';
 import type { ExportedMount } from '../contract/exporter.ts';
 import { FindingList } from '../run/finding-list.ts';
 
-export type FindingKind = 'blockers' | 'losses' | 'logins' | 'notes';
+export type FindingKind = 'blockers' | 'losses' | 'warnings' | 'logins' | 'notes';
 
 type Row = {
   readonly path: string;
@@ -31,6 +31,7 @@ export class Report {
   readonly #lists: Readonly<Record<FindingKind, FindingList>> = {
     blockers: new FindingList(NAMED_PATHS_MAX),
     losses: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
+    warnings: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
     logins: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
     notes: new FindingList(NOTED_PATHS_MAX),
   };
@@ -63,16 +64,17 @@ export class Report {
       for (const check of [...samples.values()].flatMap(({ kept }) => kept)) checks.add(check);
       return row;
     });
-    const { blockers, losses, logins, notes } = this.#lists;
+    const { blockers, losses, warnings, logins, notes } = this.#lists;
     return {
       product,
       exported: mounts.reduce((sum, { exported }) => sum + exported, 0),
       mounts: mounts.sort((a, b) => (a.path < b.path ? -1 : 1)).slice(0, MOUNTS_MAX),
       blockers: blockers.all(),
       losses: losses.all(),
+      warnings: warnings.all(),
       logins: logins.all(),
       notes: notes.all(),
-      omitted: blockers.omitted + losses.omitted + logins.omitted + notes.omitted,
+      omitted: Object.values(this.#lists).reduce((sum, { omitted }) => sum + omitted, 0),
       checks: checks.kept,
       preparations: [...this.#preparations.values()],
     };

@@ -25,7 +25,7 @@ export type Exported = {
   readonly report: ExportReport;
   /** The plaintext storage of the target. */
   readonly target: TestSource;
-} & Readonly<Record<'blockers' | 'losses' | 'logins' | 'notes', readonly string[]>>;
+} & Readonly<Record<'blockers' | 'losses' | 'warnings' | 'logins' | 'notes', readonly string[]>>;
 
 const NOT_IN_OPENBAO = /^(?:aws|github|ldap|openldap)$/;
 
@@ -73,12 +73,13 @@ export async function exported(
     signal: createScope().signal,
     progress: () => undefined,
   });
-  const { blockers, losses, logins, notes } = report;
+  const { blockers, losses, warnings, logins, notes } = report;
   return {
     report,
     target,
     blockers: linesOf(blockers),
     losses: linesOf(losses),
+    warnings: linesOf(warnings),
     logins: linesOf(logins),
     notes: linesOf(notes),
   };

@@ -1,6 +1,6 @@
 /** Policies with all that Holdfast accepts never grant more on the target. `POLICY_CASES` sets the number of generated ones. */
 import assert from 'node:assert/strict';
-import { policyNotes } from '../../../../core/src/convert/converters/system/policy-notes-export.ts';
+import { policyWarnings } from '../../../../core/src/convert/converters/system/policy-warnings-export.ts';
 import { parsePolicy } from '../../../../core/src/model/policy/policy.ts';
 import { generator } from '../../../../core/src/model/policy/testing/generator.ts';
 import type { Site } from '../../../acceptance/site.ts';
@@ -200,7 +200,7 @@ const area: ExportArea = async (source, { name, exported }) => {
       const wrong: string[] = [];
       for (const [one, ours] of before) {
         const texts = [...one.policies.values()];
-        const notes = texts.flatMap((text) => policyNotes(parsePolicy(text).rules, {}, product));
+        const notes = texts.flatMap((text) => policyWarnings(parsePolicy(text).rules, {}, product));
         const namesFolders = notes.some((note) => note.startsWith('for a LIST'));
         const hasLoss = [...one.policies.keys()].some(lossOf);
         for (const [question, theirs] of await rightsOf(target, one)) {

@@ -103,7 +103,7 @@ const ownSshAndTotp: ExportArea = async (source, { name, exported }) => {
       assert.deepEqual((await ssh.read(target, 'roles?list=true')).keys, ['blank', 'lenient', 'ranges']);
     },
     async 'a used code that is still valid is named'(target) {
-      assert.match(findingAt(exported.report().notes, 'own-totp/keys/used'), /valid once more/);
+      assert.match(findingAt(exported.report().warnings, 'own-totp/keys/used'), /valid once more/);
       const { code } = await totp.read(target, 'code/used');
       assert.ok((await totp.write(target, 'code/used', { code })).valid);
     },

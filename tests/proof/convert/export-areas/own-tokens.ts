@@ -238,7 +238,7 @@ async function namespaces(source: Site, exported: Export): Promise<Checks> {
   for (const token of [top, child, leaf]) issued.push(await issue(source, token, team));
   return {
     async 'a tree across namespaces ends with its leases'(target) {
-      assert.match(findingAt(exported.report().notes, 'auth/token/tidy'), /unlinks/);
+      assert.match(findingAt(exported.report().warnings, 'auth/token/tidy'), /unlinks/);
       for (const one of issued) assert.ok(await hasLease(target, one, team));
       await target.must('POST', `${team}auth/token/lookup-accessor`, { accessor: leaf.accessor });
       await target.must('POST', 'auth/token/revoke-accessor', { accessor: top.accessor });

@@ -8,7 +8,7 @@ import { Failure, orFail } from '../../../failure.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { collectShares } from './control.ts';
 import { handOver } from './handover.ts';
-import { printExport } from './report.ts';
+import { printExport, warningParagraphs } from './report.ts';
 import { awaitEndOf, EXPORT_PATH, readStatus, type Session, send } from './session.ts';
 import {
   awaitRestored,
@@ -59,6 +59,7 @@ export async function exportTo(session: Session, targetClient: Client, options: 
     if (!options.isDryRun) terminal.error(`Nothing was exported: ${obstacle}.`);
     return obstacle === undefined ? 0 : 2;
   }
+  for (const paragraph of warningParagraphs(tried.report)) terminal.warn(`${paragraph}\n`);
   await prepareTarget(session, target, tried.report, options.isPartial);
   const prepared = await prepare(session, target, options);
   const { status, accessor, readings, doubt } = await withUndo(session, prepared.nonce, async () => {

@@ -24,7 +24,7 @@ export function printExport(terminal: Terminal, status: ExportStatus, verificati
 }
 
 function reportParagraphs(report: ExportReport): readonly string[] {
-  const { exported, mounts, blockers, losses, logins, notes, omitted, preparations } = report;
+  const { exported, mounts, blockers, losses, warnings, logins, notes, omitted, preparations } = report;
   const rows = mounts.map((one) => [one.path, one.type, one.exported, one.lost].map(printable));
   return [
     table([['Path', 'Type', 'Exported', 'Lost'], ...rows]),
@@ -33,6 +33,7 @@ function reportParagraphs(report: ExportReport): readonly string[] {
       preparations.map(({ path }) => path),
     ),
     ...section('Differences:', notes.flatMap(findingLines)),
+    ...warningParagraphs(report),
     ...section('These clients must log in again:', logins.flatMap(findingLines)),
     ...section(
       'These do not return, or grant less. Correct them, or accept that with -partial:',
@@ -43,8 +44,15 @@ function reportParagraphs(report: ExportReport): readonly string[] {
       blockers.flatMap(findingLines),
     ),
     ...section('Not listed:', more(omitted)),
-    `Items exported: ${exported}. Logins needed: ${countOf(logins)}. Losses: ${countOf(losses)}. Blockers: ${countOf(blockers)}.`,
+    `Items exported: ${exported}. Logins needed: ${countOf(logins)}. Warnings: ${countOf(warnings)}. Losses: ${countOf(losses)}. Blockers: ${countOf(blockers)}.`,
   ];
+}
+
+export function warningParagraphs({ warnings }: ExportReport): readonly string[] {
+  return section(
+    'The target decides these differently, and may allow more. Review them before you export:',
+    warnings.flatMap(findingLines),
+  );
 }
 
 function verificationParagraphs({ compared, differences, unread }: Verification): readonly string[] {

@@ -71,7 +71,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
   });
   item.put('config', { ...fields, ...(await storedTokenFields(item, 'config', config)) });
   if (settings.case_sensitive_names)
-    item.note(
+    item.warn(
       'config',
       'the target matches entries of users/ with the name as it is typed, and not as the directory spells it',
     );

@@ -30,7 +30,7 @@ export const awsEngineExporter: Exporter = {
     const hasRoles = async (folder: string) => (await item.view.scan(folder, 1)).length > 0;
     const isInUse = (await hasRoles(ROLES)) || (await hasRoles(STATIC_ROLES));
     if (isInUse && (await getRootKey(item.view)).keys.accessKeyId === '')
-      item.note(SETTINGS, "it has no access key, so the target uses its own server's AWS credentials");
+      item.warn(SETTINGS, "it has no access key, so the target uses its own server's AWS credentials");
   },
   sections: () => [
     // Without its key, the mount would act with the credentials of the target's server.
@@ -138,7 +138,7 @@ async function exportRole(item: ExportItem): Promise<void> {
     !role.policy_document &&
     !role.policy_arns?.length
   )
-    item.note(
+    item.warn(
       path,
       'if its iam_groups ever have no policies, Vault gives a session all permissions of the IAM role',
     );

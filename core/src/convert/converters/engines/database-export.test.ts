@@ -5,9 +5,9 @@ import type { Json } from '../../../model/logical/request.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { engineSource } from '../../../testing/convert/engine.ts';
 import { exported, roundTrip } from '../../../testing/convert/exported.ts';
+import { entries } from '../../../testing/convert/exported-entries.ts';
 import { parsedSchedule } from './accounts/cron-export.ts';
 import { ADDRESS_CHANGES } from './database-address-export.ts';
-import { entries } from './testing/exported-entries.ts';
 
 const PG = {
   plugin_name: 'postgresql-database-plugin',

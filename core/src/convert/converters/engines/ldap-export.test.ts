@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { CONFIG, MemoryDirectory } from '../../../backends/directory/testing/memory-directory.ts';
 import { engineSource, HOUR } from '../../../testing/convert/engine.ts';
 import { exported, roundTrip } from '../../../testing/convert/exported.ts';
-import { entries } from './testing/exported-entries.ts';
+import { entries } from '../../../testing/convert/exported-entries.ts';
 
 /** `free` has the password that its source gave it, and the lease of `lent` is missing. */
 async function directoryCluster(t: TestContext) {

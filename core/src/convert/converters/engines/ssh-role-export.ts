@@ -94,7 +94,7 @@ function principalLists(role: CaRole): readonly ('allowed_users' | 'allowed_doma
 function emptyPrincipalsOf(item: ExportItem, role: CaRole): Json {
   const allowsAll = principalLists(role).some((list) => role[list] === '*');
   if (item.target.product === 'openbao' && allowsAll && !role.allow_empty_principals)
-    item.note(
+    item.warn(
       `roles/${item.name}`,
       'it allows every principal, so OpenBao also signs a certificate without principals, despite allow_empty_principals',
     );
@@ -116,7 +116,7 @@ function commasOf(item: ExportItem, role: CaRole): Json {
     );
   }
   if (isRestricted)
-    item.note(
+    item.warn(
       `roles/${item.name}`,
       'OpenBao trims the spaces around a value of the entity in a list of principals, whereas Holdfast refuses such a value',
     );

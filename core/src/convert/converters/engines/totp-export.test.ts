@@ -15,11 +15,11 @@ test('a key returns with its codes, and a used code is named while it is valid',
   });
   const code = (await site.read('totp/code/ann')).at('data.code');
   await site.write('totp/code/ann', { code });
-  const { back, losses, notes } = await roundTrip(t, cluster);
+  const { back, losses, warnings } = await roundTrip(t, cluster);
   assert.deepEqual(losses, []);
-  assert.match(notes.join(), /totp\/keys\/ann: a code that was just used/);
+  assert.match(warnings.join(), /totp\/keys\/ann: a code that was just used/);
   for (const path of ['totp/keys/ann', 'totp/code/ann'])
     assert.deepEqual((await back.site.read(path)).at('data'), (await site.read(path)).at('data'));
   await env.clock.advance(4000);
-  assert.doesNotMatch((await exported(site)).notes.join(), /just used/);
+  assert.doesNotMatch((await exported(site)).warnings.join(), /just used/);
 });

@@ -40,7 +40,7 @@ async function exportKey(item: ExportItem): Promise<void> {
   );
   const spent = (await getJson<readonly number[]>(item.view, SPENT + item.name)) ?? [];
   if (spent.some((period) => period + key.skew >= currentPeriod(item.env, key)))
-    item.note(
+    item.warn(
       path,
       'a code that was just used is valid once more on the target; wait three periods of the key before clients use the target',
     );

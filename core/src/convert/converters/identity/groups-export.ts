@@ -77,7 +77,7 @@ async function aliasFields(
   hasMembers: boolean,
 ): Promise<Json | undefined> {
   if (isLeftOutMount(item, alias.mountAccessor)) {
-    item.note(
+    item.warn(
       `group/id/${group.id}`,
       hasMembers
         ? 'the auth method of its alias is not exported, so it keeps its present members until you delete the alias'

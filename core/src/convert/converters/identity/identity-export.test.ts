@@ -121,7 +121,7 @@ test('an alias stays behind with its auth method, unless a policy template reads
   await site.write('sys/policies/acl/own', { policy });
   const kept = await roundTrip(t, cluster, OPENBAO);
   assert.equal((await kept.back.call('read', path)).status, 200);
-  assert.match(kept.notes.join(), /sys\/policies\/acl\/own: .*latest login/);
+  assert.match(kept.warnings.join(), /sys\/policies\/acl\/own: .*latest login/);
 });
 
 test('aliases that only the target takes for equal stop the export', async (t) => {

@@ -149,7 +149,7 @@ async function withSuccessors(item: ExportItem, ids: readonly string[]): Promise
 
 async function noteUse(item: ExportItem): Promise<void> {
   if (item.json<Use>().spentUntil > item.now && !item.isDryRun)
-    item.note(
+    item.warn(
       'mfa/method/totp',
       'the target does not know which passcodes were just used, and accepts each once more until it expires',
     );

@@ -32,7 +32,7 @@ export function policyUsesOf(item: ExportItem): Promise<PolicyUses> {
 /** It is a difference between the products, which no entry of the target can change. */
 export async function noteAliasMetadata(item: ExportItem): Promise<void> {
   for (const name of (await policyUsesOf(item)).byAliasMetadata)
-    item.note(
+    item.warn(
       `/${namespacePath(item.tx.namespace)}sys/policies/acl/${name}`,
       "its template reads the metadata of an alias, which in the target is that of the alias's latest login: logins that share an alias, as the secret IDs of a role do, get each other's paths",
     );

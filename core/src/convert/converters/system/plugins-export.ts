@@ -78,7 +78,7 @@ async function register(item: ExportItem, entry: CatalogEntry): Promise<void> {
   if (own === undefined) item.prepare(`sys/plugins/catalog/${entry.kind}/${entry.name}`, body);
   else if (own.texts('env').length === 0) item.put(`/${key}`, { ...own.all(), env: entry.env });
   if (!entry.isAllowedInNamespaces && item.namespaces().length > 1)
-    item.note(path, 'in OpenBao, whoever may enable a mount in a namespace may use every registered plugin');
+    item.warn(path, 'in OpenBao, whoever may enable a mount in a namespace may use every registered plugin');
 }
 
 async function exportPin(item: ExportItem): Promise<void> {

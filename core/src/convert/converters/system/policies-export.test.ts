@@ -33,8 +33,8 @@ test('ordinary policies return with their text and settings, and without a findi
   await cluster.site.write('sys/policies/password/pin', {
     policy: 'length = 6\nrule "charset" { charset = "01" }',
   });
-  const { back, losses, notes } = await roundTrip(t, cluster, { product: 'openbao' });
-  assert.deepEqual([...losses, ...notes.filter((line) => line.startsWith('sys/'))], []);
+  const { back, losses, notes, warnings } = await roundTrip(t, cluster, { product: 'openbao' });
+  assert.deepEqual([...losses, ...warnings, ...notes.filter((line) => line.startsWith('sys/'))], []);
   for (const path of ['acl/team/app', 'acl/default', 'password/pin']) {
     const { semantics: _, ...before } = Object((await cluster.site.read(`sys/policies/${path}`)).at('data'));
     assert.partialDeepStrictEqual((await back.site.read(`sys/policies/${path}`)).at('data'), before);
@@ -99,10 +99,10 @@ test("a denial is repeated where the policy's own grants would bypass it, and is
   assert.deepEqual((await rulesIn(openbao, 'wild')).slice(4), ['kv/+/: deny', 'sys/mounts/auth/*: deny']);
   assert.deepEqual(namesIn(vault.losses, /./), ['wild']);
   for (const text of [/for a LIST/, /only its own spelling/])
-    assert.ok(namesIn(vault.notes, text).includes('alone'));
+    assert.ok(namesIn(vault.warnings, text).includes('alone'));
 });
 
-test('templates and parameter constraints get the notes of their product', async (t) => {
+test('templates and parameter constraints get the warnings of their product', async (t) => {
   const { site } = await emptyCluster(t);
   const policies = {
     id: rule('kv/{{identity.entity.id}}', 'read'),
@@ -113,10 +113,10 @@ test('templates and parameter constraints get the notes of their product', async
   for (const [name, policy] of Object.entries(policies))
     await site.write(`sys/policies/acl/${name}`, { policy });
   const [vault, openbao] = [await exported(site), await exported(site, { product: 'openbao' })];
-  assert.deepEqual(namesIn(vault.notes, /value with a slash/), ['metadata', 'name']);
-  assert.deepEqual(namesIn(vault.notes, /even a deny rule|empty metadata/), ['metadata', 'metadata']);
-  assert.deepEqual(namesIn(openbao.notes, /refuses every request/), ['metadata', 'name']);
-  assert.deepEqual(namesIn(openbao.notes, /as they are sent/), ['parameters']);
+  assert.deepEqual(namesIn(vault.warnings, /value with a slash/), ['metadata', 'name']);
+  assert.deepEqual(namesIn(vault.warnings, /even a deny rule|empty metadata/), ['metadata', 'metadata']);
+  assert.deepEqual(namesIn(openbao.warnings, /refuses every request/), ['metadata', 'name']);
+  assert.deepEqual(namesIn(openbao.warnings, /as they are sent/), ['parameters']);
 });
 
 test('a closed policy stays closed, and one that cannot be parsed blocks the export', async (t) => {

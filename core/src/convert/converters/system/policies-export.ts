@@ -17,9 +17,9 @@ import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 import { fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { addedDenials, pathOf } from './policy-denials-export.ts';
-import { policyNotes } from './policy-notes-export.ts';
 import { changesFor } from './policy-rules-export.ts';
 import { asComment, hclOf, isJsonText, isPortable, portableTree, ruleText } from './policy-text-export.ts';
+import { policyWarnings } from './policy-warnings-export.ts';
 
 export const POLICY_EXPORTS: readonly ExportSection[] = [
   { keys: POLICY_PREFIX, export: exportAcl, ifLeftOut: 'everything' },
@@ -70,7 +70,7 @@ async function writeAcl(item: ExportItem, path: string, entry: PolicyEntry): Pro
       allowsSlashes: inOpenBao('AllowSlashesInIdentityTemplates', false),
       allowsWildcards: inOpenBao('AllowWildcardsInIdentityTemplates', false),
       expiration: (time) => (keepsExpiration ? { Expiration: time ?? ZERO_TIME } : {}),
-      semantics: { omitted: 'the target has its own; the notes name the differences' },
+      semantics: { omitted: 'the target has its own; the warnings name the differences' },
       isClosed: { omitted: 'the rules are written without their grants' },
     }),
   });
@@ -80,9 +80,9 @@ async function writeAcl(item: ExportItem, path: string, entry: PolicyEntry): Pro
       'it is closed, and grants nothing on the target either: write its original text there, which its comment holds',
     );
   if (entry.needsCas && isVault)
-    item.note(path, 'Vault has no cas_required: a write of the policy needs no version');
+    item.lose(path, 'Vault has no cas_required: a write of the policy needs no version');
   if (entry.policy !== DEFAULT_POLICY)
-    for (const note of policyNotes(rules, entry, item.target.product)) item.note(path, note);
+    for (const warning of policyWarnings(rules, entry, item.target.product)) item.warn(path, warning);
   if (text === entry.policy) item.verify(path, { except: ['modified'] });
 }
 

@@ -78,7 +78,7 @@ export async function putToken(
   if (parent !== undefined) {
     const folder = `/${parent.home.prefix}${PARENTS}${tokens.nameOf(parent.home, parent.text)}/`;
     item.put(folder + withNamespaceSuffix(name, namespace), EMPTY);
-    if (namespace !== undefined) item.note('/auth/token/tidy', TIDY_UNLINKS);
+    if (namespace !== undefined) item.warn('/auth/token/tidy', TIDY_UNLINKS);
   }
   if (entry.path === ROOT_TOKEN.path && entry.expireTime === undefined) return;
   const path = relativeTo(namespace, entry.path);

@@ -118,7 +118,8 @@ async function exportAcmeConfig(item: ExportItem): Promise<void> {
   if (!config.enabled) return;
   if (isOpenBao && config.max_ttl > ACME_TTL_MS) note('OpenBao limits ACME certificates to 90 days');
   if (config.challenge_permitted_ip_ranges.length === 0)
-    note(
+    item.warn(
+      'config/acme',
       'the target may validate challenges at loopback and link-local addresses; restrict its outgoing connections',
     );
   const allowed = item.mount.entry.config.allowedResponseHeaders.map((name) => name.toLowerCase());

@@ -201,7 +201,7 @@ async function noteConstraints(item: ExportItem, path: string, chain: readonly I
   if (item.target.product !== 'openbao') return;
   const certificates = await Promise.all(chain.map((one) => issuerCertificate(item.view, one)));
   if (certificates.some(({ extensions }) => extensions.has(NAME_CONSTRAINTS)))
-    item.note(
+    item.warn(
       path,
       'OpenBao does not check the name constraints of the chain when it signs; clients reject a certificate that violates them',
     );

@@ -91,7 +91,7 @@ function forVault(item: ExportItem, path: string, role: Role): Partial<Role> {
       'Vault has no not_after_bound, so a request could choose any expiry. Deny the parameter not_after in the policies, and set not_after_bound=permit',
     );
   if ((role.allowed_domains_template && role.allow_glob_domains) || role.allowed_uri_sans_template)
-    item.note(
+    item.warn(
       path,
       'Vault may accept a wildcard or a separator in an identity value of a template; make sure that clients cannot choose these values',
     );
@@ -103,12 +103,12 @@ function forVault(item: ExportItem, path: string, role: Role): Partial<Role> {
 function forOpenBao(item: ExportItem, path: string, role: Role): Partial<Role> {
   item.note(path, 'the role gets not_before_bound=forbid, because no request chooses a not_before here');
   if (role.not_after_bound !== 'permit')
-    item.note(
+    item.warn(
       path,
       'OpenBao applies not_after_bound to issue and sign, but not to sign-verbatim; reserve that path for operators',
     );
   if (role.allowed_uri_sans_template)
-    item.note(
+    item.warn(
       path,
       'OpenBao accepts a /, ? or # in an identity value of allowed_uri_sans; make sure that clients cannot choose these values',
     );

@@ -18,7 +18,7 @@ const WITH_SLASH = /(?:\/|metadata\.[^{}]*\}\})\*$|(?:^|\/)\+\/(?:.*\/)?$/;
 const WITHOUT_SLASH = /(?:^|\/)\+(?:$|\/[^*]*$)/;
 const AWS_CREDENTIALS = /\/(?:creds|sts)\/[^*]/;
 
-export function policyNotes(
+export function policyWarnings(
   rules: readonly PathRule[],
   matching: Matching,
   product: Product,
@@ -32,7 +32,7 @@ export function policyNotes(
     ? semantics === 'vault'
     : semantics === undefined || semantics === 'openbao';
   const isAboutFolder = (path: string) => WITH_SLASH.test(path) || WITHOUT_SLASH.test(path);
-  const notes: readonly (readonly [applies: boolean, text: string])[] = [
+  const warnings: readonly (readonly [applies: boolean, text: string])[] = [
     [
       hasSameListOrder
         ? denied.some((path) => (isVault ? WITH_SLASH : WITHOUT_SLASH).test(path))
@@ -58,10 +58,6 @@ export function policyNotes(
       'the target inserts an empty metadata value into a template, where Holdfast skips the rule: delete such values',
     ],
     [
-      paths.some((path) => /\{\{identity\.entity\.aliases\.[^.]+\.metadata\./.test(path)),
-      "the target takes alias metadata from the entity's latest login, and not from the token's own login",
-    ],
-    [
       denied.some(
         (path) => WITH_EQUIVALENTS.test(path) || AWS_CREDENTIALS.test(path) || WITH_CASELESS_NAMES.test(path),
       ),
@@ -80,7 +76,7 @@ export function policyNotes(
       "the target compares parameters as they are sent. Its constraints miss a field's other names, other spellings of a value, the items of a comma-separated list or a batch, and LIST and DELETE requests: prefer allowed_parameters with exact values",
     ],
   ];
-  return notes.filter(([applies]) => applies).map(([, note]) => note);
+  return warnings.filter(([applies]) => applies).map(([, text]) => text);
 }
 
 function isFreeTemplate(path: string): boolean {

@@ -1,5 +1,5 @@
-import { EMPTY, text } from '../../../../base/bytes.ts';
-import type { Exported } from '../../../../testing/convert/exported.ts';
+import { EMPTY, text } from '../../base/bytes.ts';
+import type { Exported } from './exported.ts';
 
 /** The JSON documents of the target whose keys match. */
 export function entries({ target }: Exported, pattern: RegExp) {
