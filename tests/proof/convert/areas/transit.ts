@@ -8,6 +8,7 @@ import { mountEngine } from '../engine.ts';
 const plaintext = btoa('order 4711');
 const context = btoa('tenant-7');
 const input = { input: plaintext, context };
+const longContext = btoa('tenant-7'.repeat(500));
 
 const transit: Area = async (source, { name, exported }) => {
   const { write, read, fill, sameReads, refuses } = await mountEngine(source, 'transit', 'transit');
@@ -26,6 +27,7 @@ const transit: Area = async (source, { name, exported }) => {
     'keys/derived': { derived: true },
     'keys/derived-signer': { type: 'ed25519', derived: true },
     'keys/convergent': { derived: true, convergent_encryption: true },
+    'keys/convergent-128': { type: 'aes128-gcm96', derived: true, convergent_encryption: true },
     'keys/open': { exportable: true, allow_plaintext_backup: true, auto_rotate_period: '87600h' },
     'keys/trimmed': {},
     'keys/deleted': {},
@@ -69,6 +71,13 @@ const transit: Area = async (source, { name, exported }) => {
     proofs.push([key, { signature: (await write(source, `sign/${key}`, input)).signature }]);
   for (const key of ['hmac', 'imported-hmac', 'aes256-gcm96', 'ed25519'])
     proofs.push([key, await write(source, `hmac/${key}`, input)]);
+  const withLongContext = (site: Site) =>
+    Promise.all([
+      write(site, 'encrypt/convergent', { plaintext, context: longContext }),
+      write(site, 'encrypt/convergent-128', { plaintext, context: longContext }),
+      write(site, 'sign/derived-signer', { input: plaintext, context: longContext }),
+    ]);
+  const longResults = await withLongContext(source);
   if (isOpenBao) await source.must('DELETE', 'transit/keys/deleted/soft-delete');
   // Vault would change the derivation of a key that was imported into Holdfast.
   const losesImportedFlag = exported?.origin === 'holdfast' && !isOpenBao;
@@ -101,6 +110,9 @@ const transit: Area = async (source, { name, exported }) => {
       assert.equal(await encrypt(target, 'convergent'), ciphertexts.get('convergent'));
       for (const [key, proof] of proofs)
         assert.ok((await write(target, `verify/${key}`, { ...input, ...proof })).valid, key);
+    },
+    async 'a context above 1 KiB derives the same keys'(target) {
+      assert.deepEqual(await withLongContext(target), longResults);
     },
     async 'archived versions can return, and trimmed ones cannot'(target) {
       await refuses(target, 'decrypt/trimmed', { ciphertext: byVersion[3] }, /too old/);

@@ -19,6 +19,9 @@ import { paddingOf } from './padding.ts';
 
 export const PREFIX = 'vault:v';
 const CONVERGENT_KEY_BYTES = 32;
+/** The longest `info` that `crypto.hkdf` takes. Vault has no limit for a context. */
+const HKDF_INFO_BYTES_MAX = 1024;
+const SHA256_BYTES = 32;
 
 /** A key with those of its versions that a request needs. */
 export type Ring = { readonly key: Key; readonly versions: Versions };
@@ -66,10 +69,22 @@ export function keyFor(
   secrets?.set(version, secret);
   if (!key.derived) return secret;
   if (context.length === 0) throw userError(MISSING_CONTEXT);
-  if (key.kdf === 'hkdf') return env.crypto.hkdf(secret, EMPTY, context, length);
+  if (key.kdf === 'hkdf') return hkdf(env, secret, context, length);
   // One round of the counter mode: 256 bits, counted from 0.
   const bits = Uint8Array.of(0, 0, 1, 0);
   return env.crypto.macKey(secret).mac(concat(new Uint8Array(4), context, bits));
+}
+
+/** HKDF-SHA-256 (RFC 5869) without a salt, for a context of any length. */
+function hkdf({ crypto }: Env, secret: Bytes, context: Bytes, length: number): Bytes {
+  if (context.length <= HKDF_INFO_BYTES_MAX) return crypto.hkdf(secret, EMPTY, context, length);
+  const extracted = crypto.macKey(crypto.macKey(new Uint8Array(SHA256_BYTES)).mac(secret));
+  let derived = EMPTY;
+  for (let block = 1; derived.length < length; block++) {
+    const previous = derived.subarray(-SHA256_BYTES);
+    derived = concat(derived, extracted.mac(concat(previous, context, Uint8Array.of(block))));
+  }
+  return firstBytes(derived, length);
 }
 
 function firstBytes(bytes: Bytes, length: number): Bytes {

@@ -286,3 +286,21 @@ test('a single plaintext of null is the empty one', async () => {
   const { ciphertext } = await write('encrypt/k', { plaintext: null });
   assert.deepEqual(await write('decrypt/k', { ciphertext }), { plaintext: '' });
 });
+
+test('a context above 1 KiB derives the same key as in Vault', async () => {
+  const { write } = await transitWorld();
+  const keys = { 1: { key: base64('k'.repeat(32)), convergent_version: 3 } };
+  const policy = { keys, derived: true, kdf: 1, convergent_encryption: true, convergent_version: -1 };
+  await write('restore/k', { backup: base64(JSON.stringify({ policy })) });
+  const plaintext = base64('order 4711');
+  // From Vault 2.0.1.
+  for (const [length, ciphertext] of [
+    [1024, 'vault:v1:VLk+ZTZF1Z2tdo1BjJWFrkPRcQCuqe3nSS9m9PNCMugm8g+d5pY='],
+    [1025, 'vault:v1:ManeNhCV/MtVica8C26RTy8lPTIlfjxqr+g3wc6doMnFomOsyuQ='],
+    [40_000, 'vault:v1:bL4jpn8OGPf3YqEuhlABPctNlT6oCA2dvEsVPLlPTdPaGBB1usg='],
+  ] as const) {
+    const context = base64('c'.repeat(length));
+    assert.equal((await write('encrypt/k', { plaintext, context }))['ciphertext'], ciphertext);
+    assert.deepEqual(await write('decrypt/k', { ciphertext, context }), { plaintext });
+  }
+});

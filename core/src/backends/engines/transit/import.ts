@@ -100,9 +100,9 @@ async function newKey({ view, fields, request }: ImportCall): Promise<Given> {
 const COUNTER_KEY_BYTES = 32;
 
 /**
- * Vault and OpenBao derive from imported keys by the counter mode, so their ciphertexts open here and ours there. Types that
- * need another length have no derived keys there when they were imported. What earlier versions imported keeps the mode that is
- * stored with it.
+ * OpenBao and Vault 1.19 derive from imported keys by the counter mode, so their ciphertexts open here and ours there; Vault
+ * 1.21.4 and 2.0 use HKDF. Types that need another length have no derived keys in the counter mode. What earlier versions
+ * imported, and what a snapshot or a backup brings, keeps the mode that is stored with it.
  */
 function importedKdf(type: KeyType): Key['kdf'] {
   return KEY_TYPES[type].keyBytes === COUNTER_KEY_BYTES ? 'counter' : 'hkdf';
