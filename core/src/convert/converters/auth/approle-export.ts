@@ -126,6 +126,13 @@ async function exportSecretId(item: ExportItem, ids: ReadTx, owner: Owner, hash:
     item.put(`${secretIds}${owner.folder}/${hash}`, storedSecretId(secretId));
     item.put(accessors + accessor, { secret_id_hmac: hash });
   });
+  if (secretId.expirationTime !== undefined)
+    await item.once(`late expiry/${owner.uuid}`, () =>
+      item.warn(
+        `role/${owner.name}/secret-id`,
+        'the target accepts an expired secret ID until its next tidy, which runs every minute',
+      ),
+    );
 }
 
 function storedSecretId(secretId: SecretId): object {

@@ -252,6 +252,13 @@ const LOSSES: readonly Loss[] = [
     /config: not exported: .*bind password is pending/,
     ({ patch }) => patch(`password/${ROOT}`, { pending: 'next' }),
   ],
+  [
+    'vault',
+    'ldap',
+    { config: DIRECTORY_CONFIG },
+    /config: its password is exported, but .*former primary/,
+    ({ patch }) => patch(`password/${ROOT}`, { abandoned: 'lost' }),
+  ],
   ['vault', 'ldap', { config: { ...DIRECTORY_CONFIG, rotation_period: 86_400 } }, /config: .*on a schedule/],
   [
     'vault',
@@ -291,4 +298,14 @@ test('the target refuses an empty LDAP password, as Holdfast does', async (t) =>
   const { cluster } = await mountWith(t, 'ldap', { config: { ...DIRECTORY_CONFIG, deny_null_bind: false } });
   const { back } = await roundTrip(t, cluster);
   assert.equal((await back.call('read', 'auth/m/config')).at('data.deny_null_bind'), true);
+});
+
+test('a role whose secret IDs expire gets one warning, because the target expires them late', async (t) => {
+  const { cluster, must } = await mountWith(t, 'approle', { 'role/a': { secret_id_ttl: 60 }, 'role/b': {} });
+  for (const role of ['a', 'a', 'b']) await must(`auth/m/role/${role}/secret-id`, {});
+  const { report } = await exported(cluster.site);
+  assert.deepEqual(
+    report.warnings.map(({ paths, count }) => [paths, count]),
+    [[['auth/m/role/a/secret-id'], 1]],
+  );
 });

@@ -40,6 +40,8 @@ export async function exportRole(item: ExportItem): Promise<void> {
     }),
     ...(await storedTokenFields(item, path, role, TWINS)),
   });
+  if (role.allowed.uris?.length)
+    item.note(path, 'the target refuses a certificate without a common name, such as a SPIFFE SVID');
   const except = rewritten(
     {
       certificate: role.certificate,

@@ -1,6 +1,6 @@
 /** The ldap auth method. */
 
-import { getPassword, type Password } from '../../../backends/accounts/password.ts';
+import { getPassword } from '../../../backends/accounts/password.ts';
 import { SEED } from '../../../backends/accounts/seed.ts';
 import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
 import type { Config } from '../../../backends/auth/ldap/config.ts';
@@ -17,12 +17,12 @@ import {
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { passwordOf } from '../engines/accounts/passwords-export.ts';
 import { storedDirectoryFields } from './directory-fields-export.ts';
 import { rewritten } from './pem-export.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from './rotation-fields-export.ts';
 import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
 
-const OF_ROTATIONS = { omitted: "it serves Holdfast's own rotations" };
 const OF_THE_ENGINE = refused('it has a setting of the LDAP secrets engine');
 
 /** Without its configuration, the target refuses every login. A mapping may assign a policy that denies. */
@@ -81,22 +81,12 @@ async function exportConfig(item: ExportItem): Promise<void> {
   });
 }
 
-async function bindPasswordOf({ view }: ExportItem): Promise<string> {
-  const password: (Password & { readonly isNew?: true }) | undefined = await getPassword(view, ROOT);
-  if (password === undefined) return '';
-  fieldsOf(password, {
-    current: { omitted: 'the result' },
-    pending: refused('a rotation of its bind password is pending; let it finish, and export again'),
-    abandoned: OF_ROTATIONS,
-    previous: OF_ROTATIONS,
-    salt: OF_ROTATIONS,
-    time: OF_ROTATIONS,
-    isRotated: OF_ROTATIONS,
-    isNew: OF_ROTATIONS,
-    epoch: OF_ROTATIONS,
-    asMigrated: OF_ROTATIONS,
-  });
-  return password.current;
+async function bindPasswordOf(item: ExportItem): Promise<string> {
+  if ((await getPassword(item.view, ROOT)) === undefined) return '';
+  const { current, pending } = await passwordOf(item, ROOT, 'config');
+  if (pending !== undefined)
+    throw new Unconvertible('a rotation of its bind password is pending; let it finish, and export again');
+  return current;
 }
 
 function checkLogins({ settings, aliasIsBindName }: Config, bindpass: string): void {

@@ -61,7 +61,6 @@ const SKIPPED: readonly (readonly [reason: string, ...keys: string[]])[] = [
   [
     'they describe the nodes, the setup and the upgrades of this cluster',
     ...inBoth('features/'),
-    'local/core/raft/autopilot',
     'shared/core/plugins/reloads',
     'shared/core/setup',
     'shared/core/version-history',
@@ -129,6 +128,9 @@ export const LEFT_BEHIND_EXPORTS: readonly ExportSection[] = [
         'a call to its external system was interrupted recently: check that its stored credentials work',
       );
   }),
+  reported('local/core/raft/autopilot', async (item) =>
+    item.note('storage/raft/autopilot/configuration', 'it is not exported: set it again on the target'),
+  ),
   reported(ADOPTION_KEY, async (item) =>
     item.note(
       'replication/reindex',
