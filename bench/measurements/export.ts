@@ -36,6 +36,7 @@ async function exportTurn(job: Job) {
   await server.open();
   await mustServe(job, server);
   await using target = await newServer(job, openBao());
+  await target.client.call('DELETE', 'sys/mounts/secret');
   const env = {
     ...server.node.clientEnv(server.keys.token),
     VAULT_TARGET_TOKEN: target.keys.token,

@@ -41,6 +41,11 @@ A dry run begins at once, and changes nothing. An export first needs a quorum of
       description: 'Service tokens that must keep working. They are not stored.',
     },
     dry_run: { type: 'bool', default: false, description: 'Only report what would be exported.' },
+    quick: {
+      type: 'bool',
+      default: false,
+      description: 'Let a dry run read only the first 1,000 secrets of each KV mount.',
+    },
     partial: {
       type: 'bool',
       default: false,

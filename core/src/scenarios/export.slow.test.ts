@@ -95,6 +95,7 @@ test('no policy grants an export, and a root token needs the key holders', async
   const admin = (await a.write('auth/token/create', { policies: ['all'] })).text('auth.client_token');
   const otherRoot = (await a.write('auth/token/create')).text('auth.client_token');
   refused(await prepare({ dry_run: true }, admin), 403, /needs a root token/);
+  refused(await prepare({ quick: true }), 400, /only for a dry run/);
   const nonce = (await prepare()).text('data.nonce');
   for (const operation of ['read', 'delete'] as const)
     refused(await send(a, operation, 'sys/export', {}, admin), 403, /needs a root token/);

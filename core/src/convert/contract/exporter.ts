@@ -121,6 +121,8 @@ export type ExportSection =
       readonly export: (item: ExportItem) => Promise<void>;
       /** What must stay behind with an item or part that fails, so that its absence grants nothing. */
       readonly ifLeftOut: 'nothing' | 'mount' | 'everything';
+      /** Its items may be many, and their only findings are their own losses and notes. A quick dry run reads few of them. */
+      readonly isIndependent?: true;
     }
   /** `skipped` says why they need no export of their own: other items read them, or they are an index or the state of this cluster. */
   | { readonly keys: string; readonly skipped: string };

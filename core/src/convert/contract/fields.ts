@@ -21,7 +21,7 @@ const NS_MAX = 9e18;
 
 /** A function is called for an absent field too. */
 export function fieldsOf<T extends object>(document: T, decisions: NoInfer<Decisions<T>>): Json {
-  const values: Json = { ...document } as Json;
+  const values = document as Json;
   const unknown = Object.keys(values).filter(
     (name) => !Object.hasOwn(decisions, name) && isSet(values[name]),
   );
@@ -29,11 +29,13 @@ export function fieldsOf<T extends object>(document: T, decisions: NoInfer<Decis
     throw new Unconvertible(
       `the export does not know the stored field ${unknown.join(', ')}, and the item could be less restricted without it`,
     );
-  const fields = {};
+  const fields: Record<string, unknown> = {};
   // Each decision gets the value of its own field.
-  for (const [name, decision] of Object.entries(decisions as Readonly<Record<string, Decision<unknown>>>)) {
+  const all = decisions as Readonly<Record<string, Decision<unknown>>>;
+  for (const name of Object.keys(all)) {
+    const decision = all[name];
     if (typeof decision === 'function') Object.assign(fields, decision(values[name]));
-    else if (typeof decision === 'string') Object.assign(fields, { [decision]: values[name] });
+    else if (typeof decision === 'string') fields[decision] = values[name];
   }
   return fields;
 }

@@ -40,7 +40,7 @@ const LOGGED_ITEMS = 100_000;
 
 export class ExportJob implements ExportSteps {
   readonly #deps: ExportDeps;
-  readonly #request: Pick<ExportRequest, 'operator' | 'targetAddress' | 'isDryRun' | 'isPartial'>;
+  readonly #request: Pick<ExportRequest, 'operator' | 'targetAddress' | 'isDryRun' | 'isQuick' | 'isPartial'>;
   readonly #target: OpenTarget;
   readonly #quorum: Quorum;
   readonly #hold: Hold;
@@ -70,9 +70,9 @@ export class ExportJob implements ExportSteps {
     hold: Hold,
   ) {
     const { env } = deps.core;
-    const { operator, targetAddress, isDryRun, isPartial } = request;
+    const { operator, targetAddress, isDryRun, isQuick, isPartial } = request;
     this.#deps = deps;
-    this.#request = { operator, targetAddress, isDryRun, isPartial };
+    this.#request = { operator, targetAddress, isDryRun, isQuick, isPartial };
     this.#tokenTexts = request.tokenTexts;
     this.#target = this.#cleanup.adopt(target, (it) => it.close());
     this.#quorum = quorum;
@@ -206,7 +206,7 @@ export class ExportJob implements ExportSteps {
 
   #read(open: () => Promise<Output>): void {
     const { core } = this.#deps;
-    const { isDryRun, isPartial } = this.#request;
+    const { isDryRun, isQuick, isPartial } = this.#request;
     this.#become('exporting');
     const progress = (items: number) => {
       this.#items = items;
@@ -219,6 +219,7 @@ export class ExportJob implements ExportSteps {
           core,
           target: this.#target,
           isDryRun,
+          isQuick,
           tokenTexts: this.#tokenTexts,
           output,
           signal,

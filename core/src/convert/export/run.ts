@@ -27,6 +27,8 @@ import { Report } from './report.ts';
 
 export type RunInput = Pick<ExportItem, 'target' | 'isDryRun' | 'tokenTexts'> & {
   readonly core: Pick<Core, 'env' | 'config' | 'store' | 'backends'>;
+  /** A dry run that reads only the first pages of each independent section. */
+  readonly isQuick: boolean;
   readonly output: Output;
   readonly signal: Signal;
   /** Gets the number of entries that were read. */
@@ -38,7 +40,8 @@ type Step = Pick<Exporting, 'keys' | 'ifLeftOut'>;
 
 /** After the secrets engines and auth methods, whose absence their items must know. */
 const BUILT_IN_ORDER = ['system', 'identity', 'token', 'cubbyhole'];
-const PAGE_KEYS = 64;
+const PAGE_KEYS = 250;
+const QUICK_KEYS = 1000;
 
 export async function runExport(input: RunInput): Promise<ExportReport> {
   const { core, target, signal } = input;
@@ -108,7 +111,7 @@ class Run {
 
   async *#entriesOf(
     mount: ExportedMount,
-    { keys }: Exporting,
+    { keys, isIndependent }: Exporting,
     sections: readonly ExportSection[],
   ): AsyncGenerator<readonly [string, Bytes]> {
     const { view } = await this.#placeOf(mount);
@@ -118,13 +121,18 @@ class Run {
     const isOwn = (key: string) =>
       !inner.some((other) => (other.endsWith('/') ? key.startsWith(other) : key === other));
     const isFolder = keys.endsWith('/');
+    let left = isIndependent && this.#input.isQuick ? QUICK_KEYS : Number.POSITIVE_INFINITY;
     for (let page = isFolder ? await view.scan(keys, PAGE_KEYS) : [keys]; page.length > 0; ) {
       for (const key of page.filter(isOwn)) {
         const value = await view.get(key);
         if (value !== undefined) yield [key, value];
       }
       await this.#pace();
-      page = isFolder && page.length === PAGE_KEYS ? await view.scan(keys, PAGE_KEYS, page.at(-1)) : [];
+      left -= page.length;
+      page =
+        isFolder && page.length === PAGE_KEYS && left > 0
+          ? await view.scan(keys, PAGE_KEYS, page.at(-1))
+          : [];
     }
   }
 

@@ -9,12 +9,13 @@ import { type Bytes, concat, EMPTY, fromBase64, wipe } from '../../base/bytes.ts
 import type { AeadKey, Crypto } from '../../base/crypto.ts';
 import type { Entropy } from '../../base/env.ts';
 import { fieldOf, textAt } from '../../base/parsed.ts';
-import { slabUtf8 } from '../../base/slab.ts';
+import { slabBytes, slabUtf8 } from '../../base/slab.ts';
 import { damaged, jsonIn, WRAPPED_ROOT_KEY } from './seal-entries.ts';
 
 const KEY_BYTES = 32;
 const TERM_BYTES = 4;
 const NONCE_BYTES = 12;
+const HEAD_BYTES = TERM_BYTES + 1 + NONCE_BYTES;
 const TAG_BYTES = 16;
 
 export class Keyring {
@@ -60,9 +61,12 @@ export class Keyring {
     const term = Math.max(...this.#keys.keys());
     const termKey = this.#keys.get(term);
     assert(termKey !== undefined, 'a wiped keyring encrypts nothing');
-    const head = Uint8Array.of(term >>> 24, term >>> 16, term >>> 8, term, 2);
     const nonce = entropy.bytes(NONCE_BYTES);
-    return concat(head, nonce, termKey.seal(nonce, plaintext, slabUtf8(key)));
+    const stored = slabBytes(HEAD_BYTES + plaintext.length + TAG_BYTES);
+    stored.set([term >>> 24, term >>> 16, term >>> 8, term, 2]);
+    stored.set(nonce, TERM_BYTES + 1);
+    termKey.seal(nonce, plaintext, slabUtf8(key), stored.subarray(HEAD_BYTES));
+    return stored;
   }
 
   wipe(): void {

@@ -2,7 +2,7 @@
 
 import { type Decoded, decode, type Schema } from '@holdfast/api/protobuf';
 import { type Buffers, type Encodable, encodeWith } from '@holdfast/api/protobuf-writer';
-import { type Bytes, utf8 } from '../../base/bytes.ts';
+import { type Bytes, utf8, utf8Into } from '../../base/bytes.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { Unconvertible } from './storage.ts';
 
@@ -31,10 +31,14 @@ export function messageOf<S extends Schema>(
   }
 }
 
+/** Encoding a text into an array of its own costs more than the rest of its message. */
+const ASCII = /^[ -~]*$/;
+
 const BUFFERS: Buffers<Bytes> = {
   allocate: (size) => new Uint8Array(size),
-  byteLength: (text) => utf8(text).length,
+  byteLength: (text) => (ASCII.test(text) ? text.length : utf8(text).length),
   write(buffer, text, at) {
+    if (ASCII.test(text) && utf8Into(text, buffer.subarray(at))) return text.length;
     const bytes = utf8(text);
     buffer.set(bytes, at);
     return bytes.length;

@@ -14,6 +14,8 @@ export type ExportRequest = {
   readonly targetPlugins: readonly string[];
   readonly tokenTexts: readonly string[];
   readonly isDryRun: boolean;
+  /** Only for a dry run. */
+  readonly isQuick: boolean;
   readonly isPartial: boolean;
 };
 

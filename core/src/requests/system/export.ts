@@ -19,6 +19,7 @@ export const exportRoute = systemRoute(sysExport, {
       throw badRequest('target_address must be an HTTP or HTTPS address');
     if (!targetSnapshot?.length)
       throw badRequest('target_snapshot must be a snapshot of the target, in base64');
+    if (fields.quick && !fields.dry_run) throw badRequest('quick is only for a dry run');
     await exports.prepare({
       operator,
       targetAddress: fields.target_address,
@@ -27,6 +28,7 @@ export const exportRoute = systemRoute(sysExport, {
       targetPlugins: fields.target_plugins ?? [],
       tokenTexts: fields.tokens ?? [],
       isDryRun: fields.dry_run,
+      isQuick: fields.quick,
       isPartial: fields.partial,
     });
     return { data: exports.status(operator) };

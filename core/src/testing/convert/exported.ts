@@ -19,6 +19,7 @@ type Options = {
   readonly product?: Product;
   readonly tokenTexts?: readonly string[];
   readonly isDryRun?: boolean;
+  readonly isQuick?: boolean;
 };
 
 export type Exported = {
@@ -50,7 +51,7 @@ export function emptyCluster(
 /** Each finding is `path: text`. */
 export async function exported(
   site: Site,
-  { product = 'vault', tokenTexts = [], isDryRun = false }: Options = {},
+  { product = 'vault', tokenTexts = [], isDryRun = false, isQuick = false }: Options = {},
 ): Promise<Exported> {
   const [initial, target] = [emptyTarget(product), emptyTarget(product)];
   // OpenBao has an entry for each row.
@@ -67,6 +68,7 @@ export async function exported(
   const report = await runExport({
     core: site.vault.core,
     target: { product, initial, has: (_kind, name) => product === 'vault' || !NOT_IN_OPENBAO.test(name) },
+    isQuick,
     output,
     tokenTexts,
     isDryRun,

@@ -48,11 +48,7 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   const before = await readStatus(session);
   if (before.exported) throw new Failure(2, `Error: ${before.message}.`);
   const target = await openTarget(session, targetClient);
-  const tried = await read(
-    session,
-    (await prepare(session, target, { ...options, isDryRun: true })).nonce,
-    'Dry run',
-  );
+  const tried = await read(session, (await prepare(session, target, options, true)).nonce, 'Dry run');
   const obstacle = tried.report === undefined ? tried.message : obstacleIn(tried.report, options.isPartial);
   if (options.isDryRun || obstacle !== undefined || tried.report === undefined) {
     printExport(terminal, tried);
@@ -61,7 +57,7 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   }
   for (const paragraph of warningParagraphs(tried.report)) terminal.warn(`${paragraph}\n`);
   await prepareTarget(session, target, tried.report, options.isPartial);
-  const prepared = await prepare(session, target, options);
+  const prepared = await prepare(session, target, options, false);
   const { status, accessor, readings, doubt } = await withUndo(session, prepared.nonce, async () => {
     await collectShares(session, prepared);
     return transfer(session, target, prepared.nonce);
@@ -87,19 +83,22 @@ function obstacleIn({ blockers, losses }: ExportReport, isPartial: boolean): str
   return losses.length > 0 && !isPartial ? 'correct the losses, or accept them with -partial' : undefined;
 }
 
+/** The dry run before an export is quick: the export itself finds every loss, and cannot complete with one that was not accepted. */
 async function prepare(
   session: Session,
   target: Target,
-  { isDryRun, isPartial, tokens }: Options,
+  options: Options,
+  isDryRun: boolean,
 ): Promise<ExportStatus> {
   return send<ExportStatus>(session, '', {
     target_address: target.client.addressText,
     target_snapshot: await takeSnapshot(target),
     target_keys: target.keys,
     target_plugins: target.plugins,
-    tokens,
+    tokens: options.tokens,
     dry_run: isDryRun,
-    partial: isPartial,
+    quick: isDryRun && !options.isDryRun,
+    partial: options.isPartial,
   });
 }
 

@@ -129,3 +129,11 @@ test('only a number that a double changes is found', () => {
   ] as const)
     assert.equal(precisionOf(utf8(json)), precision, json);
 });
+
+test('only a quick dry run stops after the first secrets', async (t) => {
+  const { site } = await withMount(t, 'kv');
+  await Promise.all(Array.from({ length: 1000 }, (_, n) => site.write(`kv/app-${n}`, { n })));
+  await site.write('kv/last..one', { n: 1 });
+  assert.deepEqual((await exported(site, { isDryRun: true, isQuick: true })).losses, []);
+  assert.match((await exported(site, { isDryRun: true })).losses.join(), /^kv\/last\.\.one: not exported/);
+});

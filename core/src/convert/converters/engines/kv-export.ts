@@ -6,7 +6,7 @@ import type { Noted } from '../../../backends/engines/kv-v2/last-change.ts';
 import { METADATA as HISTORIES, versionKey } from '../../../backends/engines/kv-v2/secrets.ts';
 import type { Settings } from '../../../backends/engines/kv-v2/settings.ts';
 import { asMigrated, type Migrated } from '../../../base/as-migrated.ts';
-import { type Bytes, utf8 } from '../../../base/bytes.ts';
+import type { Bytes } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
@@ -36,7 +36,7 @@ const WITHOUT_METADATA_CAS = refused(
 );
 
 const VERSION_1: readonly ExportSection[] = [
-  { keys: V1_PREFIX, path: version1Path, export: exportDocument, ifLeftOut: 'nothing' },
+  { keys: V1_PREFIX, path: version1Path, export: exportDocument, ifLeftOut: 'nothing', isIndependent: true },
 ];
 
 const VERSION_2: readonly ExportSection[] = [
@@ -46,9 +46,10 @@ const VERSION_2: readonly ExportSection[] = [
     path: (name) => `metadata/${name}`,
     export: (item) => exportSecret(item, item.json()),
     ifLeftOut: 'nothing',
+    isIndependent: true,
   },
   { keys: 'versions/', skipped: 'read with their metadata' },
-  { keys: V1_PREFIX, export: exportUpgraded, ifLeftOut: 'nothing' },
+  { keys: V1_PREFIX, export: exportUpgraded, ifLeftOut: 'nothing', isIndependent: true },
 ];
 
 export const kvExporter: Exporter = {
@@ -108,7 +109,7 @@ async function exportSecret(item: ExportItem, history: Noted): Promise<void> {
   checkPath(path);
   const names = await namesOf(item);
   const key = names.metadataKey(path);
-  if (utf8(item.mount.prefix).length + key.length > STORAGE_KEY_BYTES_MAX)
+  if (item.mount.prefix.length + key.length > STORAGE_KEY_BYTES_MAX)
     throw new Unconvertible(
       "its path has too many segments for the target's storage; copy it to another path",
     );
