@@ -138,6 +138,8 @@ export type OperationDeclaration = {
   readonly status?: 200 | 204;
   /** Request and response never reach audit devices (health, seal-status and the like). */
   readonly unaudited?: true;
+  /** Fields of the body that reach no audit device, not even one with `log_raw`. */
+  readonly unauditedFields?: readonly string[];
   /**
    * Changes or reads the state of the node itself (role, seal): its handler runs after authorisation was
    * committed, outside of any transaction, and is not held back while a role change is under way.

@@ -60,7 +60,11 @@ A dry run begins at once, and changes nothing. An export first needs a quorum of
   },
   operations: {
     read: { summary: 'Show the latest export.', ...BY_ROOT },
-    update: { summary: 'Prepare an export, or begin a dry run.', ...BY_ROOT },
+    update: {
+      summary: 'Prepare an export, or begin a dry run.',
+      ...BY_ROOT,
+      unauditedFields: ['target_snapshot', 'target_keys', 'tokens'],
+    },
     delete: { summary: 'Cancel the export.', ...BY_ROOT, status: 204 },
   },
 });

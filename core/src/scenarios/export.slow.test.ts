@@ -135,6 +135,14 @@ test('a target with data, with an unknown key, or without -partial for a loss is
     400,
     /not empty: it has the mount payroll\//,
   );
+  for (const [key, value, what] of [
+    ['sys/token/id/h01', '{"policies":["admin"]}', /a token that is not a root token/],
+    ['sys/token/roles/ci', '{}', /the token role ci/],
+  ] as const) {
+    const entries = new TestSource();
+    entries.put(key, value);
+    refused(await prepare({}, a.keys.root, emptyVault(sites.env, entries)), 400, what);
+  }
   refused(await prepare({ target_keys: ['09'.repeat(33), '08'.repeat(33)] }), 400, /do not open the target/);
   await read({ partial: false });
   assert.match((await status()).message, /accept their loss with -partial/);
@@ -233,4 +241,36 @@ test('a write that passes the write guard fails the export', async (t) => {
   await a.vault.core.store.transact(async (tx) => tx.delete('shared/core/policy/acl/default'));
   refused(await step('complete', nonce), 400, /has changed the data/);
   await mustServe();
+});
+
+test('failed logins and denied requests store nothing while it holds, so they cannot fail the export', async (t) => {
+  const { a, send, read, step, download } = await pair(t);
+  await a.write('sys/auth/apps', { type: 'approle' });
+  await a.write('auth/apps/role/web', { role_id: 'web' });
+  const limited = (await a.write('auth/token/create', { policies: ['default'], num_uses: 2 })).text(
+    'auth.client_token',
+  );
+  const nonce = await read();
+  for (let n = 0; n < 6; n++)
+    refused(
+      await send(a, 'update', 'auth/apps/login', { role_id: 'web', secret_id: 'wrong' }, ''),
+      503,
+      /exporting/,
+    );
+  refused(await send(a, 'read', 'kv/data/app', {}, limited), 503, /exporting/);
+  await download(nonce);
+  assert.equal((await step('complete', nonce)).status, 200);
+});
+
+test('a rekey ends the consent of the former key holders', async (t) => {
+  const { a, send, prepare, step } = await pair(t);
+  const nonce = (await prepare()).text('data.nonce');
+  await send(a, 'update', 'sys/export/update', { nonce, key: a.keys.unseal }, '');
+  const rekey = await send(a, 'update', 'sys/rekey/init', { secret_shares: 3, secret_threshold: 2 });
+  const done = await send(a, 'update', 'sys/rekey/update', {
+    nonce: rekey.text('nonce'),
+    key: a.keys.unseal,
+  });
+  assert.equal(done.at('complete'), true);
+  refused(await step('start', nonce), 400, /a rekey has replaced/);
 });

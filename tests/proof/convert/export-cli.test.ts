@@ -72,6 +72,19 @@ test('an export of a DR pair', async (t) => {
     assert.deepEqual((await target.must('GET', 'sys/audit')).data, {});
   });
 
+  await t.test(
+    'an audit device with log_raw gets neither the keys of the target nor the tokens',
+    async () => {
+      const file_path = join(a.node.folder, 'raw.log');
+      await a.must('POST', 'sys/audit/raw', { type: 'file', options: { file_path, log_raw: 'true' } });
+      const { stdout } = await runExport(a, target, { flags: ['-dry-run'], tokens: [kept] });
+      await a.must('DELETE', 'sys/audit/raw');
+      assert.match(stdout, /it has log_raw/);
+      assert.match(readFileSync(file_path, 'utf8'), /"target_address"/);
+      for (const text of [kept, ...target.keys]) assert.deepEqual(filesWith(text, a), []);
+    },
+  );
+
   await t.test('wrong keys, a loss and another Holdfast are refused before anything stops', async (inner) => {
     const wrongTarget = await runExport(a, target, { stdin: quorumOf(a).join('\n') });
     assert.match(wrongTarget.stderr, /keys do not open the target/);

@@ -69,6 +69,8 @@ export type ExportItem = {
   readonly isDryRun: boolean;
   /** The service tokens that the operator has given. They stand in no finding. */
   readonly tokenTexts: readonly string[];
+  /** Holdfast denies this mount the server's own credentials, files and sockets, as it does in a namespace. The target would not. */
+  readonly isConfined: boolean;
 
   put(key: string, value: TargetValue): void;
   /** The entry becomes the concatenation of all that is appended to it, as a protobuf message with a repeated field does. */

@@ -53,6 +53,7 @@ export class Item implements ExportItem {
   readonly now: number;
   readonly isDryRun: boolean;
   readonly tokenTexts: readonly string[];
+  readonly isConfined: boolean;
   readonly #deps: ItemDeps;
   readonly #constants: Place['constants'];
   readonly #effects: Effect[];
@@ -69,6 +70,7 @@ export class Item implements ExportItem {
     this.now = deps.now;
     this.isDryRun = deps.isDryRun;
     this.tokenTexts = deps.tokenTexts;
+    this.isConfined = place.mount.entry.namespace !== undefined && !deps.config.sharesCredentials;
     this.#deps = deps;
     this.#constants = place.constants;
     this.#effects = effects;

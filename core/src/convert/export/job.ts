@@ -19,7 +19,7 @@ import type { Log } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { paceOf } from '../../base/pace.ts';
-import { badRequest, deniedByPolicy } from '../../base/refusal.ts';
+import { badRequest, deniedByPolicy, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import type { ExportRequest, ExportSteps } from '../../requests/kernel/exports.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
@@ -134,7 +134,14 @@ export class ExportJob implements ExportSteps {
   submit(share: Bytes, remoteAddress: string): Promise<void> {
     return this.#steps.run(async () => {
       this.#mustBe('awaiting-keys');
-      const isMet = await this.#quorum.submit(share, remoteAddress);
+      const isMet = await this.#quorum.submit(share, remoteAddress).catch((error: unknown) => {
+        // The limit on wrong shares also bounds these lines.
+        if (error instanceof Refusal && error.status === 400)
+          this.#log.write('warn', 'a key share for the export was refused', {
+            remote_address: remoteAddress,
+          });
+        throw error;
+      });
       this.#mustBe('awaiting-keys');
       this.#log.write('warn', 'a key share was submitted for the export', { remote_address: remoteAddress });
       if (isMet) this.#become('authorized');
@@ -145,6 +152,7 @@ export class ExportJob implements ExportSteps {
     return this.#steps.run(async () => {
       this.#admit(operator, 'authorized');
       await this.#hold.check();
+      await this.#quorum.mustStand();
       this.#admit(operator, 'authorized');
       this.#read(async () => {
         const { core, edge } = this.#deps;

@@ -18,7 +18,8 @@ export class Quorum {
   readonly #core: Core;
   readonly #collection: ShareCollection;
   readonly #limit: AddressLimit;
-  #isMet = false;
+  /** The nonce of the shares that have consented. */
+  #metBy: string | undefined;
 
   private constructor(core: Core, required: number) {
     this.required = required;
@@ -32,7 +33,7 @@ export class Quorum {
   }
 
   progress(): number {
-    return this.#isMet ? this.required : this.#collection.progress();
+    return this.#metBy !== undefined ? this.required : this.#collection.progress();
   }
 
   /** One call at a time. Whether this share has completed the quorum. */
@@ -47,11 +48,21 @@ export class Quorum {
     if (offer.kind === 'duplicate')
       throw badRequest('given key has already been provided during this export');
     if (offer.kind === 'collected') return false;
-    this.#isMet =
+    const isMet =
       offer.kind === 'complete' &&
       (await this.#core.seal.isQuorum(offer.shares).finally(() => offer.shares.forEach(wipe)));
-    if (!this.#isMet) throw badRequest(`the export is not authorized: ${failedRoundText(config)}`);
+    if (!isMet) {
+      this.#limit(remoteAddress);
+      throw badRequest(`the export is not authorized: ${failedRoundText(config)}`);
+    }
+    this.#metBy = config.nonce;
     return true;
+  }
+
+  /** Refusal 400 unless the present key holders have consented. */
+  async mustStand(): Promise<void> {
+    if ((await sealConfigOf(this.#core)).nonce !== this.#metBy)
+      throw badRequest('a rekey has replaced the key shares that authorized the export: begin it again');
   }
 
   clear(): void {

@@ -68,7 +68,8 @@ export async function callerOf(
   tokenText: string,
   env: Timing,
 ): Promise<Caller> {
-  if (entry.entityId === '' && entry.parent !== '') await checkCreator(tx, entry);
+  if (entry.entityId === '' && entry.parent !== '' && (await creatorEntityState(tx, entry)) === 'refused')
+    throw permissionDenied();
   const { namespace, entityId, parent, mountPath, metadata } = entry;
   const alias = pluginAlias(entry);
   const internal = alias && { auth: { alias } };
@@ -79,13 +80,16 @@ export async function callerOf(
   return await callerWith(tx, memory, { token: entry, tokenText }, identity, env);
 }
 
-/** A child in another namespace cannot inherit its parent's entity. Refusal 403 while that is disabled or gone, as for any child. */
-async function checkCreator(tx: ReadTx, entry: TokenEntry): Promise<void> {
+/** A child in another namespace cannot inherit its parent's entity. Like any child, it is refused while that is disabled or gone. */
+export async function creatorEntityState(
+  tx: ReadTx,
+  entry: TokenEntry,
+): Promise<'none' | 'enabled' | 'refused'> {
   const { parent } = await loginToken(tx, entry);
   const creator = parent === '' ? undefined : await getFrozenJson<TokenEntry>(tx, tokenKey(parent));
-  if (!creator?.entityId) return;
+  if (!creator?.entityId) return 'none';
   const entity = await entityOfToken(inNamespace(tx, creator.namespace), creator.entityId);
-  if (entity === undefined || entity.disabled) throw permissionDenied();
+  return entity === undefined || entity.disabled ? 'refused' : 'enabled';
 }
 
 /** `callerOf` with any source of the identity. A token without an entity does not use it. */

@@ -87,7 +87,12 @@ function providerFields(item: ExportItem, provider: Json): Json {
       'OpenBao has no fetch_groups for Azure, and would trust the groups in the token; remove it from provider_config',
     );
   const workspace = workspaceOf(provider);
-  if (workspace !== undefined && !hasInlineKey(workspace))
+  const usesServer = workspace !== undefined && !hasInlineKey(workspace);
+  if (usesServer && item.isConfined)
+    throw new Unconvertible(
+      'the target would use its own Google credentials, which a namespace may not; put the key itself into gsuite_service_account',
+    );
+  if (usesServer)
     item.note(
       'config',
       'logins call Google Workspace, so the target needs the Google credentials that this cluster has',

@@ -37,6 +37,12 @@ async function exportConfig(item: ExportItem): Promise<void> {
   await checkGroupAliases(item);
   if (!isVault && config.annotationsAsMetadata) await dropAnnotations(item);
   const [caCert, pemKeys] = [strictCertificates(config.caCert), strictPublicKeys(item.env, config.pemKeys)];
+  const hidesPodToken = item.isConfined && !config.disableLocal && config.reviewerJwt === '';
+  if (hidesPodToken && caCert === '')
+    throw new Unconvertible(
+      "the target would send its pod's service account token to kubernetes_host, which a namespace may not use; set kubernetes_ca_cert",
+    );
+  const disableLocal = config.disableLocal || hidesPodToken;
   const fields = fieldsOf(config, {
     host: (host) => ({ host: host.trim() }),
     caCert: () => ({ ca_cert: caCert }),
@@ -44,18 +50,22 @@ async function exportConfig(item: ExportItem): Promise<void> {
     pemKeys: () => ({ pem_keys: pemKeys }),
     issuer: 'issuer',
     disableIssuerValidation: 'disable_iss_validation',
-    disableLocal: 'disable_local_ca_jwt',
+    disableLocal: () => ({ disable_local_ca_jwt: disableLocal }),
     annotationsAsMetadata: isVault ? 'use_annotations_as_alias_metadata' : { omitted: 'checked above' },
   });
   item.put('config', fields);
-  if (!config.disableLocal && (caCert === '' || config.reviewerJwt === ''))
+  if (!disableLocal && (caCert === '' || config.reviewerJwt === ''))
     item.note(
       'config',
       "it uses the CA or service account of the server's pod; if this cluster runs in one, the target needs the same",
     );
   const except = rewritten(
-    { kubernetes_ca_cert: config.caCert, pem_keys: config.pemKeys },
-    { kubernetes_ca_cert: caCert, pem_keys: pemKeys },
+    {
+      kubernetes_ca_cert: config.caCert,
+      pem_keys: config.pemKeys,
+      disable_local_ca_jwt: config.disableLocal,
+    },
+    { kubernetes_ca_cert: caCert, pem_keys: pemKeys, disable_local_ca_jwt: disableLocal },
   );
   item.verify('config', { except });
 }

@@ -20,6 +20,9 @@ import { sqlFor } from './database-role-export.ts';
 
 /** Holdfast ignores them in a built-in connection. The target would obey them, and reads names in any letter case. */
 const ONLY_OF_GO = /^(?:use_private_ip|use_psc|tls_private_key|supported_credential_types)$/i;
+/** A Unix socket or a file, as the addresses of the three dialects name one. */
+const OF_SERVER =
+  /^\s*\/|unix(?:\(|:|\/)|(?:\/\/|[@,])%2f|\bhost(?:addr)?\s*=\s*'?(?:[^&\s]*,)?(?:\/|%2f)|\b(?:ssl(?:root)?cert|sslkey|passfile|servicefile)\s*=(?!system\b)/i;
 
 export async function exportConnection(item: ExportItem): Promise<void> {
   const connection = item.json<Connection>();
@@ -147,6 +150,8 @@ function changesOf(item: ExportItem, connection: Connection, password: string): 
   const kind = dialectOf(connection)?.kind;
   if (kind === undefined) return {};
   try {
+    if (item.isConfined && [details.connection_url, details.host].some((text) => OF_SERVER.test(text ?? '')))
+      throw new Unconvertible('the target would let a namespace use a Unix socket or file of the server');
     const changes = ADDRESS_CHANGES[kind]({ details, password, product: item.target.product });
     if ('connection_url' in changes && changes.connection_url !== details.connection_url)
       item.note(

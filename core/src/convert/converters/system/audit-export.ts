@@ -2,6 +2,7 @@
  * The inverse of `audit.ts`. A server that can open no audit device serves nothing, so the target enables each one itself, before the
  * snapshot. The export then gives it Holdfast's salt, so that old and new logs have the same hashes.
  */
+import { boolOption } from '../../../model/audit/options.ts';
 import type { AuditEntry } from '../../../model/audit/table.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 import { fieldsOf } from '../../contract/fields.ts';
@@ -48,6 +49,8 @@ async function exportDevice(item: ExportItem, path: string, entry: AuditEntry): 
   const dropped = SELECTING_OPTIONS.filter((name) => entry.options[name]);
   if (dropped.length > 0)
     item.note(path, `the target has no option ${dropped.join(', ')}, so the device logs every entry whole`);
+  if (boolOption(entry.options, 'log_raw', false))
+    item.warn(path, 'it has log_raw, so on both servers it logs the secrets that the verification reads');
   const own = await ownDevice(item, entry.path);
   if (own !== undefined) item.put(`audit/${own.text('uuid')}/salt`, entry.salt);
   else if (!item.target.has('audit', entry.type))

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putLock } from '../../../backends/auth/lockout/locks.ts';
 import { text } from '../../../base/bytes.ts';
+import { certify } from '../../../base/x509/testing/authority.ts';
 import { SECONDARIES_PREFIX } from '../../../replication/performance/rows.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { emptyCluster, exported, roundTrip } from '../../../testing/convert/exported.ts';
+import { entries } from '../../../testing/convert/exported-entries.ts';
 
 const ofSystem = (findings: readonly string[]) =>
   findings.filter((line) => line.includes('sys/')).map((line) => line.split(':')[0]);
@@ -85,4 +87,37 @@ test('deleted mounts and performance secondaries are reported once', async (t) =
   }
   const { losses, notes } = await exported(site);
   assert.deepEqual([ofSystem(losses), ofSystem(notes)], [['sys/replication/performance'], ['sys/mounts']]);
+});
+
+test("no mount in a namespace arrives configured for the server's own credentials", async (t) => {
+  const cluster = await emptyCluster(t);
+  const { pem } = await certify('CN=Root', { authority: {} });
+  const database = { plugin_name: 'postgresql-database-plugin', verify_connection: false };
+  const urls = {
+    socket: 'postgresql://u@/d?host=/run/postgresql',
+    file: 'postgresql://u@db/d?sslkey=/etc/key',
+    remote: 'postgresql://u@db/d?sslrootcert=system',
+  };
+  await cluster.site.write('sys/namespaces/team');
+  for (const home of ['', 'team/']) {
+    await cluster.site.write(`${home}sys/mounts/db`, { type: 'database' });
+    for (const [name, connection_url] of Object.entries(urls))
+      await cluster.site.write(`${home}db/config/${name}`, { ...database, connection_url });
+    await cluster.site.write(`${home}sys/auth/k8s`, { type: 'kubernetes' });
+    await cluster.site.write(`${home}auth/k8s/config`, {
+      kubernetes_host: 'https://k8s',
+      kubernetes_ca_cert: pem,
+    });
+  }
+  const result = await exported(cluster.site, { product: 'openbao' });
+  assert.deepEqual(
+    result.losses.map((line) => line.split(':')[0]),
+    ['team/db/config/file', 'team/db/config/socket'],
+  );
+  assert.match(result.warnings.join('\n'), /^team\/: .*the server's own credentials/m);
+  for (const [key, isConfined] of [
+    [/^auth\/[^/]+\/config$/, false],
+    [/^namespaces\/.*auth\/[^/]+\/config$/, true],
+  ] as const)
+    assert.equal((await entries(result, key))[0].disable_local_ca_jwt, isConfined);
 });

@@ -19,6 +19,9 @@ import type {
 } from '../../contract/exporter.ts';
 import { fieldsOf } from '../../contract/fields.ts';
 import { type SourceStorage, Unconvertible } from '../../source/storage.ts';
+import { storedAt } from '../engines/entries.ts';
+import { TOKEN_ROLES } from '../tokens/role.ts';
+import { TOKENS } from '../tokens/source-token.ts';
 import { type MountRow, readMountRows, TABLE_KEYS } from './mount-rows.ts';
 import { AGENT_REGISTRY, prefixOf } from './mounts.ts';
 import { mountRowOf } from './mounts-export.ts';
@@ -46,6 +49,13 @@ export async function whyNotEmpty(env: Env, initial: SourceStorage): Promise<str
   if ((await initial.list(NAMESPACE_ROWS)).length > 0) return 'a namespace';
   const policy = (await initial.list('sys/policy/')).find((name) => !OWN_POLICIES.includes(name));
   if (policy !== undefined) return `the policy ${policy}`;
+  const [role] = await initial.list(TOKEN_ROLES);
+  if (role !== undefined) return `the token role ${role}`;
+  // It would get the exported policies of the same names.
+  for (const name of await initial.list(TOKENS)) {
+    const token = await storedAt({ source: initial }, TOKENS + name);
+    if (!token?.texts('policies').includes('root')) return 'a token that is not a root token';
+  }
   for (const { table, type, stored } of await readMountRows(env, initial, '')) {
     if (!SINGLETON_TYPES.has(type) && type !== AGENT_REGISTRY)
       return `the mount ${table === 'auth' ? 'auth/' : ''}${stored.text('path')}`;
@@ -158,6 +168,11 @@ async function exportNamespace(item: ExportItem, { namespace, prefix }: Exported
     source: { omitted: 'for recoveries' },
   });
   item.put(`${parent.prefix}${NAMESPACE_ROWS}${id}`, { ...row, uuid: id });
+  if (!item.config.sharesCredentials)
+    item.warn(
+      `/${entry.path}`,
+      "in OpenBao, whoever may configure a mount in the namespace can make it use the server's own credentials, files and Unix sockets",
+    );
 }
 
 /** Holdfast has only the hash of the unlock key. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { text } from '../../../base/bytes.ts';
+import { text, textIn } from '../../../base/bytes.ts';
 import { putSecretLease, type SecretLease } from '../../../model/leases/lease.ts';
 import { beginGrace } from '../../../model/tokens/grace.ts';
 import { leaseKey, TOKEN_PREFIX } from '../../../model/tokens/keys.ts';
@@ -219,4 +219,37 @@ test('roles and the limits of their tokens return', async (t) => {
     );
   assert.deepEqual(await reads(back), await reads(from));
   assert.equal((await back.call('update', 'auth/token/renew', { token: tokens[1] })).status, 400);
+});
+
+test('a token whose creator in another namespace is disabled does not return, although it is given', async (t) => {
+  const from = await served(t, new TokenSource());
+  const { site, call } = from;
+  await site.write('sys/namespaces/team');
+  await site.write('sys/policies/acl/admin', {
+    policy: 'path "*" { capabilities = ["create", "update", "sudo"] }',
+  });
+  await site.write('sys/auth/apps', { type: 'approle' });
+  await site.write('auth/apps/role/ann', {
+    role_id: 'ann',
+    bind_secret_id: false,
+    token_bound_cidrs: '0.0.0.0/0',
+    policies: 'admin',
+  });
+  const login = await site.write('auth/apps/login', { role_id: 'ann' });
+  const created = await call(
+    'update',
+    'team/auth/token/create',
+    { policies: ['default'] },
+    login.text('auth.client_token'),
+  );
+  const child = String(created.at('auth.client_token'));
+  const options = { product: 'openbao', tokenTexts: [child] } as const;
+  const enabled = await exported(site, options);
+  assert.match(enabled.warnings.join('\n'), /^team\/auth\/token\/ .*disabling the entity that created/m);
+  await site.write(`identity/entity/id/${login.text('auth.entity_id')}`, { disabled: true });
+  const disabled = await exported(site, options);
+  assert.match(disabled.losses.join('\n'), /^team\/auth\/token\/ .*entity of its creator is disabled/m);
+  const holdsChild = ({ target }: Exported) =>
+    [...target.scan('')].some(({ value }) => textIn(value())?.includes(child));
+  assert.deepEqual([enabled, disabled].map(holdsChild), [true, false]);
 });

@@ -11,6 +11,7 @@ import { uuid } from '../../../base/ids.ts';
 import { jsonIn } from '../../../base/json.ts';
 import { type Namespace, namespaceId, relativeTo, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { creatorEntityState } from '../../../model/logical/caller.ts';
 import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { wrappedResponseKey } from '../../../model/tokens/keys.ts';
 import { lookupTokenById } from '../../../model/tokens/lookup.ts';
@@ -30,6 +31,8 @@ export type ReturningToken = TargetToken & {
   readonly kind: 'returns';
   readonly entry: TokenEntry;
   readonly isGiven: boolean;
+  /** For a token of the operator's file. The target ignores the entity of its creator, so a `refused` one gets a stand-in. */
+  readonly creator: Awaited<ReturnType<typeof creatorEntityState>>;
   /** The auth mount that issued it; undefined for a wrapping token. */
   readonly mount: ExportedMount | undefined;
   readonly parent: TargetToken | undefined;
@@ -146,13 +149,16 @@ export class TargetTokens {
     // The parent of a live token is dead only after `revoke-orphan`.
     const above = entry.parent === '' ? undefined : await this.standingOf(entry.parent);
     if (above?.kind === 'left-out') return leftOut('one of its ancestors is not exported', above.isReported);
-    const given = this.#texts.get(id);
+    const isAsked = this.#texts.has(id) && entry.entityId === '' && entry.parent !== '';
+    const creator = isAsked ? await creatorEntityState(root.tx, entry) : 'none';
+    const given = creator === 'refused' ? undefined : this.#texts.get(id);
     return {
       kind: 'returns',
       entry,
       home,
       text: given ?? this.standIn(home, id).text,
       isGiven: given !== undefined,
+      creator,
       mount,
       parent: above?.kind === 'returns' ? { home: above.home, text: above.text } : undefined,
     };

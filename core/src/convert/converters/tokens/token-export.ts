@@ -30,6 +30,10 @@ const NO_LOGIN =
   'no auth method issued these tokens, so their clients cannot log in again: put each that is still needed into the -tokens file';
 const UNREAD =
   'these wrapped responses can no longer be unwrapped, unless their tokens are in the -tokens file';
+const CREATOR_REFUSED =
+  'the token stops working, because the entity of its creator is disabled or deleted, and the target would ignore that';
+const CREATOR_IGNORED =
+  'in the target, disabling the entity that created this token from another namespace does not stop the token';
 const TIDY_UNLINKS =
   'in OpenBao 2.7, a tidy of tokens unlinks each child in a namespace from its parent, and it then outlives the revocation of that parent';
 
@@ -47,6 +51,8 @@ export async function exportToken(root: ExportItem): Promise<void> {
     const entity = await entityOf(item, token);
     const auth = { ...(await aliasesOf(item, token, entity)), ...(await renewalOf(item, token)) };
     await putToken(item, tokens, { ...token, entry: withEntity(item, token.entry, entity) }, auth);
+    if (token.creator === 'refused') return item.lose(`/${client}`, CREATOR_REFUSED);
+    if (token.creator === 'enabled') item.warn(`/${client}`, CREATOR_IGNORED);
     if (token.isGiven) return;
     const type = token.mount?.entry.type;
     item.needsLogin(client, type === undefined ? UNREAD : type === 'token' ? NO_LOGIN : LOG_IN);

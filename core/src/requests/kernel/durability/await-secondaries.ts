@@ -59,9 +59,14 @@ export async function admitWrites(pass: Pass): Promise<void> {
 export function afterIntent(pass: Pass, failure: unknown): unknown {
   if (!(failure instanceof Uncovered) || failure.status !== 503) return failure;
   if (pass.intended) return new Uncovered(504, SAFETY_TEXT.interrupted);
+  return refusalByExport(pass) ?? failure;
+}
+
+/** Defined while an export stops writes. A request worker hands every write to the main thread. */
+export function refusalByExport(pass: Pass): Uncovered | undefined {
   return !pass.isOnWorker && pass.core.replication.guard.isHeld
     ? new Uncovered(503, SAFETY_TEXT.heldForExport)
-    : failure;
+    : undefined;
 }
 
 function isGuarded(pass: Pass): boolean {

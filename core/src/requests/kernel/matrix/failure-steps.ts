@@ -7,6 +7,7 @@ import { NothingMade } from '../../../model/logical/reach.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import { confirmRead } from '../consistency/standby-read.ts';
+import { refusalByExport } from '../durability/await-secondaries.ts';
 import { refusalOf } from '../response/respond.ts';
 import { countFailedLogin } from './lockout.ts';
 import { auditRecord, type Pass } from './pass.ts';
@@ -61,6 +62,9 @@ async function spendUse(pass: Pass, refusal: Refusal): Promise<Refusal> {
     caller.token.numUses > 0 &&
     !(refusal instanceof Uncovered)
   ) {
+    // Its use cannot be stored, so it learns nothing.
+    const held = refusalByExport(pass);
+    if (held !== undefined) return held;
     await core.store.transact((tx) => consumeUse(tx, tokenDeps(core), caller.token)).catch(() => undefined);
   }
   return refusal;

@@ -6,6 +6,7 @@ import { assert } from '../../../base/assert.ts';
 import { permissionDenied, type Refusal } from '../../../base/refusal.ts';
 import { findPlugin } from '../../../model/mounts/catalog.ts';
 import { publicType } from '../../../model/mounts/mount.ts';
+import { refusalByExport } from '../durability/await-secondaries.ts';
 import type { Pass } from './pass.ts';
 
 /** The login that a pass is; undefined for everything else, and where nobody is locked out. */
@@ -30,8 +31,10 @@ export function locksOut({ core, target: { declaration, mount } }: Pass): boolea
   );
 }
 
-/** Refusal 403 for a user that is locked out, whatever it brings. */
+/** Refusal 403 for a user that is locked out, whatever it brings. An export refuses every login, since a failed one could store a lock. */
 export async function refuseLocked(pass: Pass): Promise<void> {
+  const held = pass.target.declaration.access === 'login' ? refusalByExport(pass) : undefined;
+  if (held !== undefined) throw held;
   const attempt = attemptOf(pass);
   assert(pass.tx !== undefined, 'locks are read in a transaction');
   if (attempt !== undefined && (await pass.core.lockout.isLocked(pass.tx, attempt))) throw permissionDenied();

@@ -257,10 +257,10 @@ export function auditedMount({
 
 /** What audit lines tell of a pass, and of its `answer` when it has one. */
 export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' | 'envelope'>): AuditRecord {
-  const { core, request, caller, operation, allowed } = pass;
+  const { core, caller, operation, allowed } = pass;
   const mount = auditedMount(pass);
   return {
-    request,
+    request: auditedRequest(pass),
     caller,
     mount,
     running:
@@ -274,6 +274,13 @@ export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' 
     granted: answer?.auth,
     envelope: answer?.envelope,
   };
+}
+
+export function auditedRequest({ request, target }: Pass): Request {
+  const { unauditedFields } = target.declaration;
+  if (unauditedFields === undefined) return request;
+  const kept = Object.entries(request.body).filter(([name]) => !unauditedFields.includes(name));
+  return { ...request, body: Object.fromEntries(kept) };
 }
 
 /** Enters a transaction, and forgets the answer that an earlier run of it made. */

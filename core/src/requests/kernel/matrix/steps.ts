@@ -55,7 +55,7 @@ import { checkRequestSyntax } from '../validation/strict-parsing.ts';
 import { markDeleted } from './endings.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
-import { auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
+import { auditedRequest, auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
 
 /** What token functions need from a core. */
 export function tokenDeps(core: Pass['core']): TokenDeps {
@@ -484,7 +484,7 @@ async function auditResponse(pass: Pass): Promise<void> {
 
 /** On a DR secondary nothing is audited; what is done to the cluster itself is kept on this node. */
 async function recordLocally(pass: Pass): Promise<void> {
-  const { core, request, caller, target } = pass;
+  const { core, caller, target } = pass;
   const isOrdinary = pass.state === 'standby' && clusterState(core) === 'active';
   const ofActive = pass.state === 'active' && target.declaration.access !== 'dr-operation';
   const what = isOrdinary
@@ -493,7 +493,7 @@ async function recordLocally(pass: Pass): Promise<void> {
       ? 'operation during a role change'
       : undefined;
   try {
-    await core.audit.localRecord({ request, caller, mount: target.mount }, what);
+    await core.audit.localRecord({ request: auditedRequest(pass), caller, mount: target.mount }, what);
   } catch {
     throw new Refusal(500, 'internal error: no record of the operation could be written, so it was not run');
   }
