@@ -31,3 +31,15 @@ test('a late import loads in steps, the imported first, and a cycle stays whole'
   const parts = partsBy({ 'server/src/main.ts': ['?a'], a: ['b'], b: ['c'], c: ['b', 'd'], d: [] });
   assert.deepEqual(parts, ['server', 'a-3', 'a-2', 'a-2', 'a']);
 });
+
+test('a restore needs no part of an export, however small that is', () => {
+  const job = 'core/src/convert/export/job.ts';
+  const parts = partsBy({
+    'server/src/main.ts': [`?${job}`, '?a'],
+    [job]: ['c'],
+    a: ['b', 'c'],
+    b: [],
+    c: [],
+  });
+  assert.equal(parts.at(-1), 'a-2');
+});

@@ -16,6 +16,8 @@ const STEP_BYTES = 120_000;
 /** What the command `server` needs of the command line. */
 const LAUNCH = /\/cli\/src\/(?:node-host|run|commands\/server)\.ts$/;
 const COMMANDS = /\/cli\/src\/(?!index\.ts|commands\/operator\/import\/)/;
+/** An export shares the converters' tables, and nothing else may load it for them. */
+const LAST = /\/core\/src\/convert\/export\//;
 
 /** The name of its part for each module but the entry. Each target of an `import()` begins a part, unless an earlier one has it. */
 export function partsOf(modules: Modules): ReadonlyMap<string, string> {
@@ -39,8 +41,9 @@ export function partsOf(modules: Modules): ReadonlyMap<string, string> {
   );
   // The smaller of two that share code goes first, or it would have to load the larger one.
   const size = (id: string) => inOrder(modules, [id]).filter((one) => !parts.has(one)).length;
-  const sized = [...later].sort().map((id) => ({ id, size: size(id) }));
-  for (const { id } of sized.sort((a, b) => a.size - b.size)) add(nameOf(id), [id], STEP_BYTES);
+  const sized = [...later].sort().map((id) => ({ id, size: size(id), rank: Number(LAST.test(id)) }));
+  for (const { id } of sized.sort((a, b) => a.rank - b.rank || a.size - b.size))
+    add(nameOf(id), [id], STEP_BYTES);
   return parts;
 }
 

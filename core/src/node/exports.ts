@@ -5,8 +5,8 @@ import { Mutex } from '../base/mutex.ts';
 import { badRequest } from '../base/refusal.ts';
 import type { ExportDeps } from '../convert/export/deps.ts';
 import type { ExportJob } from '../convert/export/job.ts';
+import { SAFETY_TEXT } from '../replication/dr/safety/texts.ts';
 import type { ExportControl, ExportRequest, ExportSteps } from '../requests/kernel/exports.ts';
-import { EXPORTED } from '../requests/kernel/routing/admission.ts';
 import { isExported } from '../storage/ledger/features.ts';
 
 const BUSY =
@@ -32,7 +32,7 @@ export class Exports implements ExportControl {
   prepare(request: ExportRequest): Promise<void> {
     return this.#changes
       .run(async () => {
-        if (this.#isExported()) throw badRequest(EXPORTED);
+        if (this.#isExported()) throw badRequest(SAFETY_TEXT.exported);
         if (this.#job?.isInUse()) throw badRequest(BUSY);
         await this.#job?.cancel();
         const { ExportJob } = await import('../convert/export/job.ts');
@@ -44,7 +44,7 @@ export class Exports implements ExportControl {
   status(operator: string): ExportStatus {
     const exported = this.#isExported();
     if (this.#job !== undefined) return { ...this.#job.status(operator), exported };
-    if (exported) return { ...NONE, state: 'completed', message: EXPORTED, exported };
+    if (exported) return { ...NONE, state: 'completed', message: SAFETY_TEXT.exported, exported };
     return { ...NONE, state: 'none', message: 'no export is in progress', exported };
   }
 

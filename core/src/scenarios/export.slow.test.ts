@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { EXPORT_SILENCE_MS, type ExportStatus } from '@holdfast/api/export-status';
+import { putLock } from '../backends/auth/lockout/locks.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
 import { memoryFile } from '../convert/source/testing/vault.ts';
 import type { Json } from '../model/logical/request.ts';
@@ -273,4 +274,13 @@ test('a rekey ends the consent of the former key holders', async (t) => {
   });
   assert.equal(done.at('complete'), true);
   refused(await step('start', nonce), 400, /a rekey has replaced/);
+});
+
+test('a lock that has ended is not deleted while it holds', async (t) => {
+  const { a, clock, sites, read, status } = await pair(t);
+  const lock = { user: 'ann', until: clock.now() + 1000 };
+  await a.vault.core.store.transact(async (tx) => putLock(tx, sites.env, 'auth_userpass_1', lock));
+  await clock.advance(2000);
+  await read();
+  assert.equal((await status()).state, 'ready');
 });

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { get, promote, put, type Site, startPair, startSite } from '../../acceptance/site.ts';
-import { startSource } from './source.ts';
+import { saveSnapshot, startSource } from './source.ts';
 import { exportCommand, quorumOf, runExport } from './target.ts';
 
 const SECRET = 'a-value-that-stands-in-no-file';
@@ -18,7 +18,7 @@ async function isEmpty(target: Site): Promise<boolean> {
 }
 
 /** It has the keys of the target, and waits for the key holders. */
-async function begin(site: Site, target: Site, tokens: readonly string[] = []) {
+async function begin(site: Site, target: Site, tokens: readonly string[] = [], staysAtPrompt = false) {
   const { args, env } = exportCommand(site, target, { tokens });
   const child = spawn(join(ROOT, 'bin', 'holdfast'), args, { env: { ...process.env, ...env } });
   const [ended, output] = [once(child, 'close'), { text: '' }];
@@ -26,7 +26,8 @@ async function begin(site: Site, target: Site, tokens: readonly string[] = []) {
     stream.on('data', (piece) => {
       output.text += piece;
     });
-  child.stdin.end(quorumOf(target).join('\n'));
+  child.stdin.write(`${quorumOf(target).join('\n')}\n`);
+  if (!staysAtPrompt) child.stdin.end();
   const nonce = await until(
     () => `a nonce in ${output.text}`,
     async () => /-nonce=(\S+)\n/.exec(output.text)?.[1],
@@ -68,7 +69,7 @@ test('an export of a DR pair', async (t) => {
     });
     assert.equal(status, 0, stdout + stderr);
     assert.match(stdout, /^secret\/ +kv +1 +0$/m);
-    assert.match(stdout, /must log in again/);
+    assert.match(stdout, /These clients must log in again:/);
     assert.deepEqual((await target.must('GET', 'sys/audit')).data, {});
   });
 
@@ -77,9 +78,10 @@ test('an export of a DR pair', async (t) => {
     async () => {
       const file_path = join(a.node.folder, 'raw.log');
       await a.must('POST', 'sys/audit/raw', { type: 'file', options: { file_path, log_raw: 'true' } });
-      const { stdout } = await runExport(a, target, { flags: ['-dry-run'], tokens: [kept] });
+      const { status, stdout, stderr } = await runExport(a, target, { flags: ['-dry-run'], tokens: [kept] });
       await a.must('DELETE', 'sys/audit/raw');
-      assert.match(stdout, /it has log_raw/);
+      assert.match(stdout + stderr, /it has log_raw[\s\S]*-accept-warnings/);
+      assert.equal(status, 2);
       assert.match(readFileSync(file_path, 'utf8'), /"target_address"/);
       for (const text of [kept, ...target.keys]) assert.deepEqual(filesWith(text, a), []);
     },
@@ -98,9 +100,14 @@ test('an export of a DR pair', async (t) => {
     await a.must('DELETE', 'sys/namespaces/team');
     const own = await runExport(a, await startSite(inner, 'other'));
     assert.match(own.stderr, /not a snapshot of Vault or OpenBao/);
+    const other = await runExport(
+      a,
+      await startSource(inner, 'openbao', { extraConfig: 'max_lease_ttl = "9000h"' }),
+    );
+    assert.match(other.stderr, /Restart it with those of this cluster: .* max_lease_ttl = "2764800s"/);
     assert.deepEqual(
-      [wrongTarget, wrongShare, loss, own].map(({ status }) => status),
-      [2, 2, 2, 2],
+      [wrongTarget, wrongShare, loss, own, other].map(({ status }) => status),
+      [2, 2, 2, 2, 2],
     );
     assert.ok(await isEmpty(target));
   });
@@ -113,6 +120,8 @@ test('an export of a DR pair', async (t) => {
         process.kill(target.node.pid ?? assert.fail(), 'SIGSTOP');
         await consent();
         await until('writes stop', async () => /takes no writes/.test((await put(a, 'meanwhile', 1)).text));
+        await until('it is read', async () => (await a.must('GET', 'sys/export')).data.state === 'ready');
+        assert.deepEqual(filesWith(SECRET, a, b), []);
         child.kill(signal);
         process.kill(target.node.pid ?? assert.fail(), 'SIGCONT');
         await ended;
@@ -167,4 +176,22 @@ test('an export of a DR pair', async (t) => {
       assert.equal(await get(b, 'app', kept), SECRET);
     },
   );
+});
+
+test('neither a forgotten terminal nor a restore undoes a completed export', async (t) => {
+  const [site, target] = await Promise.all([startSite(t, 'a'), startSource(t, 'openbao')]);
+  const snapshot = await saveSnapshot(site);
+  const forgotten = await begin(site, target, [], true);
+  await site.must('DELETE', 'sys/export');
+  assert.equal((await runExport(site, target)).status, 0);
+  await site.node.stop();
+  await site.node.start();
+  await site.unseal();
+  await until('it is active', async () => (await site.call('GET', 'sys/export')).status === 200);
+  forgotten.child.stdin.end('\n');
+  assert.deepEqual(await forgotten.ended, [2, null]);
+  assert.match(forgotten.output.text, /another\s+export\s+has\s+begun\s+since/);
+  const restore = await site.cli(['operator', 'raft', 'snapshot', 'restore', snapshot]);
+  assert.match(restore.stderr, /was exported/);
+  assert.match((await site.call('GET', 'sys/mounts')).text, /was exported/);
 });

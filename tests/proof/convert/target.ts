@@ -51,7 +51,7 @@ export async function exportInto(
   tokens: readonly string[] = [],
 ): Promise<ExportReport> {
   const { status, stdout, stderr } = await runExport(site, target, {
-    flags: ['-partial', '-format=json'],
+    flags: ['-partial', '-accept-warnings', '-format=json'],
     tokens,
   });
   const { report, verification } = stdout === '' ? assert.fail(stderr) : JSON.parse(stdout);

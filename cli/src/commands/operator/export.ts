@@ -19,7 +19,12 @@ const exportFlags = flags({
   },
   partial: {
     kind: 'bool',
-    usage: 'Export although the dry run lists losses. They stay behind, or arrive so that they grant less.',
+    usage: 'Export although the dry run lists losses. They stay behind, or arrive only in part.',
+  },
+  'accept-warnings': {
+    kind: 'bool',
+    usage:
+      'Overrides the warnings of the dry run. Risk: for those items, the target allows some requests that this cluster refuses.',
   },
   tokens: {
     kind: 'string',
@@ -53,7 +58,7 @@ type ExportCall = Call<typeof exportFlags>;
 
 /** The flags that each mode takes besides its own. */
 const MODES: Readonly<Record<string, RegExp>> = {
-  to: /^(?:dry-run|partial|tokens|target-.*)$/,
+  to: /^(?:dry-run|partial|accept-warnings|tokens|target-.*)$/,
   nonce: /^$/,
   status: /^$/,
   cancel: /^force$/,
@@ -88,8 +93,8 @@ Usage: {program} operator export -to=ADDRESS [options]
       $ {program} operator export -nonce=NONCE
 
   If the export is interrupted, this cluster serves as before and the target
-  stays empty. The exit code is 2 if the export fails, would need -partial, or
-  its verification finds a difference.
+  stays empty. The exit code is 2 if the export fails, would need -partial or
+  -accept-warnings, or its verification finds a difference.
 `,
   flags: exportFlags,
   output: ['format'],
@@ -113,6 +118,7 @@ Usage: {program} operator export -to=ADDRESS [options]
     return exportTo(session, await targetOf(call, client), {
       isDryRun: call.flags['dry-run'],
       isPartial: call.flags.partial,
+      acceptsWarnings: call.flags['accept-warnings'],
       tokens,
     });
   },

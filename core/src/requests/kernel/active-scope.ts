@@ -125,7 +125,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
       return BATCH_KEYS_CHECK_MS;
     });
   }
-  job('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
+  leasedJob('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   job('migration of cluster-local data', async (signal) =>
     (await migrate(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
   );
@@ -167,7 +167,8 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   counting('reading the expiry of the on-call token', () => gaugeOnCallExpiry(store, tokens));
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
-    if (deps.mayWrite() && !deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
+    if (!deps.mayWrite()) return DELETION_INTERVAL_MS;
+    if (!deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
     await deleteRemovedMounts(
       store,
       signal,

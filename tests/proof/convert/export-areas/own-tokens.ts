@@ -112,14 +112,14 @@ async function trees(source: Site, exported: Export): Promise<Checks> {
     async 'only given tokens work, and the report names the others'(target) {
       const all = await Promise.all([top, kept, leaf, chosen, batch].map((token) => works(target, token)));
       assert.deepEqual(all, [false, true, false, true, false]);
-      const { logins, notes } = exported.report();
+      const { logins, losses } = exported.report();
       assert.match(findingAt(logins, `auth/${NAME}/ (${NAME}-ann)`), /must log in again/);
       assert.match(findingAt(logins, 'auth/token/ (token-leaf)'), /no auth method issued/);
       assert.match(
         findingAt(logins, `sys/wrapping/ (accessor ${unread.accessor})`),
         /no longer be unwrapped/,
       );
-      assert.match(findingAt(notes, 'auth/token/ (token-leaf)'), /cubbyholes/);
+      assert.match(findingAt(losses, 'auth/token/ (token-leaf)'), /cubbyholes/);
     },
     async 'the token in a given wrapping token works'(target) {
       assert.ok(

@@ -7,6 +7,7 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
+import { EXPORT_SILENCE_MS } from '@holdfast/api/export-status';
 import { messageOf } from '@holdfast/api/values';
 import { ApiError, TransportError } from '../../../client/errors.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
@@ -17,6 +18,9 @@ import { mustBeUnchanged, SNAPSHOT_PATH, type Target } from './target.ts';
 /** `unknown`: this cluster has stopped, and the target got the whole file or nearly so, but has not confirmed it. */
 export type Handover = { readonly kind: 'restored' } | { readonly kind: 'unknown'; readonly reason: string };
 
+/** Only a command that has asked for the completion may undo one: any other belongs to another export. */
+export type Attempt = { readonly nonce: string; mayHaveCompleted: boolean };
+
 /** The checksums and the end of the archive take less than 1 KB. */
 const WITHHELD_BYTES = 16 * 1024;
 const ANSWER_MS_MAX = 120_000;
@@ -25,9 +29,10 @@ const ANSWER_MS_MAX = 120_000;
 export async function handOver(
   session: Session,
   target: Target,
-  nonce: string,
+  attempt: Attempt,
   interruption: AbortSignal,
 ): Promise<Handover> {
+  const { nonce } = attempt;
   const download = await orFail(
     'Error reading the snapshot',
     session.client.transfer('GET', `${EXPORT_PATH}/snapshot`, undefined, { nonce }),
@@ -46,19 +51,28 @@ export async function handOver(
     );
     return failure;
   });
+  // Writes are stopped meanwhile.
+  const stall = setTimeout(
+    () =>
+      answered.abort(new Failure(2, `The snapshot has not moved for ${EXPORT_SILENCE_MS / 1000} seconds.`)),
+    EXPORT_SILENCE_MS,
+  );
   signal.addEventListener('abort', () => download.destroy());
   try {
     let [withheld, received] = [Buffer.alloc(0), 0];
     for await (const piece of download) {
       const bytes = Buffer.concat([withheld, piece]);
+      stall.refresh();
       received += piece.length;
       progress.add(piece.length);
       withheld = bytes.subarray(-WITHHELD_BYTES);
       if (!upload.write(bytes.subarray(0, -WITHHELD_BYTES))) await once(upload, 'drain', { signal });
     }
+    clearTimeout(stall);
     if (received !== length) throw new Failure(2, 'The snapshot is incomplete.');
     await mustBeUnchanged(target);
     signal.throwIfAborted();
+    attempt.mayHaveCompleted = true;
     await send(session, 'complete', { nonce });
     signal.throwIfAborted();
     upload.end(withheld);
@@ -70,6 +84,7 @@ export async function handOver(
       ? cause
       : new Failure(2, `Error reading the snapshot: ${messageOf(cause)}`);
   } finally {
+    clearTimeout(stall);
     progress.end();
   }
   return outcomeOf(answer);

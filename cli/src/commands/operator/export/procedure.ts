@@ -7,8 +7,8 @@ import type { ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { collectShares } from './control.ts';
-import { handOver } from './handover.ts';
-import { printExport, warningParagraphs } from './report.ts';
+import { type Attempt, handOver } from './handover.ts';
+import { printExport } from './report.ts';
 import { awaitEndOf, EXPORT_PATH, readStatus, type Session, send } from './session.ts';
 import {
   awaitRestored,
@@ -23,6 +23,7 @@ import { compare, type Reading, readAll } from './verification.ts';
 type Options = {
   readonly isDryRun: boolean;
   readonly isPartial: boolean;
+  readonly acceptsWarnings: boolean;
   readonly tokens: readonly string[];
 };
 
@@ -49,18 +50,19 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   if (before.exported) throw new Failure(2, `Error: ${before.message}.`);
   const target = await openTarget(session, targetClient);
   const tried = await read(session, (await prepare(session, target, options, true)).nonce, 'Dry run');
-  const obstacle = tried.report === undefined ? tried.message : obstacleIn(tried.report, options.isPartial);
+  const obstacle = tried.report === undefined ? tried.message : obstacleIn(tried.report, options);
   if (options.isDryRun || obstacle !== undefined || tried.report === undefined) {
     printExport(terminal, tried);
-    if (!options.isDryRun) terminal.error(`Nothing was exported: ${obstacle}.`);
+    if (obstacle !== undefined)
+      terminal.error(`${options.isDryRun ? 'Before the export' : 'Nothing was exported'}: ${obstacle}.`);
     return obstacle === undefined ? 0 : 2;
   }
-  for (const paragraph of warningParagraphs(tried.report)) terminal.warn(`${paragraph}\n`);
   await prepareTarget(session, target, tried.report, options.isPartial);
   const prepared = await prepare(session, target, options, false);
-  const { status, accessor, readings, doubt } = await withUndo(session, prepared.nonce, async () => {
+  const attempt = { nonce: prepared.nonce, mayHaveCompleted: false };
+  const { status, accessor, readings, doubt } = await withUndo(session, attempt, async () => {
     await collectShares(session, prepared);
-    return transfer(session, target, prepared.nonce);
+    return transfer(session, target, attempt, options);
   });
   host.stderr.write('This cluster has stopped serving. Waiting for the target to load the data.\n');
   if (!(await awaitRestored(target, accessor, doubt === undefined ? undefined : DOUBTFUL_MS_MAX)))
@@ -78,9 +80,15 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   return 2;
 }
 
-function obstacleIn({ blockers, losses }: ExportReport, isPartial: boolean): string | undefined {
-  if (blockers.length > 0) return 'correct the blockers';
-  return losses.length > 0 && !isPartial ? 'correct the losses, or accept them with -partial' : undefined;
+function obstacleIn({ blockers, losses, warnings }: ExportReport, options: Options): string | undefined {
+  const steps = [
+    blockers.length > 0 && 'correct the blockers',
+    losses.length > 0 && !options.isPartial && 'correct the losses, or accept them with -partial',
+    warnings.length > 0 &&
+      !options.acceptsWarnings &&
+      'review the warnings, and accept them with -accept-warnings',
+  ];
+  return steps.filter(Boolean).join('; ') || undefined;
 }
 
 /** The dry run before an export is quick: the export itself finds every loss, and cannot complete with one that was not accepted. */
@@ -113,7 +121,13 @@ function read(session: Session, nonce: string, what: string, signal?: AbortSigna
 }
 
 /** From the stop of writes to the last byte. An interruption cancels the export at once, instead of after the server's wait. */
-async function transfer(session: Session, target: Target, nonce: string): Promise<Exported> {
+async function transfer(
+  session: Session,
+  target: Target,
+  attempt: Attempt,
+  options: Options,
+): Promise<Exported> {
+  const { nonce } = attempt;
   const interruption = new AbortController();
   const interrupt = () => interruption.abort(new Failure(2, 'The export was interrupted.'));
   const { signal } = interruption;
@@ -124,14 +138,16 @@ async function transfer(session: Session, target: Target, nonce: string): Promis
     session.host.stderr.write('Stopping writes, rotation and revocation.\n');
     await send(session, 'start', { nonce });
     const status = await read(session, nonce, 'Export', signal);
-    if (status.state !== 'ready') {
+    const obstacle =
+      status.state === 'ready' ? status.report && obstacleIn(status.report, options) : status.message;
+    if (obstacle !== undefined) {
       if (status.report !== undefined) printExport(session.terminal, status);
-      throw new Failure(2, `Error: ${status.message}.`);
+      throw new Failure(2, `Error: ${obstacle}.`);
     }
     const accessor = await orFail('Error reading the token store', tokenAccessor(session.client));
     const readings = await readAll(session.client, status.report?.checks ?? []);
     signal.throwIfAborted();
-    const handover = await handOver(session, target, nonce, signal);
+    const handover = await handOver(session, target, attempt, signal);
     return { status, accessor, readings, doubt: handover.kind === 'unknown' ? handover.reason : undefined };
   } finally {
     clearInterval(heartbeat);
@@ -140,24 +156,30 @@ async function transfer(session: Session, target: Target, nonce: string): Promis
 }
 
 /** `work` fails only while the target is certainly empty, so this cluster may serve again. */
-async function withUndo(session: Session, nonce: string, work: () => Promise<Exported>): Promise<Exported> {
+async function withUndo(
+  session: Session,
+  attempt: Attempt,
+  work: () => Promise<Exported>,
+): Promise<Exported> {
   try {
     return await work();
   } catch (error) {
-    const outcome = await undo(session, nonce);
+    const outcome = await undo(session, attempt);
     if (error instanceof Failure)
       throw new Failure(error.code, `${error.message.trimEnd()}\n\n${wrap(outcome)}`);
     throw error;
   }
 }
 
-async function undo(session: Session, nonce: string): Promise<string> {
+async function undo(session: Session, { nonce, mayHaveCompleted }: Attempt): Promise<string> {
   for (let attempt = 1; ; attempt++) {
     try {
       const status = await readStatus(session);
       // A node that has taken over knows no nonce, and may have the marker of this export.
-      if (status.nonce === nonce || status.nonce === '')
-        await session.client.delete(EXPORT_PATH, { force: 'true' });
+      if (status.nonce === nonce || (status.nonce === '' && mayHaveCompleted))
+        await session.client.delete(EXPORT_PATH, { force: String(mayHaveCompleted) });
+      else if (status.nonce !== '' || status.exported)
+        return `This command has exported nothing, but another export has begun since: ${status.message}.`;
       return 'The export is cancelled: the target has none of the data, and this cluster serves as before.';
     } catch (error) {
       if (attempt === UNDO_ATTEMPTS)

@@ -33,10 +33,13 @@ function reportParagraphs(report: ExportReport): readonly string[] {
       preparations.map(({ path }) => path),
     ),
     ...section('Differences:', notes.flatMap(findingLines)),
-    ...warningParagraphs(report),
+    ...section(
+      'The target decides these differently, and may allow more. Review them, and accept that with -accept-warnings:',
+      warnings.flatMap(findingLines),
+    ),
     ...section('These clients must log in again:', logins.flatMap(findingLines)),
     ...section(
-      'These do not return, or grant less. Correct them, or accept that with -partial:',
+      'These do not return, or only in part. Correct them, or accept that with -partial:',
       losses.flatMap(findingLines),
     ),
     ...section(
@@ -46,13 +49,6 @@ function reportParagraphs(report: ExportReport): readonly string[] {
     ...section('Not listed:', more(omitted)),
     `Items exported: ${exported}. Logins needed: ${countOf(logins)}. Warnings: ${countOf(warnings)}. Losses: ${countOf(losses)}. Blockers: ${countOf(blockers)}.`,
   ];
-}
-
-export function warningParagraphs({ warnings }: ExportReport): readonly string[] {
-  return section(
-    'The target decides these differently, and may allow more. Review them before you export:',
-    warnings.flatMap(findingLines),
-  );
 }
 
 function verificationParagraphs({ compared, differences, unread }: Verification): readonly string[] {

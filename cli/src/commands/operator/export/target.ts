@@ -74,6 +74,9 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
   );
   const devices =
     product === 'Vault' || config['unsafe_allow_api_audit_creation'] === true ? AUDIT_DEVICES : [];
+  const [ours, theirs] = await Promise.all([leaseTtlsOf(session.client), leaseTtlsOf(client)]);
+  if (ours !== theirs)
+    throw refuse(`its configuration has ${theirs}. Restart it with those of this cluster: ${ours}`);
   mustAllowPrompt(session);
   const [keys, threshold] = [[] as string[], Number(seal.get('t'))];
   while (keys.length < threshold)
@@ -90,6 +93,15 @@ export async function openTarget(session: Session, client: Client): Promise<Targ
     mounts: await mountsOf(client),
     plugins: [...builtIn.map((one) => `${one['type']}/${one['name']}`), ...devices],
   };
+}
+
+/** Those of the server, which apply to every mount without its own. Nobody can tune the cubbyhole. */
+async function leaseTtlsOf(client: Client): Promise<string> {
+  const tuning = await orFail(
+    `Error reading the TTLs of ${client.addressText}`,
+    dataOf(client, 'sys/mounts/cubbyhole/tune'),
+  );
+  return ['default_lease_ttl', 'max_lease_ttl'].map((name) => `${name} = "${tuning[name]}s"`).join(' and ');
 }
 
 function whyUnsupported(product: keyof typeof OLDEST, version: string): string | undefined {

@@ -109,6 +109,12 @@ async function exportRole(item: ExportItem): Promise<void> {
   const path = `role/${item.name}`;
   if (role.groupsClaimOptional && role.groupsClaim !== '')
     item.lose(path, 'the target has no groups_claim_optional, and refuses logins without the groups claim');
+  if (
+    Object.values(role.boundClaims ?? {})
+      .flat()
+      .some((value) => typeof value === 'number')
+  )
+    item.warn(path, 'the target lets 1.5 match a bound claim of 1, and matches no number in a list');
   item.put(path, {
     ...fieldsOf(role, {
       type: 'role_type',

@@ -140,6 +140,11 @@ export const LEFT_BEHIND_EXPORTS: readonly ExportSection[] = [
 ];
 
 export async function reportFeaturesInUse(item: ExportItem): Promise<void> {
+  if (!item.mount.entry.namespace && Object.keys(item.config.userLockout?.stanzas ?? {}).length > 0)
+    item.warn(
+      '/user_lockout',
+      "these stanzas are not part of the data: copy them into the target's configuration",
+    );
   for (const [folder, report, path, text] of item.mount.entry.namespace ? IN_EACH_NAMESPACE : IN_ROOT) {
     if ((await item.tx.scan(folder, 1)).length > 0) item[report](path, text);
   }

@@ -75,6 +75,10 @@ export function policyWarnings(
       rules.some(({ permissions }) => permissions.allowedParameters || permissions.deniedParameters),
       "the target compares parameters as they are sent. Its constraints miss a field's other names, other spellings of a value, the items of a comma-separated list or a batch, and LIST and DELETE requests: prefer allowed_parameters with exact values",
     ],
+    [
+      rules.some(({ permissions }) => permissions.requiredParameters?.length),
+      'on the target, a null value satisfies required_parameters',
+    ],
   ];
   return warnings.filter(([applies]) => applies).map(([, text]) => text);
 }

@@ -31,7 +31,7 @@ async function exportEntry(root: ExportItem): Promise<void> {
   const isWrapping = isWrappingToken(token.entry);
   const client = `/${clientOf(token.entry)}`;
   // The token's own item names a wrapped response.
-  if (!token.isGiven) return isWrapping ? undefined : root.note(client, NOT_GIVEN);
+  if (!token.isGiven) return isWrapping ? undefined : root.lose(client, NOT_GIVEN);
   const item = await root.at(builtInMount(root, 'cubbyhole', token.home));
   await item.part(client, async () => {
     const folder =

@@ -55,14 +55,13 @@ test('given tokens keep working in every form, and the others only hold their ch
   const from = await served(t, s);
   for (const token of [top, ...Object.values(given)])
     await from.call('update', cubbyhole(token), { b: 1 }, token);
-  const { back, losses, logins, notes, report } = await roundTrip(t, from, {
+  const { back, losses, logins, report } = await roundTrip(t, from, {
     product: 'openbao',
     tokenTexts: Object.values(given),
   });
-  assert.deepEqual(losses, []);
   assert.match(logins.join('\n'), /^auth\/token\/ \(token-top\): no auth method issued/m);
   assert.match(logins.join('\n'), /^auth\/token\/ \(token, accessor accessor6\): /m);
-  assert.match(notes.join('\n'), /^auth\/token\/ \(token-top\): the cubbyholes/m);
+  assert.match(losses.join('\n'), /^auth\/token\/ \(token-top\): the cubbyholes[^\n]*$/);
   for (const token of Object.values(given)) {
     assert.ok(!JSON.stringify(report).includes(token));
     assert.equal((await back.call('read', cubbyhole(token), {}, token)).at('data.b'), 1);

@@ -26,6 +26,7 @@ import { isSetReadOnly } from '../../../storage/barrier/set-keys.ts';
 import { keyAfter, prefixEnd } from '../../../storage/engine/engine.ts';
 import { copyInKeyOrder } from '../../../storage/ledger/copy/by-rows.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
+import { isExported } from '../../../storage/ledger/features.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { bringUnderPresentKey } from '../../../storage/seal/restored-keys.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
@@ -54,6 +55,7 @@ import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
 import { ROLE_KEY } from '../rows.ts';
+import { SAFETY_TEXT } from '../safety/texts.ts';
 import { CLUSTER_KEY, mustBeSealedBy, originOf } from '../snapshot.ts';
 import { keepDifferences, keepStranded } from '../stranded/own-writes.ts';
 import { FAILOVER_FEATURE } from '../witness/configure.ts';
@@ -135,7 +137,9 @@ export class Restorer {
     this.#hooks = hooks;
   }
 
-  restore(options: RestoreOptions): Promise<Restored> {
+  async restore(options: RestoreOptions): Promise<Restored> {
+    // The restored data would lack the marker, and this cluster would serve beside the target.
+    if (isExported(this.#dr.deps.barrier.ledger)) throw badRequest(SAFETY_TEXT.exported);
     return this.#alone(() => restore(this.#dr, { ...options, hooks: this.#hooks }));
   }
 

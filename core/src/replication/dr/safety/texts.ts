@@ -5,6 +5,8 @@ const WAY_OUT = 'Reconnect the secondaries, or continue without them: "holdfast 
 const IN_DOUBT = 'This cluster has stored the write, and a failover may lose it';
 
 export const SAFETY_TEXT = {
+  exported:
+    'the data of this cluster was exported to Vault or OpenBao, and it serves no requests: use that server. If that one is stopped for good, "holdfast operator export -cancel -force" makes this cluster serve again',
   heldForExport:
     'this cluster is exporting its data to Vault or OpenBao, and takes no writes meanwhile. The request did nothing',
   leaseLapsed: (granted: number, required: number) =>

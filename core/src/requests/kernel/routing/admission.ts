@@ -19,8 +19,6 @@ export const NO_SUCCESSOR =
   'this cluster has switched over to another one, and cannot reach it. The request did nothing: try again';
 export const OUT_OF_SERVICE =
   'the write lease of this primary has lapsed, and "stop_reads" is set: it serves no requests. Check whether a secondary was promoted. Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
-export const EXPORTED =
-  'the data of this cluster was exported to Vault or OpenBao, and it serves no requests: use that server. If that one is stopped for good, "holdfast operator export -cancel -force" makes this cluster serve again';
 
 /** How long a request waits for a new primary's first write lease, or for a renewal at the witness. */
 const FIRST_GRANT_MS_MAX = 3000;
@@ -103,7 +101,7 @@ function refusalFor(core: Core, reason: RefusalReason): Refusal {
     case 'active':
       return new Refusal(400, 'this path is not available on an active cluster');
     case 'exported':
-      return new NotServing(503, EXPORTED);
+      return new NotServing(503, SAFETY_TEXT.exported);
     case 'lease-lapsed':
       return new NotServing(
         503,
