@@ -47,6 +47,7 @@ export type NodeHealth = {
   readonly unfit?: (typeof UNFIT)[number];
   readonly damaged?: true;
   readonly isolated?: true;
+  readonly exported?: true;
   /** Absent up to release 0.3.0. */
   readonly faults?: readonly NodeFault[];
   /** Why a node with an auto seal is sealed. */
@@ -74,6 +75,7 @@ export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHe
     ...(unfit && { unfit }),
     ...(health['storage_damaged'] === true && { damaged: true }),
     ...(health['isolated_copy'] === true && { isolated: true }),
+    ...(health['exported'] === true && { exported: true }),
     ...(Array.isArray(faults) && { faults: NODE_FAULTS.filter((fault) => faults.includes(fault)) }),
     ...(seal_state && { seal_state }),
   };

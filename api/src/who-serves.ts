@@ -44,8 +44,8 @@ export function sightingOf(
   if (data.mode === undefined || another) return { ...unseen, state: 'unreachable' };
   const role = STATES.get(data.role ?? data.mode) ?? 'standby';
   const lease = Object(data.write_lease);
-  const state =
-    role === 'serving' && lease.stop_reads === true && lease.state === 'lapsed' ? 'out-of-service' : role;
+  const refuses = data.serving === null || (lease.stop_reads === true && lease.state === 'lapsed');
+  const state = role === 'serving' && refuses ? 'out-of-service' : role;
   const serves = state === 'serving' || state === 'left';
   if (setId !== '' && (data.cluster_id || setId) !== setId) return { ...unseen, state: 'left', serves };
   const serving = Object(data.serving);

@@ -2,6 +2,7 @@
 
 import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import {
+  AFTER_EXPORT,
   ask,
   FAILING_OVER,
   NO_FAILOVER,
@@ -60,6 +61,12 @@ export const REPLICATION_CONDITIONS = {
     ),
     section: 'the-primary-refuses-writes',
     variants: {
+      exported: {
+        kind: 'primary-down',
+        text: 'The data was exported to Vault or OpenBao, and {site} serves no clients.',
+        risk: 'Clients that still use it get 503. A failover does not help.',
+        next: AFTER_EXPORT,
+      },
       lapsed: {
         kind: 'primary-down',
         text: '{site} has lost its write lease, and refuses requests.',

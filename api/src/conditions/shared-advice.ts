@@ -45,3 +45,6 @@ export const BLOCKING: Causes = { 'writes-blocked': 'stopped-consequence' };
 /** The expression of a primary that refuses writes. It also explains server errors while its own alert is hidden. */
 export const WRITES_BLOCKED =
   '(vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1';
+
+export const AFTER_EXPORT =
+  'Move the clients to the target of the export. If that lacks the data, stop it, and run "holdfast operator export -cancel -force" on the primary.';

@@ -45,6 +45,11 @@ const NO_ANSWER = { asked: nodeHealthOf('https://asked') };
 /** The facts, the health followed by the kind of each problem, and the command or else the text of the next step. */
 const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   healthy: [of(a(), b()), 'ok'],
+  'the data was exported': [
+    of(a({}, { exported: true }), b()),
+    'critical primary-down',
+    /export -cancel -force/,
+  ],
   'a browser cannot read the other site': [
     { ...of(a(), site('b', 'standby')), readsOtherSites: false },
     'unknown',

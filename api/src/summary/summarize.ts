@@ -51,20 +51,24 @@ const ROLES: Readonly<Record<Site['state'], string>> = {
 };
 
 export function summarize(facts: Facts): Summary {
-  const primary = servingSite(facts.sites);
+  const exported = facts.sites.find(({ nodes }) => nodes.some((node) => node.exported));
+  const primary = servingSite(facts.sites.filter((site) => site !== exported));
   const sites = facts.sites.filter((site) => isMember(site, primary));
   // A lone node without a status does not know who serves.
   const isBlind = sites.length <= 1 && sites[0]?.status === undefined;
   const gaps = gapsOf(facts, sites, primary);
-  const occurrences = [
-    ...(primary ? [...replicationProblems(primary, facts), ...primaryProblems(primary, facts)] : []),
-    ...(primary || (isBlind && sites.some(responds)) ? [] : outageProblems(facts)),
-    ...sites.flatMap((site) => [
-      ...nodeProblems(site, facts, primary === undefined),
-      ...checkProblems(site, primary, facts),
-    ]),
-    ...addressProblems(facts, primary),
-  ];
+  const occurrences =
+    exported && !primary
+      ? [found('writes-blocked', { site: exported, variant: 'exported' })]
+      : [
+          ...(primary ? [...replicationProblems(primary, facts), ...primaryProblems(primary, facts)] : []),
+          ...(primary || (isBlind && sites.some(responds)) ? [] : outageProblems(facts)),
+          ...sites.flatMap((site) => [
+            ...nodeProblems(site, facts, primary === undefined),
+            ...checkProblems(site, primary, facts),
+          ]),
+          ...addressProblems(facts, primary),
+        ];
   const unchecked = gaps.flatMap(({ problem }) => problem ?? []).slice(0, 1);
   const problems = problemsOf(occurrences.length > 0 ? occurrences : unchecked, {
     asked: facts.asked,

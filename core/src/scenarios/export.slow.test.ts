@@ -205,6 +205,11 @@ test('after it has completed, neither site serves, also after a restart and a pr
     refused(await send(site, 'read', 'kv/data/app'), 503, /was exported/);
     const health = await send(site, 'read', 'sys/health');
     assert.deepEqual([health.status, health.at('exported')], [503, true]);
+    assert.equal((await send(site, 'read', `${DR}/status`)).at('data.serving'), null);
+    assert.match(
+      (await send(site, 'read', `${DR}/readiness`)).text('data.summary'),
+      /out of service.*was exported/,
+    );
   }
   const leases = () => b.vault.core.store.read((tx) => tx.scan('local/lease/id/', 10));
   const before = await leases();
@@ -231,6 +236,7 @@ test('it neither begins nor completes without its DR secondary', async (t) => {
   await mustServe();
   await clock.advance(60_000);
   refused(await prepare(), 400, /must stop every node and DR secondary/);
+  assert.equal((await prepare({ dry_run: true })).status, 200);
   await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
   assert.equal((await prepare()).status, 200);
 });

@@ -155,6 +155,10 @@ test('an export of a DR pair', async (t) => {
       assert.equal(await get(target, 'app', kept), SECRET);
       assert.equal(await get(target, 'meanwhile'), 2);
       assert.match((await a.call('GET', 'secret/data/app')).text, /was exported/);
+      for (const site of [a, b]) {
+        const { stdout } = await site.cli(['operator', 'dr', 'status', '-brief']);
+        assert.match(stdout, /No cluster is known to serve[\s\S]*was exported/);
+      }
       assert.match(readFileSync(auditFile, 'utf8'), /"path":"sys\/export\/snapshot"/);
       for (const text of [SECRET, kept, ...target.keys, ...a.keys]) {
         assert.deepEqual(filesWith(text, a, b), []);
@@ -194,4 +198,17 @@ test('neither a forgotten terminal nor a restore undoes a completed export', asy
   const restore = await site.cli(['operator', 'raft', 'snapshot', 'restore', snapshot]);
   assert.match(restore.stderr, /was exported/);
   assert.match((await site.call('GET', 'sys/mounts')).text, /was exported/);
+});
+
+test('if the target loses the snapshot, the command says that neither server serves', async (t) => {
+  const [site, target] = await Promise.all([startSite(t, 'a'), startSource(t, 'openbao')]);
+  const { child, ended, output, consent } = await begin(site, target);
+  await consent();
+  await until('it waits for the target', async () => output.text.includes('has stopped serving'));
+  await target.stop('SIGKILL');
+  await until('it tells why', async () => output.text.includes('Still waiting for the target: '));
+  child.kill('SIGINT');
+  assert.deepEqual(await ended, [2, null]);
+  assert.match(output.text, /serves no clients[\s\S]*-cancel\s+-force/);
+  assert.match((await site.cli(['operator', 'dr', 'status', '-brief'])).stdout, /was exported/);
 });

@@ -6,6 +6,7 @@ import { tlsFiles } from '../../client/tls-files.ts';
 import { type Call, command } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
+import { confirm, yesFlag } from '../../input/confirmation.ts';
 import { credentialsIn, tokenFor } from './source-server.ts';
 
 const exportFlags = flags({
@@ -56,6 +57,12 @@ const exportFlags = flags({
 
 type ExportCall = Call<typeof exportFlags>;
 
+const SERVE_AGAIN = {
+  effect:
+    'After a completed export, this cluster serves the data as of the export again. Stop the target first: otherwise both servers rotate and revoke. What was written or revoked there is unknown here.',
+  byName: true,
+} as const;
+
 /** The flags that each mode takes besides its own. */
 const MODES: Readonly<Record<string, RegExp>> = {
   to: /^(?:dry-run|partial|accept-warnings|tokens|target-.*)$/,
@@ -75,7 +82,8 @@ Usage: {program} operator export -to=ADDRESS [options]
   It needs a root token of both servers, the unseal keys of the target, and a
   quorum of the key shares of this cluster. It takes the token of the target
   from VAULT_TARGET_TOKEN, or prompts for it. It prompts for the keys, or
-  reads them from stdin: first those of the target, one on each line.
+  reads them from stdin: first exactly a quorum of the target's, one on each
+  line.
 
   Begin with a dry run. It names what cannot return, and the clients that must
   log in again:
@@ -92,11 +100,13 @@ Usage: {program} operator export -to=ADDRESS [options]
 
       $ {program} operator export -nonce=NONCE
 
-  If the export is interrupted, this cluster serves as before and the target
-  stays empty. The exit code is 2 if the export fails, would need -partial or
+  If the export is interrupted before the target has the whole snapshot, this
+  cluster serves as before and the target stays empty.
+
+  The exit code is 2 if the export fails, would need -partial or
   -accept-warnings, or its verification finds a difference.
 `,
-  flags: exportFlags,
+  flags: { ...exportFlags, ...yesFlag },
   output: ['format'],
   async run(call) {
     if (call.args.length > 0)
@@ -111,6 +121,7 @@ Usage: {program} operator export -to=ADDRESS [options]
     if (mode !== 'to') {
       const { cancelExport, showExport, submitOneShare } = await import('./export/control.ts');
       if (mode === 'nonce') return submitOneShare(session, call.flags.nonce.trim());
+      if (call.flags.force) await confirm(call, client, SERVE_AGAIN);
       return mode === 'status' ? showExport(session) : cancelExport(session, call.flags.force);
     }
     const { exportTo } = await import('./export/procedure.ts');

@@ -29,19 +29,20 @@ export class Hold {
     this.#deps = deps;
   }
 
-  /** Refusal 400 if `complete` could not stop every node and DR secondary now. */
-  async check(): Promise<void> {
+  /** Refusal 400 if `complete` could not stop every node and DR secondary now. A dry run stops none. */
+  async check(isDryRun = false): Promise<void> {
     const { store, replication } = this.#deps.core;
     if (replication.performance.mode() === 'secondary')
       throw badRequest('a performance secondary cannot export: export from its primary');
+    if (isDryRun) return;
     const older = await store.read((tx) => replication.versionGate.blockers(tx, MARKER));
     const blockers =
       older.length > 0 || (await replication.guard.hearsAllSecondaries())
         ? older
-        : ['a DR secondary does not follow'];
+        : ['a DR secondary does not follow (see "holdfast operator dr status")'];
     if (blockers.length > 0)
       throw badRequest(
-        `an export must stop every node and DR secondary, but ${blockers.join('; ')}. Upgrade and start them, or remove them`,
+        `an export must stop every node and DR secondary, but ${blockers.join('; ')}. Start, upgrade or remove them`,
       );
   }
 

@@ -86,7 +86,7 @@ export class ExportJob implements ExportSteps {
   static async prepare(deps: ExportDeps, request: ExportRequest): Promise<ExportJob> {
     const { core, edge } = deps;
     const hold = new Hold(deps);
-    await hold.check();
+    await hold.check(request.isDryRun);
     const quorum = await Quorum.of(core);
     const job = new ExportJob(deps, request, await openTarget(core.env, edge, request), quorum, hold);
     job.#log.write('warn', 'an export was prepared', { target: request.targetAddress });

@@ -12,6 +12,10 @@ import { awaitEndOf, EXPORT_PATH, readStatus, type Session, send } from './sessi
 export async function showExport(session: Session): Promise<ExitCode> {
   const status = await readStatus(session);
   printExport(session.terminal, status);
+  if (status.state === 'awaiting-keys' && session.terminal.format === 'table')
+    session.terminal.output(
+      `Target: ${status.target_address}. Key shares: ${status.progress} of ${status.required}. Nonce: ${status.nonce}`,
+    );
   return status.state === 'failed' ? 2 : 0;
 }
 

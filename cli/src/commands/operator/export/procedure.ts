@@ -62,14 +62,16 @@ export async function exportTo(session: Session, targetClient: Client, options: 
   const attempt = { nonce: prepared.nonce, mayHaveCompleted: false };
   const { status, accessor, readings, doubt } = await withUndo(session, attempt, async () => {
     await collectShares(session, prepared);
-    return transfer(session, target, attempt, options);
+    return interruptible((signal) => transfer(session, target, attempt, options, signal));
   });
   host.stderr.write('This cluster has stopped serving. Waiting for the target to load the data.\n');
-  if (!(await awaitRestored(target, accessor, doubt === undefined ? undefined : DOUBTFUL_MS_MAX)))
-    throw new Failure(
-      2,
-      `${doubt ?? 'The target has taken the snapshot'}\n\n${wrap(`The target does not serve the data yet. ${wayBack(session)}`)}`,
-    );
+  const undecided = wrap(
+    `The target does not serve the data yet, and this cluster serves no clients. ${wayBack(session)}`,
+  );
+  const isRestored = await interruptible((signal) =>
+    awaitRestored(session, target, accessor, signal, doubt === undefined ? undefined : DOUBTFUL_MS_MAX),
+  );
+  if (!isRestored) throw new Failure(2, `${doubt ?? 'The target has taken the snapshot.'}\n\n${undecided}`);
   const checks = status.report?.checks ?? [];
   host.stderr.write(`Verifying ${checks.length} reads on the target.\n`);
   const verification = compare(checks, readings, await readAll(target.client, checks));
@@ -111,7 +113,7 @@ async function prepare(
 }
 
 function read(session: Session, nonce: string, what: string, signal?: AbortSignal): Promise<ExportStatus> {
-  let shown = Number.NEGATIVE_INFINITY;
+  let shown = Date.now();
   return awaitEndOf(session, nonce, 'exporting', ({ items }) => {
     signal?.throwIfAborted();
     if (Date.now() - shown < PROGRESS_MS) return;
@@ -126,14 +128,11 @@ async function transfer(
   target: Target,
   attempt: Attempt,
   options: Options,
+  signal: AbortSignal,
 ): Promise<Exported> {
   const { nonce } = attempt;
-  const interruption = new AbortController();
-  const interrupt = () => interruption.abort(new Failure(2, 'The export was interrupted.'));
-  const { signal } = interruption;
   // A step that fails reports it.
   const heartbeat = setInterval(() => void readStatus(session).catch(() => undefined), EXPORT_SILENCE_MS / 6);
-  for (const name of SIGNALS) process.on(name, interrupt);
   try {
     session.host.stderr.write('Stopping writes, rotation and revocation.\n');
     await send(session, 'start', { nonce });
@@ -151,6 +150,17 @@ async function transfer(
     return { status, accessor, readings, doubt: handover.kind === 'unknown' ? handover.reason : undefined };
   } finally {
     clearInterval(heartbeat);
+  }
+}
+
+/** A signal to the process aborts `work`, so that the command can tell which server serves. */
+async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const interruption = new AbortController();
+  const interrupt = () => interruption.abort(new Failure(2, 'The export was interrupted.'));
+  for (const name of SIGNALS) process.on(name, interrupt);
+  try {
+    return await work(interruption.signal);
+  } finally {
     for (const name of SIGNALS) process.off(name, interrupt);
   }
 }
@@ -190,5 +200,5 @@ async function undo(session: Session, { nonce, mayHaveCompleted }: Attempt): Pro
 }
 
 function wayBack({ program }: Session): string {
-  return `Read the log of the target. To return to this cluster, stop the target for good, and run "${program} operator export -cancel -force".`;
+  return `Read the log of the target. To return to this cluster, stop the target, and run "${program} operator export -cancel -force".`;
 }

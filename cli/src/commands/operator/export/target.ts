@@ -28,13 +28,21 @@ const OLDEST = { Vault: [2, 0], OpenBao: [2, 7] } as const;
 const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;
 /** A server loads every lease and entity before it serves. */
 const RESTORED_MS_MAX = 15 * 60_000;
+/** A server that answers with its own data for so long has lost the snapshot. */
+const EMPTY_MS_MAX = 30_000;
 const POLL_MS = 100;
 const PROBE_MS_MAX = 10_000;
+const OWN_TLS =
+  'The target has its own TLS flags: -target-ca-cert for its CA, -target-tls-server-name for its name.';
 const AUDIT_DEVICES = ['audit/file', 'audit/socket', 'audit/syslog'];
 
 /** Checks the target, and asks for its unseal keys. */
 export async function openTarget(session: Session, client: Client): Promise<Target> {
-  const seal = await orFail('Error reading the status of the target', client.json('GET', 'sys/seal-status'));
+  const seal = await client.json('GET', 'sys/seal-status').catch((error: unknown) => {
+    if (!(error instanceof RequestError)) throw error;
+    const remedy = error.message.includes('x509: ') ? `\n\n${OWN_TLS}` : '';
+    throw new Failure(2, `Error reading the status of the target: ${error.message}${remedy}`);
+  });
   const refuse = (reason: string) =>
     new Failure(2, `The target ${client.addressText} cannot take an export: ${reason}.`);
   if (seal.get('initialized') !== true || seal.get('sealed') !== false)
@@ -176,15 +184,31 @@ export async function tokenAccessor(client: Client): Promise<string> {
 
 /** Whether the target has come to serve the export. It answers a restore before it has loaded the data. */
 export async function awaitRestored(
+  { host }: Session,
   { client }: Target,
   accessor: string,
+  interruption: AbortSignal,
   msMax: number = RESTORED_MS_MAX,
 ): Promise<boolean> {
-  for (const end = Date.now() + msMax; Date.now() < end; await pause(POLL_MS)) {
-    const found = await tokenAccessor(client).catch((error: unknown) => {
+  const transport = { ...client.settings.transport, timeoutMs: PROBE_MS_MAX, maxRetries: 0 };
+  const begun = Date.now();
+  let [shown, emptySince] = [begun, begun];
+  while (!interruption.aborted && Date.now() - begun < msMax && Date.now() - emptySince < EMPTY_MS_MAX) {
+    const found = await tokenAccessor(client.with({ transport })).catch((error: unknown) => {
       if (!(error instanceof RequestError)) throw error;
+      return error;
     });
     if (found === accessor) return true;
+    if (found instanceof RequestError) emptySince = Date.now();
+    if (Date.now() - shown > PROBE_MS_MAX) {
+      shown = Date.now();
+      const state =
+        found instanceof RequestError
+          ? found.message.trim().split('\n').at(-1)
+          : 'it serves without the data';
+      host.stderr.write(`Still waiting for the target: ${state}\n`);
+    }
+    await pause(POLL_MS);
   }
   return false;
 }

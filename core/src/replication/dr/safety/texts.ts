@@ -6,7 +6,7 @@ const IN_DOUBT = 'This cluster has stored the write, and a failover may lose it'
 
 export const SAFETY_TEXT = {
   exported:
-    'the data of this cluster was exported to Vault or OpenBao, and it serves no requests: use that server. If that one is stopped for good, "holdfast operator export -cancel -force" makes this cluster serve again',
+    'the data of this cluster was exported to Vault or OpenBao, and it serves no requests: use that server. If it lacks the data, or is given up, stop it: then "holdfast operator export -cancel -force" makes this cluster serve again',
   heldForExport:
     'this cluster is exporting its data to Vault or OpenBao, and takes no writes meanwhile. The request did nothing',
   leaseLapsed: (granted: number, required: number) =>

@@ -1,5 +1,6 @@
 /** The DR state of an unsealed cluster at one instant. Status, readiness and history are pure functions of it. */
 
+import { isExported } from '../../../storage/ledger/features.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { type ServingFacts, servingFacts } from '../../dr/facts/serving.ts';
@@ -18,6 +19,8 @@ export type Snapshot = ServingFacts & {
   /** Defined while the data of a file copy is not yet verified. */
   readonly unverified?: VerifyProgress | undefined;
   readonly isDamaged?: boolean;
+  /** After an export, no cluster of the set serves, whatever its role. */
+  readonly isExported?: boolean;
 };
 
 export function snapshotOf(dr: SnapshotSource): Snapshot {
@@ -29,6 +32,7 @@ export function snapshotOf(dr: SnapshotSource): Snapshot {
     stranded: { sets: dr.stranded.sets(), records: dr.stranded.records() },
     unverified: dr.copy.progress(),
     isDamaged: dr.deps.barrier.ledger.integrity.isDamaged,
+    isExported: isExported(dr.deps.barrier.ledger),
   };
 }
 

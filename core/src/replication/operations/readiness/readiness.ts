@@ -1,5 +1,6 @@
 /** Failover readiness: whether this cluster can take over, and up to when its data is complete. One failed check means no. Pure. */
 
+import { AFTER_EXPORT } from '@holdfast/api/conditions/shared-advice';
 import { withCode } from '@holdfast/api/conditions/table';
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
@@ -58,12 +59,19 @@ const UNKNOWN = {
   lag_unknown_since: null,
   checked_at: null,
 } as const;
+const EXPORTED = stop(
+  'link',
+  'writes',
+  'The data was exported to Vault or OpenBao, so no cluster of this set serves clients.',
+  AFTER_EXPORT,
+);
 
 export function readinessOf(facts: ReadinessFacts): Readiness {
   const { snapshot, probe } = facts;
   const { role, self } = snapshot;
   const serves = role === 'primary' || role === 'disabled';
   const checks = [
+    ...(snapshot.isExported ? [EXPORTED] : []),
     ...facts.otherChecks,
     ...(serves ? primaryChecks(facts) : [...secondaryChecks(snapshot), ...takeOverChecks(facts)]),
     ...(hostChecks(snapshot, probe) ?? []),
@@ -95,7 +103,7 @@ function primarySummary({ snapshot, isOutOfService }: ReadinessFacts, checks: re
   const leading = checks.filter(({ state }, at) => at === 0 || state === 'stop').map(({ reason }) => reason);
   return {
     can_take_over: null,
-    summary: `${nameOf(snapshot.self)} ${isOutOfService ? 'is out of service' : 'is serving clients'}. ${leading.join(' ')}`,
+    summary: `${nameOf(snapshot.self)} ${isOutOfService || snapshot.isExported ? 'is out of service' : 'is serving clients'}. ${leading.join(' ')}`,
   };
 }
 

@@ -119,7 +119,7 @@ function ownFields(facts: StatusFacts) {
     version: versionOf(facts.software),
     build: facts.software,
     peers: facts.peers.map(clusterView),
-    serving: servingView(servingOf(facts)),
+    serving: facts.isExported ? null : servingView(servingOf(facts)),
     epoch: epochView(facts.ledger.epochs().at(-1)),
     role: facts.role === 'warm-standby' ? 'secondary' : facts.role,
     last_promotion: promotionView(facts.promotion),
