@@ -26,6 +26,8 @@ test('impossible pairs follow from the preconditions', () => {
     'failover > put-back': 'the cluster with the stranded writes is down',
     'failover > doctor': 'there is no DR secondary',
     'doctor > follow': 'no former primary is down',
+    'failover > export': 'the former primary is down',
+    'export > follow': 'no former primary is down',
     'failover > arm': 'there is no DR secondary',
     'arm > follow': 'no former primary is down',
     'failover > witness-outage': 'there is no DR secondary',

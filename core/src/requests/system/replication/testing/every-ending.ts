@@ -66,7 +66,7 @@ export const UNTRIED: Readonly<Record<string, readonly string[]>> = {
   'It names no item and has no parent: it ends the one that the cluster or the caller has.': [
     ...of(
       'sys',
-      `generate-root/attempt import/batch-tokens loggers rekey/backup rekey/recovery-key-backup rekey/init rekey-recovery-key/init
+      `export generate-root/attempt import/batch-tokens loggers rekey/backup rekey/recovery-key-backup rekey/init rekey-recovery-key/init
       rekey/verify rekey-recovery-key/verify replication/dr/grace replication/dr/secondary/generate-operation-token/attempt
       replication/dr/secondary/operation-token/delete storage/raft/conversion`,
     ),

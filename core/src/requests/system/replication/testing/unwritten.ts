@@ -46,6 +46,10 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     'closed',
     'items/{id} mounts/{accessor}/open',
   ),
+  'An export stores only its marker, and fails unless every DR secondary has that.': of(
+    'sys',
+    'export export/update export/start export/complete',
+  ),
   'It stores nothing: it computes an answer, keeps its state in memory, or always refuses.': [
     ...of('sys', 'decode-token generate-root/attempt rekey/init rekey-recovery-key/init sealwrap/rewrap'),
     ...below(
