@@ -290,3 +290,15 @@ test('a lock that has ended is not deleted while it holds', async (t) => {
   await read();
   assert.equal((await status()).state, 'ready');
 });
+
+test('a read that would store something is refused while it holds', async (t) => {
+  const { a, clock, send, read, step, download } = await pair(t);
+  await a.write('sys/mounts/pki', { type: 'pki' });
+  await a.write('pki/config/crl', { expiry: '10s' });
+  await a.write('pki/root/generate/internal', { common_name: 'root', key_type: 'ec' });
+  const nonce = await read();
+  await clock.advance(15_000);
+  refused(await send(a, 'read', 'pki/cert/crl', {}, ''), 503, /exporting/);
+  await download(nonce);
+  assert.equal((await step('complete', nonce)).status, 200);
+});

@@ -14,7 +14,10 @@ const MARKER: Feature = 'local-exported';
 /** The class `cluster` includes them, although an export reads them. */
 const TABLES = /^(?:shared|local)\/core\/(?:mounts|auth|namespaces\/)/;
 
-const CHANGED = 'a put-back, recovery or restore has changed the data while it was read';
+const KEY_SEGMENTS_LOGGED = 3;
+
+const CHANGED =
+  'an operation such as a put-back, recovery or restore has changed the data while it was read; the server log names the folder';
 const NOT_REPLICATED =
   'a DR secondary has not confirmed that it stops too. Reconnect it or revoke it, and export again';
 
@@ -48,13 +51,18 @@ export class Hold {
 
   /** The role change lets calls to external systems and their writes finish first. */
   begin(): Promise<void> {
-    const { barrier, replication } = this.#deps.core;
+    const { barrier, env, replication } = this.#deps.core;
     return this.#changeRole('an export stops writes', async () => {
       if (this.#isReleased) return;
       this.#releases.push(
         replication.guard.hold(),
         barrier.ledger.onChange((keys) => {
-          for (const key of keys) this.#hasChanged ||= isExportedKey(key);
+          const key = this.#hasChanged ? undefined : keys.find(isExportedKey);
+          if (key === undefined) return;
+          this.#hasChanged = true;
+          // The rest of a key may be the name of a secret.
+          const folder = key.split('/', KEY_SEGMENTS_LOGGED).join('/');
+          env.log.named('export').write('warn', 'the data has changed while it was read', { folder });
         }),
       );
     });

@@ -37,6 +37,10 @@ export function isCovered(pass: Pass): boolean {
 
 /** The world of a handler that stores a password before it sets it outside: the secondaries have it first. */
 export function coveredWorld(pass: Pass, world: World): World {
+  const held = refusalByExport(pass);
+  // An export must not miss even what a read stores. Earlier requests have ended with its role change.
+  if (held !== undefined)
+    return { ...world, write: () => Promise.reject(held), writeAll: () => Promise.reject(held) };
   if (!isCovered(pass)) return world;
   const covered =
     (write: World['write']): World['write'] =>
