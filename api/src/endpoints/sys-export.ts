@@ -1,5 +1,6 @@
 /** sys/export: the way back to Vault or OpenBao. */
 import { declare } from '../endpoint.ts';
+import { KEY_SHARE } from '../key-share-field.ts';
 import { OVERRIDES } from '../overrides.ts';
 
 const BY_ROOT = { access: 'sudo', outsideTransaction: true } as const;
@@ -77,13 +78,7 @@ export const sysExportUpdate = declare({
 target. Under an auto seal the shares are recovery keys.`,
   fields: {
     ...NONCE,
-    key: {
-      type: 'string',
-      pasted: true,
-      default: '',
-      sensitive: true,
-      description: 'One key share, hex or base64.',
-    },
+    key: KEY_SHARE,
   },
   operations: {
     update: {

@@ -1,5 +1,6 @@
 /** sys/*: tokens made by a quorum of key holders. */
 import { declare, type Field } from '../endpoint.ts';
+import { KEY_SHARE } from '../key-share-field.ts';
 import { ALWAYS, UNSEALED } from './sys-states.ts';
 
 const ATTEMPT_FIELDS = {
@@ -29,13 +30,7 @@ const ATTEMPT_FIELDS = {
 } as const satisfies Record<string, Field>;
 
 const UPDATE_FIELDS = {
-  key: {
-    type: 'string',
-    pasted: true,
-    default: '',
-    sensitive: true,
-    description: 'One key share, hex or base64.',
-  },
+  key: KEY_SHARE,
   nonce: {
     type: 'string',
     uuid: true,

@@ -4,6 +4,7 @@
  * sys/rotate/recovery/*.
  */
 import { declare, type Field, type NodeState } from '../endpoint.ts';
+import { KEY_SHARE } from '../key-share-field.ts';
 import { CONTROL } from './sys-states.ts';
 
 /** Not on a DR secondary: its shares are its primary's. */
@@ -17,13 +18,7 @@ const OPEN = {
 } as const;
 
 const SHARE_FIELDS = {
-  key: {
-    type: 'string',
-    pasted: true,
-    default: '',
-    sensitive: true,
-    description: 'One key share, hex or base64.',
-  },
+  key: KEY_SHARE,
   nonce: {
     type: 'string',
     uuid: true,

@@ -1,5 +1,6 @@
 /** sys/*: the life of the seal (init, unseal, seal). */
 import { declare } from '../endpoint.ts';
+import { KEY_SHARE } from '../key-share-field.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 
@@ -113,13 +114,7 @@ accepted.
 With an auto seal the shares are recovery keys. They authorize the unseal and the key service decrypts the root key,
 unless every share is submitted with recover=true.`,
   fields: {
-    key: {
-      type: 'string',
-      pasted: true,
-      default: '',
-      sensitive: true,
-      description: 'One key share, hex or base64.',
-    },
+    key: KEY_SHARE,
     reset: { type: 'bool', default: false, description: 'Discard the shares submitted so far.' },
     reject_wrong_key: {
       type: 'bool',
