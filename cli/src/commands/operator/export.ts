@@ -2,12 +2,11 @@
 import { OVERRIDES } from '@holdfast/api/overrides';
 import { parseAddress } from '../../client/address.ts';
 import type { Client } from '../../client/client.ts';
-import { tlsFiles } from '../../client/tls-files.ts';
 import { type Call, command } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { confirm, yesFlag } from '../../input/confirmation.ts';
-import { credentialsIn, tokenFor } from './source-server.ts';
+import { credentialsIn, tlsFor, tokenFor } from './source-server.ts';
 
 const exportFlags = flags({
   to: {
@@ -150,15 +149,7 @@ function modeOf({ flags: values, given }: ExportCall): string {
 /** The target gets no token, header or certificate that is meant for this cluster. */
 async function targetOf(call: ExportCall, client: Client): Promise<Client> {
   const given = call.flags;
-  const tls = tlsFiles({
-    caCert: given['target-ca-cert'],
-    caCertBytes: '',
-    caPath: '',
-    clientCert: given['target-client-cert'],
-    clientKey: given['target-client-key'],
-    serverName: given['target-tls-server-name'],
-    skipVerify: false,
-  });
+  const tls = tlsFor('target', given);
   return client.with({
     address: parseAddress(given.to.trim()),
     transport: { ...client.settings.transport, tls },

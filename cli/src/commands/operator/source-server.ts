@@ -27,14 +27,25 @@ export const SOURCE_SERVER_FLAGS = flags({
 
 type SourceCall = Call<typeof SOURCE_SERVER_FLAGS>;
 
-export function sourceTls({ flags: given }: SourceCall, skipVerify = false): TlsFiles {
+type Server = 'source' | 'target';
+type TlsFlag = 'ca-cert' | 'client-cert' | 'client-key' | 'tls-server-name';
+
+export function sourceTls(call: SourceCall, skipVerify = false): TlsFiles {
+  return tlsFor('source', call.flags, skipVerify);
+}
+
+export function tlsFor<S extends Server>(
+  server: S,
+  given: Readonly<Record<`${S}-${TlsFlag}`, string>>,
+  skipVerify = false,
+): TlsFiles {
   return tlsFiles({
-    caCert: given['source-ca-cert'],
+    caCert: given[`${server}-ca-cert`],
     caCertBytes: '',
     caPath: '',
-    clientCert: given['source-client-cert'],
-    clientKey: given['source-client-key'],
-    serverName: given['source-tls-server-name'],
+    clientCert: given[`${server}-client-cert`],
+    clientKey: given[`${server}-client-key`],
+    serverName: given[`${server}-tls-server-name`],
     skipVerify,
   });
 }
@@ -45,7 +56,7 @@ export function sourceToken(call: SourceCall): Promise<string> {
 
 /** From a file, a variable or a prompt: an argument would show in the process list. */
 export async function tokenFor(
-  server: 'source' | 'target',
+  server: Server,
   { host, nonInteractive }: BaseCall,
   file: string,
 ): Promise<string> {

@@ -123,8 +123,7 @@ function whyUnsupported(product: keyof typeof OLDEST, version: string): string |
 
 /** Just before this cluster stops: the target still answers, and nobody has begun to use it. */
 export async function mustBeUnchanged({ client, mounts }: Target): Promise<void> {
-  const transport = { ...client.settings.transport, timeoutMs: PROBE_MS_MAX, maxRetries: 0 };
-  if ((await mountsOf(client.with({ transport }))) !== mounts)
+  if ((await mountsOf(probing(client))) !== mounts)
     throw new Failure(2, 'The target is no longer empty: its mounts have changed since the export began.');
 }
 
@@ -190,11 +189,10 @@ export async function awaitRestored(
   interruption: AbortSignal,
   msMax: number = RESTORED_MS_MAX,
 ): Promise<boolean> {
-  const transport = { ...client.settings.transport, timeoutMs: PROBE_MS_MAX, maxRetries: 0 };
   const begun = Date.now();
   let [shown, emptySince] = [begun, begun];
   while (!interruption.aborted && Date.now() - begun < msMax && Date.now() - emptySince < EMPTY_MS_MAX) {
-    const found = await tokenAccessor(client.with({ transport })).catch((error: unknown) => {
+    const found = await tokenAccessor(probing(client)).catch((error: unknown) => {
       if (!(error instanceof RequestError)) throw error;
       return error;
     });
@@ -211,6 +209,11 @@ export async function awaitRestored(
     await pause(POLL_MS);
   }
   return false;
+}
+
+/** For a target that may hang. */
+function probing(client: Client): Client {
+  return client.with({ transport: { ...client.settings.transport, timeoutMs: PROBE_MS_MAX, maxRetries: 0 } });
 }
 
 async function dataOf(client: Client, path: string): Promise<Readonly<Record<string, unknown>>> {
