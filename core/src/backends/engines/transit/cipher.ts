@@ -76,7 +76,7 @@ export function keyFor(
 }
 
 /** HKDF-SHA-256 (RFC 5869) without a salt, for a context of any length. */
-function hkdf({ crypto }: Env, secret: Bytes, context: Bytes, length: number): Bytes {
+export function hkdf({ crypto }: Env, secret: Bytes, context: Bytes, length: number): Bytes {
   if (context.length <= HKDF_INFO_BYTES_MAX) return crypto.hkdf(secret, EMPTY, context, length);
   const extracted = crypto.macKey(crypto.macKey(new Uint8Array(SHA256_BYTES)).mac(secret));
   let derived = EMPTY;

@@ -2,8 +2,9 @@
  * The storage keys of secrets in the target's KV version 2. Each segment of a path is encrypted with AES-GCM under a key that is derived
  * from the path of its folder. The nonce is an HMAC of the segment, so the target finds an entry by encrypting its name again.
  */
+import { hkdf } from '../../../backends/engines/transit/cipher.ts';
 import { blankKey } from '../../../backends/engines/transit/create.ts';
-import { type Bytes, concat, EMPTY, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, EMPTY, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
 import type { AeadKey, MacKey } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -32,7 +33,6 @@ export class SecretNames {
   readonly #env: Env;
   readonly #uuid: string;
   readonly #secret: Bytes;
-  readonly #extracted: MacKey;
   readonly #salt: string;
   readonly #top: Folder;
   /** Those of the last path, from the top down. Secrets come in key order, so the next one shares most of them. */
@@ -42,7 +42,6 @@ export class SecretNames {
     this.#env = env;
     this.#uuid = mount.backendAwareUuid;
     this.#secret = env.entropy.bytes(KEY_BYTES);
-    this.#extracted = env.crypto.macKey(env.crypto.macKey(new Uint8Array(KEY_BYTES)).mac(this.#secret));
     this.#salt = uuid(env.entropy);
     this.#top = this.#folder('', `${this.#uuid}/metadata`, `${this.#uuid}/metadata`);
   }
@@ -84,9 +83,8 @@ export class SecretNames {
 
   #folder(name: string, context: string, key: string): Folder {
     const { crypto } = this.#env;
-    // The first two blocks of HKDF-Expand (RFC 5869). `crypto.hkdf` takes no context above 1 KiB, and a path can be longer.
-    const cipher = this.#extracted.mac(utf8(`${context}\x01`));
-    const nonces = this.#extracted.mac(concat(cipher, utf8(`${context}\x02`)));
+    const derived = hkdf(this.#env, this.#secret, utf8(context), 2 * KEY_BYTES);
+    const [cipher, nonces] = [derived.subarray(0, KEY_BYTES), derived.subarray(KEY_BYTES)];
     return { name, context, key, cipher: crypto.aeadKey(cipher), nonces: crypto.macKey(nonces) };
   }
 }
