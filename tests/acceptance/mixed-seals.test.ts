@@ -33,7 +33,7 @@ async function sealChecks(site: Site): Promise<readonly Check[]> {
 
 /** The arguments of each command in the procedure for a lost key service. */
 function runbookCommands(): readonly (readonly string[])[] {
-  const page = readFileSync(join(ROOT, 'docs/lost-key-service.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/auto-unseal.md'), 'utf8');
   return [...page.matchAll(/^ +holdfast (.+)$/gm)].map(([, line = '']) => line.split(' '));
 }
 

@@ -1,4 +1,4 @@
-/** Real proxies terminate TLS in front of a server, with the settings of docs/proxies.md. Each has a loopback address of its own. */
+/** Real proxies terminate TLS in front of a server, with the settings of docs/operating.md. Each has a loopback address of its own. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
