@@ -1,7 +1,7 @@
 /** For the `pki` commands and the import: certificates, CRLs and policies, read as the server reads them. */
 
 import type { PolicySemantics } from '@holdfast/api/policy-semantics';
-import { atOnce } from '@holdfast/core/base/pace';
+import { runSync } from '@holdfast/core/base/pace';
 import { readCertificate } from '@holdfast/core/base/x509/certificate';
 import { keyFactsOf } from '@holdfast/core/base/x509/key-facts';
 import { isTime, sequenceOf, time, wellFormed } from '@holdfast/core/base/x509/values';
@@ -21,7 +21,7 @@ export function listTimes(der: Uint8Array): readonly number[] {
 
 /** What Holdfast refuses in a policy of another server, and where it may decide differently. */
 export function inspectPolicy(text: string, semantics: PolicySemantics) {
-  const outline = atOnce(policyOutline(text));
+  const outline = runSync(policyOutline(text));
   return { unenforced: unenforcedKeys(outline), differences: policyDifferences(outline, semantics) };
 }
 

@@ -10,7 +10,7 @@ import { assert } from '../base/assert.ts';
 import { backupThrottle } from '../base/budget.ts';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { mapInTurns, paceOf } from '../base/pace.ts';
+import { mapPaced, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
 import { isAhead } from '../base/steady-clock.ts';
 import { adoptedAt } from '../replication/dr/adopted-damage.ts';
@@ -131,7 +131,7 @@ export class Archiver {
     );
     const own = lineageOf(barrier);
     const sizes = new Map<string, number>();
-    const files = await mapInTurns(
+    const files = await mapPaced(
       listed.filter(({ lineage }) => lineage === own),
       pace,
       (file) => {

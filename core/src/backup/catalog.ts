@@ -4,7 +4,7 @@
  * the graph mixes two histories.
  */
 import type { BackupWindow } from '@holdfast/api/backup';
-import { mapInTurns, type Pace } from '../base/pace.ts';
+import { mapPaced, type Pace } from '../base/pace.ts';
 import { badRequest } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';
 import { type BackupFile, indexOf, type Point, type Tip } from './file-name.ts';
@@ -45,13 +45,13 @@ export class Catalog {
 
   static async of(files: readonly BackupFile[], pace: Pace): Promise<Catalog> {
     const catalog = new Catalog();
-    const ranked = await mapInTurns(files, pace, (file) => ({
+    const ranked = await mapPaced(files, pace, (file) => ({
       file,
       // An empty increment comes behind the files that bring its point.
       rank: 2 * indexOf(file.to) + Number(file.from === file.to),
     }));
     ranked.sort((a, b) => a.rank - b.rank);
-    await mapInTurns(ranked, pace, ({ file }) => catalog.add(file));
+    await mapPaced(ranked, pace, ({ file }) => catalog.add(file));
     return catalog;
   }
 

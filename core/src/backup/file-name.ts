@@ -1,7 +1,7 @@
 /** The name of a backup file says all that a restore needs to choose it (docs/formats/backup.md). */
 
 import { toHex, utf8 } from '../base/bytes.ts';
-import { mapInTurns, type Pace } from '../base/pace.ts';
+import { mapPaced, type Pace } from '../base/pace.ts';
 import { isAhead } from '../base/steady-clock.ts';
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import type { Destination, StoredFile } from './deps.ts';
@@ -53,7 +53,7 @@ export async function listFiles(
   now: number,
 ): Promise<BackupFile[]> {
   const form = new RegExp(BEHIND_PREFIX);
-  const files = await mapInTurns(await destination.list(`${prefix}-`), pace, (stored) => {
+  const files = await mapPaced(await destination.list(`${prefix}-`), pace, (stored) => {
     const [, stamp = '', lineage = '', at = '', from, to = at] =
       form.exec(stored.name.slice(prefix.length)) ?? [];
     return { ...stored, time: momentOfStamp(stamp), lineage, from, to, isDamaged: stored.bytes === 0 };

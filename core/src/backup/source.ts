@@ -4,7 +4,7 @@ import type { BackupFiles } from '@holdfast/api/backup';
 import type { sysBackupFiles, sysBackupLoad, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
 import { messageOf } from '@holdfast/api/values';
 import { statusAfter } from '../base/outage.ts';
-import { mapInTurns, paceOf } from '../base/pace.ts';
+import { mapPaced, paceOf } from '../base/pace.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
@@ -65,7 +65,7 @@ export async function describeFiles(
   const catalogs = new Map<string, Catalog>();
   for (const lineage of new Set(chosen.map((file) => file.lineage)))
     catalogs.set(lineage, await catalogOf(deps, source, lineage));
-  const files = await mapInTurns(chosen, pace, (file): BackupFiles['files'][number] => ({
+  const files = await mapPaced(chosen, pace, (file): BackupFiles['files'][number] => ({
     name: file.name,
     kind: file.from === undefined ? 'full' : 'increment',
     time: rfc3339(file.time),

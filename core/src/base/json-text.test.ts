@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { text } from './bytes.ts';
 import { parseJsonExact } from './json.ts';
 import { jsonBytes, jsonText } from './json-text.ts';
-import { atOnce, type Steps } from './pace.ts';
+import { runSync, type Steps } from './pace.ts';
 
 const LARGE: Readonly<Record<string, unknown>> = {
   names: Array.from({ length: 100_000 }, (_, n) => `key-${n}`),
@@ -27,8 +27,8 @@ test('what is written in parts is what JSON.stringify writes', () => {
     small: { a: [1, 'b', null] },
     none: [],
   })) {
-    assert.ok(atOnce(jsonText(value)) === JSON.stringify(value), what);
-    assert.ok(text(atOnce(jsonBytes(value))) === `${JSON.stringify(value)}\n`, what);
+    assert.ok(runSync(jsonText(value)) === JSON.stringify(value), what);
+    assert.ok(text(runSync(jsonBytes(value))) === `${JSON.stringify(value)}\n`, what);
   }
 });
 

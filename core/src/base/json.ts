@@ -24,7 +24,7 @@ import {
   JSON_KEYS_MAX,
   JSON_STRING_BYTES_MAX,
 } from './limits.ts';
-import { atOnce, type Steps } from './pace.ts';
+import { runSync, type Steps } from './pace.ts';
 import { badRequest, Refusal } from './refusal.ts';
 
 export type JsonLimits = {
@@ -73,7 +73,7 @@ export const JSON_DOCUMENT_LIMITS: JsonLimits = {
  * think goes to `warnings`. Neither says what the text held.
  */
 export function parseJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string[] = []): unknown {
-  return atOnce(readJsonBody(bytes, limits, warnings));
+  return runSync(readJsonBody(bytes, limits, warnings));
 }
 
 /** The same for bodies of any size. */
@@ -115,7 +115,7 @@ function notText({ message }: NotText): Refusal {
 
 /** Like JSON.parse for text this program stored itself, but keeping numbers exactly and without prototypes. */
 export function parseJsonExact(source: string): unknown {
-  return atOnce(readJsonExact(source));
+  return runSync(readJsonExact(source));
 }
 
 /** The same in steps. */

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import type { Env } from '@holdfast/core/base/env';
-import { inTurns, paceOf } from '@holdfast/core/base/pace';
+import { paceOf, runPaced } from '@holdfast/core/base/pace';
 import { badRequest } from '@holdfast/core/base/refusal';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { readTarget } from '../http/path.ts';
@@ -54,7 +54,7 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
         appendedCertificates: from?.appendedCertificates,
         listener: from?.listener ?? { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
       };
-      return inTurns(readRequest(incoming, env.entropy), paceOf(env));
+      return runPaced(readRequest(incoming, env.entropy), paceOf(env));
     },
   };
 }

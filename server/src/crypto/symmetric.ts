@@ -6,7 +6,7 @@ import { createCipheriv, createDecipheriv, createHmac, createSecretKey, hash, hk
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { AeadKey, MacKey } from '@holdfast/core/base/crypto';
 import type { HashAlgorithm } from '@holdfast/core/base/keys';
-import { atOnce, type Steps, slicesOf } from '@holdfast/core/base/pace';
+import { runSync, type Steps, slicesOf } from '@holdfast/core/base/pace';
 
 const ALGORITHM = 'aes-256-gcm';
 const KEY_BYTES = 32;
@@ -106,7 +106,7 @@ export function textMac(salt: Bytes): (text: string) => string {
   const key = new Uint8Array(BLOCK_BYTES);
   key.set(salt.length > BLOCK_BYTES ? sha256(salt) : salt);
   return (text) => {
-    if (text.length > SHORT_TEXT_MAX) return atOnce(longTextMac(key, text));
+    if (text.length > SHORT_TEXT_MAX) return runSync(longTextMac(key, text));
     for (let i = 0; i < BLOCK_BYTES; i++) {
       inner[i] = (key[i] as number) ^ 0x36;
       outer[i] = (key[i] as number) ^ 0x5c;

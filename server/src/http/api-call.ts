@@ -3,7 +3,7 @@
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { EMPTY, joined } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
-import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
+import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { HandedOver, Request } from '@holdfast/core/model/logical/request';
 import type { HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
@@ -90,8 +90,8 @@ export function createApiCalls(deps: {
     const here = async (): Promise<HttpAnswer> => {
       const content = ofAnySize ? EMPTY : (held ?? (await body()));
       await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
-      const parsed = await inTurns(parse(call, content, certificates, deps.entropy), pace);
-      if (rules.requestLimits !== undefined) await inTurns(checkLimits(parsed, rules.requestLimits), pace);
+      const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
+      if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
       // The kernel begins a turn of its own, which would add to the last one of the parser.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       // A self-initialization may have begun while the body arrived.
@@ -110,7 +110,7 @@ export function createApiCalls(deps: {
       const way = { ...call.way, client: call.client, believed: call.client.forwarded, ...certificates };
       const origin = writeOrigin({ method, way, rules });
       // The other node may answer before it has all of the body, and this one releases a large body then.
-      const sent = isHeld ? await body() : held && (await inTurns(joined([held]), pace));
+      const sent = isHeld ? await body() : held && (await runPaced(joined([held]), pace));
       return {
         request,
         response,
@@ -149,7 +149,7 @@ export function createApiCalls(deps: {
       });
     } finally {
       budget.give(held?.length ?? 0);
-      if (held !== undefined && held.length > HELD_BYTES_MAX) void inTurns(release(held), pace);
+      if (held !== undefined && held.length > HELD_BYTES_MAX) void runPaced(release(held), pace);
     }
   };
 }

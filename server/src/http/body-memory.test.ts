@@ -3,7 +3,7 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { HTTP_BODIES_BYTES_MAX } from '@holdfast/core/base/limits';
-import { atOnce, UNPACED } from '@holdfast/core/base/pace';
+import { runSync, UNPACED } from '@holdfast/core/base/pace';
 import { bodiesBytesMaxFor, readBody, release } from './body.ts';
 import { Budget, sharedBudget } from './budget.ts';
 
@@ -28,7 +28,7 @@ test('a large body gives its memory back when it is released, and a small one st
     request.push(null);
     const body = await readBody(request, 0, new Budget(sharedBudget(8 * MIB)), UNPACED);
     assert.deepEqual([body.length, body.at(-1)], [chunks * 65_536, chunks - 1]);
-    atOnce(release(body));
+    runSync(release(body));
     assert.equal(body.buffer.byteLength, left);
   }
 });

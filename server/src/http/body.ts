@@ -15,7 +15,7 @@ import {
   HTTP_FORM_BYTES_MAX,
   HTTP_QUERY_PARAMETERS_MAX,
 } from '@holdfast/core/base/limits';
-import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
+import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/model/logical/request';
 import type { Budget } from './budget.ts';
@@ -142,7 +142,7 @@ export function readBody(
       // A late reset of the connection must find a listener.
       request.on('error', () => undefined);
       budget.give(length);
-      void inTurns(release(received.whole()), pace);
+      void runPaced(release(received.whole()), pace);
       reject(error);
     };
     const keep = (chunk: Uint8Array): Refusal | undefined => {

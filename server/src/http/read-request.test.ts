@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { atOnce } from '@holdfast/core/base/pace';
+import { runSync } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import type { Request } from '@holdfast/core/model/logical/request';
@@ -23,7 +23,7 @@ function read(method: string, target: string, given: Given = {}): Request {
     remotePort: 4711,
     listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
   };
-  return atOnce(readRequest(incoming, testEnv().entropy));
+  return runSync(readRequest(incoming, testEnv().entropy));
 }
 
 function refusal(method: string, target: string, given: Given = {}): [number, ...string[]] {
@@ -243,7 +243,7 @@ test('each request has an id of its own', () => {
     remotePort: 1,
     listener: { statusEndpointsDisabled: true, unauthenticatedMetrics: true },
   };
-  const [a, b] = [atOnce(readRequest(incoming, entropy)), atOnce(readRequest(incoming, entropy))];
+  const [a, b] = [runSync(readRequest(incoming, entropy)), runSync(readRequest(incoming, entropy))];
   assert.match(a.id, /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/);
   assert.notEqual(a.id, b.id);
   assert.deepEqual(a.listener, { statusEndpointsDisabled: true, unauthenticatedMetrics: true });

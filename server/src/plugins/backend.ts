@@ -1,7 +1,7 @@
 /** The process of a secrets engine or auth method, and its mounts. */
 import { randomUUID } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
-import { inTurns, paceOf } from '@holdfast/core/base/pace';
+import { paceOf, runPaced } from '@holdfast/core/base/pace';
 import {
   type BackendProcess,
   type PluginBackend,
@@ -31,7 +31,7 @@ export async function startBackend(
   const broker = new Broker(env, plugin);
   const sent = (request: PluginRequest) => {
     broker.noteRequest();
-    return inTurns(writeRequest(request), paceOf(env));
+    return runPaced(writeRequest(request), paceOf(env));
   };
   const setup: BackendProcess['setup'] = async ({ uuid, config, host }, signal) => {
     const call = plugin.connection.caller(randomUUID());
@@ -48,7 +48,7 @@ export async function startBackend(
         initialize: async (signal) => readError((await call(BACKEND.initialize, {}, signal)).error),
         async handle(request, signal) {
           const reply = await call(BACKEND.handle, { request: await sent(request) }, signal);
-          return await inTurns(readReply(reply), paceOf(env));
+          return await runPaced(readReply(reply), paceOf(env));
         },
         async exists(request, signal) {
           const reply = await call(BACKEND.exists, { request: await sent(request) }, signal);

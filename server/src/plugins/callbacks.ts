@@ -1,7 +1,7 @@
 /** The services that a plugin's mount calls, from bytes to bytes. Any other method is answered as unimplemented. */
 import type { Decoded, Schema } from '@holdfast/api/protobuf';
 import { messageOf } from '@holdfast/api/values';
-import { inTurns, type Pace, type Steps } from '@holdfast/core/base/pace';
+import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import type { PluginHost } from '@holdfast/core/base/plugins';
 import { type Encodable, encode } from '../libraries/protobuf.ts';
 import { ENTITY, GROUP, writeEntity, writeGroup } from './wire/identity.ts';
@@ -55,7 +55,7 @@ export function callbacksOf(given: PluginHost | undefined, apiLevel: string, pac
 }
 
 function storageOf(host: () => PluginHost, pace: () => Pace): Callbacks {
-  const listed = async (keys: Promise<readonly string[]>) => inTurns(encodeKeys(await keys), pace());
+  const listed = async (keys: Promise<readonly string[]>) => runPaced(encodeKeys(await keys), pace());
   return {
     Get: served(TEXT, { ...WITH_ENTRY, ...ERROR }, async ({ text: key }) => {
       const value = await host().storage.get(key);
@@ -120,7 +120,7 @@ function servicesOf(host: () => PluginHost, pace: () => Pace): Callbacks {
       groups: (await host().groups(text)).map(writeGroup),
     })),
     ResponseWrapData: served(TO_WRAP, { info: [1, () => WRAP_INFO], ...ERROR }, async ({ data, ttl }) => {
-      const document = await inTurns(readDocument(data), pace());
+      const document = await runPaced(readDocument(data), pace());
       return { info: writeWrapInfo(await host().wrap(document ?? {}, msOf(ttl))) };
     }),
     GeneratePasswordFromPolicy: served(TEXT, TEXT, async ({ text }) => ({

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decode } from '@holdfast/api/protobuf';
 import type { Log } from '@holdfast/core/base/env';
 import { parseJsonExact } from '@holdfast/core/base/json';
-import { atOnce, UNPACED } from '@holdfast/core/base/pace';
+import { runSync, UNPACED } from '@holdfast/core/base/pace';
 import type { PluginHost } from '@holdfast/core/base/plugins';
 import { encode } from '../libraries/protobuf.ts';
 import { callbacksOf } from './callbacks.ts';
@@ -15,7 +15,7 @@ import { msOf, nanosOf, readMessage, TEXTS } from './wire/values.ts';
 
 const { reply } = BACKEND.handle;
 const received = (response: object) =>
-  atOnce(readReply(readMessage(reply, encode(reply, { response })))).response;
+  runSync(readReply(readMessage(reply, encode(reply, { response })))).response;
 
 async function storage(host: PluginHost | undefined, method: string, request = ''): Promise<Buffer> {
   const callback = callbacksOf(host, '2.0.1', () => UNPACED)[`/pb.Storage/${method}`];
@@ -28,7 +28,7 @@ test('durations keep all 64 bits, and a short one does not become unlimited', ()
     lease: { ttlMs: 9_223_372_036_853, maxTtlMs: -1, issuedAt: 1001 },
     tokenType: 'batch',
   } as const;
-  const sent = atOnce(writeRequest({ operation: 'renew', path: '', auth }));
+  const sent = runSync(writeRequest({ operation: 'renew', path: '', auth }));
   assert.equal(sent.auth?.lease?.ttl, 9_223_372_036_853_000_000n);
   assert.partialDeepStrictEqual(received({ auth: sent.auth })?.auth, auth);
   assert.equal(msOf(1n), 1);

@@ -1,7 +1,7 @@
 /** All that a plugin sends: its handshake, its log, its replies and its callbacks. */
 import type { Schema } from '../../../api/src/protobuf.ts';
 import type { Log } from '../../../core/src/base/env.ts';
-import { atOnce, UNPACED } from '../../../core/src/base/pace.ts';
+import { runSync, UNPACED } from '../../../core/src/base/pace.ts';
 import { PluginFailure } from '../../../core/src/base/plugins.ts';
 import { Fault } from '../../../core/src/base/refusal.ts';
 import { encode } from '../../../server/src/libraries/protobuf.ts';
@@ -34,7 +34,7 @@ const REPLY = encode(BACKEND.handle.reply, {
 });
 
 const READERS: readonly ((bytes: Uint8Array) => unknown)[] = [
-  (bytes) => atOnce(readReply(readMessage(BACKEND.handle.reply, bytes))),
+  (bytes) => runSync(readReply(readMessage(BACKEND.handle.reply, bytes))),
   (bytes) => readStruct(readMessage(DATABASE.initialize.reply, bytes).config),
   ...[...Object.values(BACKEND), HEALTH, MULTIPLEXING, STDIO].map(
     ({ reply }) =>

@@ -12,7 +12,7 @@ import {
   parseJsonBody,
   parseJsonExact,
 } from '../../../core/src/base/json.ts';
-import { atOnce } from '../../../core/src/base/pace.ts';
+import { runSync } from '../../../core/src/base/pace.ts';
 import { Fault, Refusal } from '../../../core/src/base/refusal.ts';
 import { strictBase64 } from '../../../core/src/base/strict-base64.ts';
 import { parseDuration } from '../../../core/src/base/time.ts';
@@ -193,7 +193,7 @@ export const TARGETS: readonly Target[] = [
       '{}',
       '[]',
     ],
-    run: (input) => atOnce(fromVault(ENV, parseJsonExact(utf8Text(input)), 'k')),
+    run: (input) => runSync(fromVault(ENV, parseJsonExact(utf8Text(input)), 'k')),
     refuses: (failure) => failure instanceof Refusal,
     inputBytesMax: 16 * KIBIBYTE,
     large: [

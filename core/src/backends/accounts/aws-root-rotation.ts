@@ -11,7 +11,7 @@ import { textAt } from '../../base/parsed.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { hasElapsed } from '../../base/steady-clock.ts';
 import type { AwsClient } from '../../model/logical/aws-client.ts';
-import { reaching, type World } from '../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../model/logical/external-call.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import { setPlan } from './agenda.ts';
 import { createKey, deleteKey, explained, listKeys, refusedAs } from './aws-iam.ts';
@@ -31,7 +31,7 @@ export type RotationSettings = {
   readonly rotationTime?: (root: RootKey) => Promise<number | undefined>;
 };
 
-type ReadSettings = (world: World) => Promise<RotationSettings>;
+type ReadSettings = (world: ExternalContext) => Promise<RotationSettings>;
 
 const FAILED = AWS_EVENTS.event('rotate-root-fail');
 const PAUSE_MS_MIN = 1000;
@@ -54,7 +54,10 @@ export function stillValid({ previous }: RootKey): readonly string[] {
 }
 
 /** Finishes what a rotation has left, and rotates when the schedule says so. Gives the time at which it is due again. */
-export function attendRootKey(world: World, readSettings: ReadSettings): Promise<number | undefined> {
+export function attendRootKey(
+  world: ExternalContext,
+  readSettings: ReadSettings,
+): Promise<number | undefined> {
   const { clock } = world.env;
   return exclusively(world, ROOT_KEY, async () => {
     const { iamAs, rotationTime } = await readSettings(world);
@@ -73,9 +76,9 @@ export function attendRootKey(world: World, readSettings: ReadSettings): Promise
 
 /** The handler of config/rotate-root. */
 export function rotatingRootKey(readSettings: ReadSettings) {
-  return reaching({
-    ask: async () => undefined,
-    reach: (_nothing, world) =>
+  return withExternalCall({
+    prepare: async () => undefined,
+    call: (_nothing, world) =>
       exclusively(world, ROOT_KEY, async () => rotate(world, (await readSettings(world)).iamAs))
         .catch(reporting(world, FAILED))
         .catch(refusedAs(failure)),
@@ -86,7 +89,7 @@ export function rotatingRootKey(readSettings: ReadSettings) {
   });
 }
 
-async function rotate(world: World, iamAs: IamAs): Promise<RootKey> {
+async function rotate(world: ExternalContext, iamAs: IamAs): Promise<RootKey> {
   const before = await settled(world, iamAs, await world.read(getRootKey));
   if (!hasOwnKey(before))
     throw badRequest('Cannot call config/rotate-root when either access_key or secret_key is empty');
@@ -107,7 +110,7 @@ async function rotate(world: World, iamAs: IamAs): Promise<RootKey> {
   return root;
 }
 
-async function withNewKey(world: World, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+async function withNewKey(world: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time } = root;
   const iam = iamAs(keys);
   const user = textAt(await iam('GetUser').catch(explained('error calling GetUser')), 'User', 'UserName');
@@ -134,7 +137,7 @@ async function withNewKey(world: World, iamAs: IamAs, root: RootKey): Promise<Ro
 }
 
 /** Ends as much of an unfinished change as it can now. */
-async function settled(world: World, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+async function settled(world: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time, pending, previous } = root;
   const iam = iamAs(keys);
   if (pending !== undefined) {
@@ -165,7 +168,7 @@ async function settled(world: World, iamAs: IamAs, root: RootKey): Promise<RootK
 }
 
 async function reverted(
-  world: World,
+  world: ExternalContext,
   iamAs: IamAs,
   root: RootKey,
   { keys }: NonNullable<RootKey['previous']>,
@@ -190,7 +193,7 @@ async function checkKnown(iam: AwsClient): Promise<void> {
 }
 
 /** An operator's write in between wins. The job comes by after `dueInMs`, in case this node stops. */
-function replace(world: World, before: RootKey, root: RootKey, dueInMs?: number): Promise<RootKey> {
+function replace(world: ExternalContext, before: RootKey, root: RootKey, dueInMs?: number): Promise<RootKey> {
   return world.write(async (view) => {
     if (!sameJson((await getRootKey(view)).keys, before.keys))
       throw failure('another request changed the access key concurrently; try again');

@@ -1,6 +1,7 @@
 /** The events of AWS and LDAP accounts. Auth methods share the code that rotates them, but declare no events and so send none. */
+
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { eventFamily, type MountEvent } from '../../model/logical/mount-events.ts';
-import type { World } from '../../model/logical/reach.ts';
 
 export const AWS_EVENTS = eventFamily('aws', {
   'static-role-create': ['static-roles/*'],
@@ -25,7 +26,10 @@ export const LDAP_EVENTS = eventFamily('ldap', {
 });
 
 /** For `catch`: sends the events of a failure, and throws it again. */
-export function reporting({ instance }: World, ...events: readonly MountEvent[]): (error: unknown) => never {
+export function reporting(
+  { instance }: ExternalContext,
+  ...events: readonly MountEvent[]
+): (error: unknown) => never {
   return (error) => {
     for (const event of events) instance.notify(event);
     throw error;

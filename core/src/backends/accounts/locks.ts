@@ -1,13 +1,13 @@
 /** Named locks of a mount, which keep two changes of one account apart. */
 import type { Slot } from '../../base/memory.ts';
 import { SingleFlight } from '../../base/single-flight.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 
 const LOCKS: Slot<SingleFlight<unknown>> = { create: () => new SingleFlight() };
 
 /** Runs `work` under the mount's lock `name`. It is not started when its deadline passed while it waited. */
 export async function exclusively<T>(
-  { instance, signal }: World,
+  { instance, signal }: ExternalContext,
   name: string,
   work: () => Promise<T>,
 ): Promise<T> {

@@ -7,7 +7,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import { type Pace, paceOf } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { registerOrphanLease } from '../../model/leases/register.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
 import { mountByUuid } from '../../model/mounts/table.ts';
@@ -56,7 +56,7 @@ export type Finder<Found extends Listed> = {
 };
 
 type Search<Found extends Listed> = Pick<Finder<Found>, 'engine' | 'connection'> & {
-  readonly world: World;
+  readonly world: ExternalContext;
   readonly mount: MountEntry;
   readonly pace: Pace;
   readonly identify: Identify<Found>;
@@ -89,7 +89,7 @@ export function getFindings(view: ReadTx, connection: string): Promise<Findings 
 
 /** Gives the time of the next search; undefined when none is needed. */
 export async function searchLost<Found extends Listed>(
-  world: World,
+  world: ExternalContext,
   mount: MountEntry,
   { engine, connection, list, identifier }: Finder<Found>,
 ): Promise<number | undefined> {
@@ -115,7 +115,7 @@ export async function searchLost<Found extends Listed>(
 }
 
 /** The past epochs that no search has seen after their aftermath, the longest unsearched first. */
-async function openSeries(world: World, connection: string): Promise<readonly SeriesId[]> {
+async function openSeries(world: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
   const epochs = world.epochs().slice(-EPOCHS_MAX - 1);
   const open: (readonly [SeriesId, number])[] = [];
   for (const [at, next] of epochs.slice(1).entries()) {

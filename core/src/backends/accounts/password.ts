@@ -5,8 +5,8 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import type { Entropy } from '../../base/env.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { loadPasswordSalts } from '../../model/logical/password-salts.ts';
-import type { World } from '../../model/logical/reach.ts';
 import {
   type PasswordPolicy,
   parsePasswordPolicy,
@@ -54,7 +54,7 @@ export function deletePassword(view: Tx, owner: Task): void {
 }
 
 /** The other system may have another password than the stored one. */
-export function isInDoubt(world: Pick<World, 'epochs'>, password: Password): boolean {
+export function isInDoubt(world: Pick<ExternalContext, 'epochs'>, password: Password): boolean {
   return password.pending !== undefined || password.epoch !== currentEpoch(world);
 }
 
@@ -62,19 +62,23 @@ export function isInDoubt(world: Pick<World, 'epochs'>, password: Password): boo
  * Ends the doubt about the password of a planned migration, without a login. A failed one would prove nothing about an account that
  * is bound to its own host, and count towards its lockout. The period of a password without a date begins now.
  */
-export async function trustMigrated(world: World, owner: Task, stored: Password): Promise<Password> {
+export async function trustMigrated(
+  world: ExternalContext,
+  owner: Task,
+  stored: Password,
+): Promise<Password> {
   if (stored.pending !== undefined || !isMigrated(world, stored.epoch)) return stored;
   const time = stored.time || world.env.clock.now();
   return replacePassword(world, owner, stored, { ...stored, time, epoch: currentEpoch(world) });
 }
 
-export function rotated(world: World, { salt }: Password, current: string): Password {
+export function rotated(world: ExternalContext, { salt }: Password, current: string): Password {
   return { current, salt, time: world.env.clock.now(), isRotated: true, epoch: currentEpoch(world) };
 }
 
 /** An operator's write in between wins. */
 export function replacePassword(
-  world: World,
+  world: ExternalContext,
   owner: Task,
   before: Password,
   after: Password,
@@ -99,7 +103,7 @@ export function derivedPasswordEntropy(
 }
 
 /** `stored` with the salt for its next rotation, which leaves the chain that an old root key yields. */
-export async function withActiveSalt(world: World, stored: Password): Promise<Password> {
+export async function withActiveSalt(world: ExternalContext, stored: Password): Promise<Password> {
   // An unfinished rotation repeats its password.
   if (stored.pending !== undefined) return stored;
   const { active, newer } = await saltsAfter(world, stored);
@@ -107,7 +111,7 @@ export async function withActiveSalt(world: World, stored: Password): Promise<Pa
 }
 
 /** Where the next rotation of `stored` may have started, on any cluster of the set. */
-export async function chainsOf(world: World, stored: Password): Promise<readonly Password[]> {
+export async function chainsOf(world: ExternalContext, stored: Password): Promise<readonly Password[]> {
   return [...(await saltsAfter(world, stored)).newer.map((salt) => withSalt(stored, salt)), stored];
 }
 
@@ -116,7 +120,7 @@ export async function chainsOf(world: World, stored: Password): Promise<readonly
  * the salt. Each guess is a failed login, so such chains are tried to a lesser depth.
  */
 export async function* successorsOf(
-  world: World,
+  world: ExternalContext,
   stored: Password,
   count: number,
   next: (password: Password) => Promise<string>,
@@ -150,7 +154,7 @@ export async function passwordPolicy(tx: ReadTx, name: string): Promise<Password
   }
 }
 
-async function saltsAfter(world: World, { salt }: Password) {
+async function saltsAfter(world: ExternalContext, { salt }: Password) {
   const { known, active } = await world.readAll(loadPasswordSalts);
   const at = known.indexOf(salt.split('/')[1] ?? '');
   return { active, newer: at < 0 ? known : known.slice(0, at) };

@@ -4,7 +4,7 @@ import type { Slot } from '../../base/memory.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { isAhead } from '../../base/steady-clock.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 
 export type Schedule = {
   /** 0 and '' where they are not in use. */
@@ -21,7 +21,7 @@ type Asked = {
   readonly rotation_window: number | undefined;
 };
 
-type Mount = Pick<World, 'env' | 'instance'>;
+type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 
 const NEVER: Schedule = { periodMs: 0, cron: '', windowMs: 0, since: 0 };
 
@@ -90,7 +90,7 @@ async function nextDate({ env, instance }: Mount, cron: string, after: number): 
 }
 
 /** The first date after `after`. Refusal 400 for a mistake. */
-export async function cronDate(env: World['env'], cron: string, after: number): Promise<number> {
+export async function cronDate(env: ExternalContext['env'], cron: string, after: number): Promise<number> {
   const [, timezone, pattern = ''] = /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(cron) ?? [];
   // The library reads a text with a colon as a single date.
   const date =

@@ -7,7 +7,7 @@ import { assert } from '../../base/assert.ts';
 import { type Bytes, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import type { Entropy } from '../../base/env.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
 export const SEED = 'seed';
@@ -45,12 +45,12 @@ export function derivedEntropy(crypto: Crypto, secret: Bytes, purpose: string): 
   };
 }
 
-export function currentEpoch({ epochs }: Pick<World, 'epochs'>): string {
+export function currentEpoch({ epochs }: Pick<ExternalContext, 'epochs'>): string {
   return epochs().at(-1)?.id ?? '';
 }
 
 /** Whether no failover or restore has followed `epoch`, so that no rotation is lost. */
-export function isLosslessSince({ epochs }: Pick<World, 'epochs'>, epoch: string): boolean {
+export function isLosslessSince({ epochs }: Pick<ExternalContext, 'epochs'>, epoch: string): boolean {
   const all = epochs();
   // The restore that has brought converted data is listed behind its first epoch, and its ID ends in that one's.
   const arrival = all[1]?.id.endsWith(`@${all[0]?.id}`) ? 1 : 0;
@@ -59,6 +59,6 @@ export function isLosslessSince({ epochs }: Pick<World, 'epochs'>, epoch: string
 }
 
 /** Whether a credential of this epoch is as a planned migration has brought it. */
-export function isMigrated(world: Pick<World, 'epochs'>, epoch: string): boolean {
+export function isMigrated(world: Pick<ExternalContext, 'epochs'>, epoch: string): boolean {
   return epoch === SOURCE_EPOCH && isLosslessSince(world, epoch);
 }

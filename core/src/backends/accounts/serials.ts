@@ -7,7 +7,7 @@
 import type { Slot } from '../../base/memory.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { Context } from '../../model/logical/context.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { currentEpoch } from './seed.ts';
@@ -80,7 +80,7 @@ export async function hasUsers(view: ReadTx, connection: string): Promise<boolea
 
 /** Notes who has an entry now. The result tells later whether one of these users has been revoked since. */
 export async function watchRevocations(
-  { read }: Pick<World, 'read'>,
+  { read }: Pick<ExternalContext, 'read'>,
   series: readonly SeriesId[],
   pace: Pace,
 ): Promise<IsRevoked> {

@@ -10,8 +10,8 @@ import type { StepBack } from '../../base/env.ts';
 import type { Slot } from '../../base/memory.ts';
 import { isAhead } from '../../base/steady-clock.ts';
 import type { BackendJob } from '../../model/logical/backend.ts';
+import { type ExternalContext, writesMount } from '../../model/logical/external-call.ts';
 import type { JobContext } from '../../model/logical/instance.ts';
-import { type World, writesMount } from '../../model/logical/reach.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { AT_ONCE, agendaOf, dueTasks, getPlan, LAST_CLAIM, type Plan, setPlan, type Task } from './agenda.ts';
@@ -23,7 +23,7 @@ export type Duty = {
   readonly prefix: string;
   readonly runsOnSecondary?: true;
   /** Gives the time at which it is due again. It is retried when it throws. */
-  readonly run: (world: World, name: string, mount: MountEntry) => Promise<number | undefined>;
+  readonly run: (world: ExternalContext, name: string, mount: MountEntry) => Promise<number | undefined>;
 };
 
 export type Upkeep = {
@@ -34,7 +34,7 @@ export type Upkeep = {
   /** Between two looks at the agenda of a mount. Absent: a second. */
   readonly intervalMs?: number;
   /** Runs at the start of each step. */
-  readonly before?: (world: World) => Promise<void>;
+  readonly before?: (world: ExternalContext) => Promise<void>;
 };
 
 type Duties = readonly (readonly [kind: string, duty: Duty])[];
@@ -84,7 +84,7 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
 
 async function claimDue(
   upkeep: Upkeep,
-  world: World,
+  world: ExternalContext,
   isWritable: boolean,
   limit: number,
 ): Promise<readonly Run[]> {
@@ -124,7 +124,7 @@ async function claimDue(
 }
 
 /** No handler plans a search there for a connection that arrives after the failover, so that is a reason to plan too. */
-async function occasionOfSecondary(world: World, duties: Duties): Promise<string> {
+async function occasionOfSecondary(world: ExternalContext, duties: Duties): Promise<string> {
   const names = (
     await world.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
   ).flat();
@@ -132,7 +132,7 @@ async function occasionOfSecondary(world: World, duties: Duties): Promise<string
 }
 
 async function planEverything(
-  world: World,
+  world: ExternalContext,
   duties: Duties,
   isWritable: boolean,
   occasion: string,
@@ -178,7 +178,13 @@ async function carryOut(
   });
 }
 
-function retry({ env }: World, engine: string, task: string, { failures = 0 }: Plan, error: string): Plan {
+function retry(
+  { env }: ExternalContext,
+  engine: string,
+  task: string,
+  { failures = 0 }: Plan,
+  error: string,
+): Plan {
   env.metrics.increment(`holdfast.${engine}.upkeep_failures`);
   env.log.named(engine).write('error', 'a rotation or search failed; retrying', { task, reason: error });
   return {

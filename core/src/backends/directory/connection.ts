@@ -9,7 +9,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { parseDuration } from '../../base/time.ts';
 import type { Context } from '../../model/logical/context.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -97,7 +97,7 @@ export async function changedConnection(
 }
 
 /** Refusal 400 for a client certificate that does not belong to its key. */
-export async function checkKeyPair({ settings }: Connection, { outside }: World): Promise<true> {
+export async function checkKeyPair({ settings }: Connection, { outside }: ExternalContext): Promise<true> {
   const { client_tls_cert: certificate, client_tls_key: key } = settings;
   const problem = key === '' ? undefined : await outside.directories?.keyPairProblem(certificate, key);
   if (problem !== undefined) throw badRequest(`failed to parse client X509 key pair: ${problem}`);

@@ -1,7 +1,7 @@
 /** Finds the entries of the accounts whose passwords a mount keeps. */
 
 import { DirectoryFailure, type DirectorySession } from '../../base/directories.ts';
-import { type World, writesMount } from '../../model/logical/reach.ts';
+import { type ExternalContext, writesMount } from '../../model/logical/external-call.ts';
 import { SharedWrite } from '../../storage/barrier/set-keys.ts';
 import type { Connection, Settings } from './connection.ts';
 import { folded, inFilter, isSameDn, parseDn } from './names.ts';
@@ -41,7 +41,7 @@ export async function dnOfRoot(session: DirectorySession, settings: Settings): P
 }
 
 export async function setPassword(
-  world: World,
+  world: ExternalContext,
   session: DirectorySession,
   connection: Connection,
   dn: string,

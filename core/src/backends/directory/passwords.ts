@@ -5,7 +5,7 @@ import { type Bytes, fromBase64, utf8 } from '../../base/bytes.ts';
 import type { Change, Modification } from '../../base/directories.ts';
 import type { Entropy } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { generatePassword, type PasswordPolicy } from '../../model/policy/password-policy.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { Task } from '../accounts/agenda.ts';
@@ -43,7 +43,7 @@ export function newPassword(entropy: Entropy, policy: PasswordPolicy): string {
 
 /** The password after `stored`. The derivation is a stored format: both sides of a pair have to arrive at the same one. */
 export async function successor(
-  world: World,
+  world: ExternalContext,
   { connection, seed }: Root,
   { owner, name }: { readonly owner: Task; readonly name: string },
   stored: Password,

@@ -7,7 +7,7 @@ import type { DirectorySession } from '../../base/directories.ts';
 import { DirectoryFailure } from '../../base/directories.ts';
 import { sameJson } from '../../base/json.ts';
 import type { Slot } from '../../base/memory.ts';
-import { type World, writesMount } from '../../model/logical/reach.ts';
+import { type ExternalContext, writesMount } from '../../model/logical/external-call.ts';
 import { type Password, replacePassword, rotated, successorsOf } from '../accounts/password.ts';
 import { AFTERMATH_MS, currentEpoch } from '../accounts/seed.ts';
 import { getRoot, ROOT, type Root } from './connection.ts';
@@ -30,7 +30,7 @@ type Recovery = {
 const RECOVERY: Slot<Recovery> = { create: () => ({}) };
 
 export function asRoot<T>(
-  world: World,
+  world: ExternalContext,
   root: Root,
   work: (session: DirectorySession) => Promise<T>,
   url?: string,
@@ -42,7 +42,11 @@ export function asRoot<T>(
   return inSession(world, root.connection.settings, bound, url);
 }
 
-export async function bindAsRoot(world: World, session: DirectorySession, given: Root): Promise<void> {
+export async function bindAsRoot(
+  world: ExternalContext,
+  session: DirectorySession,
+  given: Root,
+): Promise<void> {
   const { settings } = given.connection;
   const { found } = world.instance.memory(RECOVERY);
   const first = found?.stored === given.password.current ? found.password : given.password.current;
@@ -67,7 +71,7 @@ export async function bindAsRoot(world: World, session: DirectorySession, given:
 
 /** Concurrent requests share one search, and none follows it for a while. */
 function searchOnce(
-  world: World,
+  world: ExternalContext,
   root: Root,
   denied: string,
   binds: (password: string) => Promise<boolean>,
@@ -84,7 +88,7 @@ function searchOnce(
 }
 
 async function search(
-  world: World,
+  world: ExternalContext,
   root: Root,
   denied: string,
   binds: (password: string) => Promise<boolean>,

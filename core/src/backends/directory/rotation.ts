@@ -11,7 +11,7 @@ import {
   RESULT,
 } from '../../base/directories.ts';
 import { base62 } from '../../base/ids.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { AT_ONCE, setPlan, type Task } from '../accounts/agenda.ts';
 import { LDAP_EVENTS, reporting } from '../accounts/events.ts';
 import { failure } from '../accounts/failure.ts';
@@ -42,7 +42,7 @@ export type DueTime = (password: Password) => Promise<number | undefined>;
 
 /** A session that is bound as root, and the entry that it is about. */
 type Visit = {
-  readonly world: World;
+  readonly world: ExternalContext;
   readonly root: Root;
   readonly session: DirectorySession;
   readonly account: Account;
@@ -61,7 +61,7 @@ export function hasRootAccount({ connection, password }: Root): boolean {
 }
 
 /** For requests. The job finishes what this leaves pending, and plans the next rotation. */
-export async function rotate(world: World, account: Account): Promise<true> {
+export async function rotate(world: ExternalContext, account: Account): Promise<true> {
   const { owner } = account;
   await world.write((view) => setPlan(view, owner, { time: world.env.clock.now() + FOLLOW_UP_MS }));
   await exclusively(world, owner, () =>
@@ -72,7 +72,11 @@ export async function rotate(world: World, account: Account): Promise<true> {
 }
 
 /** Ends every doubt, and rotates when it is time. Gives the time of the next rotation. */
-export function attend(world: World, account: Account, dueTime: DueTime): Promise<number | undefined> {
+export function attend(
+  world: ExternalContext,
+  account: Account,
+  dueTime: DueTime,
+): Promise<number | undefined> {
   const isDue = async (password: Password) =>
     password.pending !== undefined ||
     ((await dueTime(password)) ?? Number.POSITIVE_INFINITY) <= world.env.clock.now();
@@ -101,7 +105,11 @@ export const rootDuty: Duty = {
   },
 };
 
-async function visiting<T>(world: World, account: Account, work: (visit: Visit) => Promise<T>): Promise<T> {
+async function visiting<T>(
+  world: ExternalContext,
+  account: Account,
+  work: (visit: Visit) => Promise<T>,
+): Promise<T> {
   const root = await world.read(getRoot);
   if (root === undefined) throw failure('the config is currently unset');
   const { settings, rotationUrl } = root.connection;
@@ -202,11 +210,11 @@ async function binds({ session, root, account, dn }: Visit, password: string): P
   return (await denialOf(session, name, password)) === undefined;
 }
 
-function withNewSalt({ env }: World, password: Password): Password {
+function withNewSalt({ env }: ExternalContext, password: Password): Password {
   return { ...password, salt: base62(env.entropy, 20) };
 }
 
-async function storedPassword(world: World, { owner }: Account): Promise<Password> {
+async function storedPassword(world: ExternalContext, { owner }: Account): Promise<Password> {
   const stored = await world.read((view) => getPassword(view, owner));
   if (stored === undefined) throw failure('the configuration or role was deleted concurrently');
   return trustMigrated(world, owner, stored);

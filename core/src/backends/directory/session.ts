@@ -11,7 +11,7 @@ import {
   type Search,
 } from '../../base/directories.ts';
 import { retried } from '../../base/outage.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { failure } from '../accounts/failure.ts';
 import { type Settings, targetOf } from './connection.ts';
 import { parseDn } from './names.ts';
@@ -37,7 +37,7 @@ const RANGES_MAX = 100;
  * another account's bind may have arrived: the directory would count a wrong password twice, or send a second MFA push.
  */
 export async function inSession<T>(
-  world: World,
+  world: ExternalContext,
   settings: Settings,
   work: (session: DirectorySession) => Promise<T>,
   url?: string,
@@ -67,7 +67,7 @@ export async function inSession<T>(
 
 /** Repeats what the server was too busy for, and counts the operations that must not happen twice. */
 function patient(
-  world: World,
+  world: ExternalContext,
   settings: Settings,
   session: DirectorySession,
   progress: { effects: number },

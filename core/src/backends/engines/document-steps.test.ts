@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { encodeDocument, readDocument } from './document.ts';
 import { mergePatch, withoutValues } from './kv-v2/merge-patch.ts';
@@ -29,6 +29,6 @@ test('a document of many members is written, read, patched and outlined with tur
     [mergePatch(document, { k7: 7 }), { ...document, k7: 7 }],
     [withoutValues(document, 0), members(null)],
   ] as const) {
-    assert.deepEqual({ ...(await inSteps(() => inTurns(steps, paceOf(env)))) }, expected);
+    assert.deepEqual({ ...(await inSteps(() => runPaced(steps, paceOf(env)))) }, expected);
   }
 });

@@ -6,7 +6,7 @@ import type { Env } from '../../base/env.ts';
 import { exactNumberText, readJsonExact } from '../../base/json.ts';
 import { jsonText } from '../../base/json-text.ts';
 import { DOCUMENT_MEMBERS_MAX, ENTRY_BYTES_MAX } from '../../base/limits.ts';
-import { inTurns, paceOf, type Steps } from '../../base/pace.ts';
+import { paceOf, runPaced, type Steps } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -18,7 +18,7 @@ export type Page = { readonly after: string | undefined; readonly limit: number 
 
 /** The stored form of `document`. Refusal 413 when it is larger than one entry may be, or has more members than it may. */
 export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
-  return inTurns(encoded(document, env.entryBytesMax), paceOf(env));
+  return runPaced(encoded(document, env.entryBytesMax), paceOf(env));
 }
 
 function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
@@ -63,7 +63,7 @@ export function* readDocument(bytes: Bytes): Steps<Json | null> {
 /** The document at `key`, or undefined. */
 export async function getDocument(env: Env, view: ReadTx, key: string): Promise<Json | null | undefined> {
   const bytes = await view.get(key);
-  return bytes === undefined ? undefined : inTurns(readDocument(bytes), paceOf(env));
+  return bytes === undefined ? undefined : runPaced(readDocument(bytes), paceOf(env));
 }
 
 /** `path` as the prefix of a listing: empty for the root, else with a trailing slash. */

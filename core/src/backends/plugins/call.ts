@@ -4,8 +4,8 @@ import type { PluginBackend, PluginReply, PluginRequest } from '../../base/plugi
 import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import type { Probe } from '../../model/logical/delegate.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import type { MountInstance } from '../../model/logical/instance.ts';
-import type { World } from '../../model/logical/reach.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { SharedWrite } from '../../storage/barrier/set-keys.ts';
 import { refusalIn } from './errors.ts';
@@ -29,7 +29,11 @@ export type Finding = Question &
 const LATE_MS_MAX = 120_000;
 const LATE_CALLS_MAX = 256;
 
-export function probe({ instance, signal }: World, question: Question, wantsUser: boolean): Promise<Probe> {
+export function probe(
+  { instance, signal }: ExternalContext,
+  question: Question,
+  wantsUser: boolean,
+): Promise<Probe> {
   return inSession(instance, signal, async ({ backend }, mount) => {
     const request = admitted(backend, mount, question);
     const { checkFound, exists, error } =
@@ -48,7 +52,7 @@ export function probe({ instance, signal }: World, question: Question, wantsUser
   });
 }
 
-export function call(question: Question, world: World): Promise<Finding> {
+export function call(question: Question, world: ExternalContext): Promise<Finding> {
   const { instance, signal } = world;
   const { access } = question;
   return inSession(instance, signal, async (session, mount) => {
@@ -97,7 +101,7 @@ function admitted(
 export async function handle(
   session: Session,
   request: PluginRequest,
-  { instance, env, signal }: World,
+  { instance, env, signal }: ExternalContext,
 ): Promise<PluginReply> {
   if (signal.aborted) throw signal.reason;
   const waiting = createScope();

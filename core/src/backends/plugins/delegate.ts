@@ -6,8 +6,8 @@ import { notFound, Refusal } from '../../base/refusal.ts';
 import { withDeadline } from '../../base/scope.ts';
 import type { Handler, Route } from '../../model/logical/context.ts';
 import type { Delegate } from '../../model/logical/delegate.ts';
+import { withExternalCall } from '../../model/logical/external-call.ts';
 import type { MountInstance } from '../../model/logical/instance.ts';
-import { reaching } from '../../model/logical/reach.ts';
 import { EXTERNAL } from '../../model/mounts/external-plugins.ts';
 import { type MountEntry, publicType } from '../../model/mounts/mount.ts';
 import { call, type Finding, probe, type Question, resolveRole } from './call.ts';
@@ -94,9 +94,13 @@ export const delegate: Delegate = {
 };
 
 function served(access: PluginAccess): Route {
-  const handler = reaching<Endpoint, Question, Finding>({
-    ask: async (context) => ({ mount: context.mount, access, request: await pluginRequest(context, access) }),
-    reach: call,
+  const handler = withExternalCall<Endpoint, Question, Finding>({
+    prepare: async (context) => ({
+      mount: context.mount,
+      access,
+      request: await pluginRequest(context, access),
+    }),
+    call,
     handle: async (context, finding) => responseOf(context, finding),
   });
   return catchAll(access, handler);

@@ -2,7 +2,7 @@
 import type { PluginAlias, PluginAuth } from '../../base/plugins.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../model/logical/backend.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import type { Grant } from '../../model/logical/request.ts';
 import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
 import type { TokenEntry } from '../../model/tokens/token.ts';
@@ -81,7 +81,7 @@ function renew(
   token: TokenEntry,
   present: readonly string[],
   { request, incrementMs }: RenewalCall,
-  { env, instance, signal }: World,
+  { env, instance, signal }: ExternalContext,
 ): Promise<RenewedTimes> {
   return inSession(instance, signal, async ({ backend }, mount) => {
     const fields = mountFields(mount);

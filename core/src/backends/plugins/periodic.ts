@@ -3,7 +3,7 @@ import type { Slot } from '../../base/memory.ts';
 import { paceOf } from '../../base/pace.ts';
 import { loggedCause } from '../../model/leases/revoke.ts';
 import type { BackendJob } from '../../model/logical/backend.ts';
-import type { World } from '../../model/logical/reach.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { PluginUnavailable } from '../../model/logical/supervision.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
@@ -34,7 +34,7 @@ export const periodicJob: BackendJob = {
   },
 };
 
-function visit(world: World): Promise<void> {
+function visit(world: ExternalContext): Promise<void> {
   const { instance, env, signal } = world;
   return inSession(instance, signal, async (session, mount) => {
     const move = async (tx: Tx) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HCL_CHARACTERS_MAX, HCL_DEPTH_MAX } from '../limits.ts';
-import { atOnce } from '../pace.ts';
+import { runSync } from '../pace.ts';
 import { HclError } from './ast.ts';
 import { blocks, hclErrorText, member, onlyKeys, plain, repeatedKey } from './blocks.ts';
 import { parseHcl } from './parse.ts';
@@ -170,11 +170,11 @@ test('a key that is assigned twice gives both items, and is found', () => {
   for (const source of ['b {}\nb {}\na = 1\na = 2', '{"b":[{},{}],\n"c":0,"a":1,\n"a":2}']) {
     const tree = parseHcl(source);
     assert.equal((plain(tree) as { a: number }).a, 2);
-    const found = atOnce(repeatedKey(tree));
+    const found = runSync(repeatedKey(tree));
     assert.deepEqual([found?.text, found?.position.line], ['a', source.startsWith('{') ? 3 : 4]);
   }
-  assert.equal(atOnce(repeatedKey(parseHcl('a = [{ x = 1 }, { y = { z = 1 z = 2 } }]')))?.text, 'z');
-  assert.equal(atOnce(repeatedKey(parseHcl('a { x = 1 }\na { x = 1 }'))), undefined);
+  assert.equal(runSync(repeatedKey(parseHcl('a = [{ x = 1 }, { y = { z = 1 z = 2 } }]')))?.text, 'z');
+  assert.equal(runSync(repeatedKey(parseHcl('a { x = 1 }\na { x = 1 }'))), undefined);
 });
 
 test('a byte-order mark is no part of the source', () => {

@@ -7,7 +7,7 @@
  */
 import { withoutMark } from '@holdfast/api/text';
 import { HCL_CHARACTERS_MAX, HCL_DEPTH_MAX } from '../limits.ts';
-import { atOnce, type Steps } from '../pace.ts';
+import { runSync, type Steps } from '../pace.ts';
 import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue } from './ast.ts';
 import { parseJsonSource } from './json-source.ts';
 import { type Token, Tokens } from './tokens.ts';
@@ -18,7 +18,7 @@ import { type Token, Tokens } from './tokens.ts';
  * two items; `repeatedKey` finds it.
  */
 export function parseHcl(text: string): HclObject {
-  return atOnce(hclTree(text));
+  return runSync(hclTree(text));
 }
 
 /** Gets each item of the top level as soon as it is read, and gives what the tree keeps of it. */

@@ -2,7 +2,7 @@
 
 import { type Bytes, EMPTY, joined } from '../bytes.ts';
 import { element, elementHead, readElement, SEQUENCE } from '../der.ts';
-import { inTurns, type Pace } from '../pace.ts';
+import { type Pace, runPaced } from '../pace.ts';
 import type { Signed } from './certificate.ts';
 import { authorityKeyExtension, type Signer, signedParts } from './sign.ts';
 import { bits, context, isTime, Malformed, partsOf, sequenceOf, time, wholeNumber } from './values.ts';
@@ -61,7 +61,7 @@ export async function signList(signer: Signer, draft: ListDraft, pace: Pace): Pr
 
 function longSequence(parts: readonly Bytes[], pace: Pace): Promise<Bytes> {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
-  return inTurns(joined([elementHead(SEQUENCE, length), ...parts]), pace);
+  return runPaced(joined([elementHead(SEQUENCE, length), ...parts]), pace);
 }
 
 /** Hands each entry of a list to `visit`, and gives its signature. Throws Malformed. */

@@ -3,7 +3,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { mapInTurns, type Pace, paceOf } from '../../base/pace.ts';
+import { mapPaced, type Pace, paceOf } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
 import { Spread } from '../../base/spread.ts';
 import { DamagedData } from '../../storage/engine/engine.ts';
@@ -136,7 +136,7 @@ export class Follower {
 
   #decoded(commits: readonly Bytes[], first: number): Promise<readonly Commit[]> {
     const { env, sha256 } = this.#local.machine;
-    return mapInTurns(commits, paceOf(env), (bytes, at) => {
+    return mapPaced(commits, paceOf(env), (bytes, at) => {
       // The log may give a Buffer. Its views are slow, and its `slice` would hand the store's own bytes to a reader.
       const commit = decodeCommit(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sha256);
       if (commit?.previous.sequence === first + at - 1) return commit;

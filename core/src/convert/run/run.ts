@@ -7,7 +7,7 @@
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Bytes } from '../../base/bytes.ts';
 import { namespacePath } from '../../base/namespace.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
 import { mountRequestPath, publicType } from '../../model/mounts/mount.ts';
 import { createDefaultPolicies } from '../../model/policy/policies.ts';
@@ -160,7 +160,7 @@ export class Run {
     const { env, config, writer, changes, pace, isIncremental } = this.#deps;
     const { source, takenAt, skipsDispensable, keepsClosed, plugins } = this.#input;
     const tables = new TablesIndex(namespaces);
-    if (isIncremental) changes.setTables(await inTurns(tables.fingerprints(env.crypto), pace));
+    if (isIncremental) changes.setTables(await runPaced(tables.fingerprints(env.crypto), pace));
     const byPrefix = Map.groupBy(
       namespaces.flatMap(({ mounts }) => mounts),
       ({ prefix }) => prefix,

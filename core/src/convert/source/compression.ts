@@ -4,7 +4,7 @@
  */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { unsnappy } from './snappy.ts';
 import { Unconvertible } from './storage.ts';
 
@@ -21,7 +21,7 @@ export async function decompress(
     case 'G':
       return (await env.libraries.gunzip(packed, UNPACKED_BYTES_MAX)) ?? damaged('gzip');
     case 'S':
-      return (await inTurns(unsnappy(packed, UNPACKED_BYTES_MAX), paceOf(env))) ?? damaged('Snappy');
+      return (await runPaced(unsnappy(packed, UNPACKED_BYTES_MAX), paceOf(env))) ?? damaged('Snappy');
     case 'L':
     case '4':
       // Vault writes LZW and LZ4 only where a request to sys/raw asks for them.

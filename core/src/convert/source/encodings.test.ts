@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { concat, text, utf8 } from '../../base/bytes.ts';
-import { atOnce } from '../../base/pace.ts';
+import { runSync } from '../../base/pace.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { decompress } from './compression.ts';
 import { messageOf, TIME, timeOf } from './protobuf.ts';
@@ -16,8 +16,8 @@ test('gzip and Snappy are unpacked up to a limit, and JSON passes', async () => 
   const bucket = Buffer.from(await decompress(env, concat(utf8('S'), SNAPPY_SAMPLE)));
   assert.ok(bucket.includes('ab'.repeat(100)));
   const twice = concat(SNAPPY_SAMPLE, SNAPPY_SAMPLE);
-  assert.deepEqual(atOnce(unsnappy(twice, 2 * bucket.length)), concat(bucket, bucket));
-  assert.equal(atOnce(unsnappy(twice, 2 * bucket.length - 1)), undefined);
+  assert.deepEqual(runSync(unsnappy(twice, 2 * bucket.length)), concat(bucket, bucket));
+  assert.equal(runSync(unsnappy(twice, 2 * bucket.length - 1)), undefined);
   for (const stored of [concat(utf8('G'), gzipSync('{}')), utf8('{}')])
     assert.equal(text(await decompress(env, stored)), '{}');
   assert.equal(await env.libraries.gunzip(gzipSync('a'.repeat(101)), 100), undefined);

@@ -19,7 +19,7 @@ import type { CompileRegex } from '../../base/expression.ts';
 import { uuid } from '../../base/ids.ts';
 import { isLight } from '../../base/json-text.ts';
 import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS, AUDIT_TOKENS_BYTES_MAX } from '../../base/limits.ts';
-import { atOnce, inTurns, paceOf, type Steps } from '../../base/pace.ts';
+import { paceOf, runPaced, runSync, type Steps } from '../../base/pace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { Reloader } from '../../base/reloader.ts';
@@ -242,7 +242,7 @@ class Broker implements AuditBroker {
 
   #testLine(selection: Selection): string {
     const { entropy, clock } = this.#deps.env;
-    return atOnce(withoutExcluded(testLine(uuid(entropy), clock.now()), selection));
+    return runSync(withoutExcluded(testLine(uuid(entropy), clock.now()), selection));
   }
 
   takesAtOnce(record: AuditRecord): boolean {
@@ -310,7 +310,7 @@ class Broker implements AuditBroker {
     if (openLocalRecord === undefined) return this.#mustLog('info', what, fields);
     const style = { raw: false, hmacAccessor: true, elideListResponses: false, ...this.#localHashing };
     const making = auditLine('request', record, { ...style, headers: this.#headers }, env.clock.now());
-    const line = await inTurns(making, paceOf(env));
+    const line = await runPaced(making, paceOf(env));
     try {
       this.#localRecord ??= openLocalRecord();
       await (await this.#localRecord).write(line);
@@ -494,10 +494,10 @@ class Broker implements AuditBroker {
         const data = dataOf(record, knownHead(record, style, now) === undefined);
         let line: string;
         if (isSmall(record, data)) {
-          line = atOnce(lineFor(opened, auditLine(type, record, style, now)));
+          line = runSync(lineFor(opened, auditLine(type, record, style, now)));
         } else {
           await pace();
-          line = await inTurns(lineFor(opened, auditLine(type, record, style, now)), pace);
+          line = await runPaced(lineFor(opened, auditLine(type, record, style, now)), pace);
           await pace();
         }
         await this.#waitFor(opened, device.write.bind(device, line), isSpare, line.length);

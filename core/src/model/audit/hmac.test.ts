@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { exactNumber } from '../../base/json.ts';
-import { atOnce } from '../../base/pace.ts';
+import { runSync } from '../../base/pace.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { auditHmac, hashedJson, hashingOf } from './hmac.ts';
 
@@ -61,7 +61,7 @@ test('a hashed document keeps its shape, its odd names, and the values that the 
     '"\\\n\ud800ü': '#1',
     time: 'noon',
   };
-  assert.equal(atOnce(hashedJson(document, rules)), JSON.stringify(expected));
-  const many = atOnce(hashedJson({ keys: Array(1500).fill('ab') }, rules));
+  assert.equal(runSync(hashedJson(document, rules)), JSON.stringify(expected));
+  const many = runSync(hashedJson({ keys: Array(1500).fill('ab') }, rules));
   assert.deepEqual(JSON.parse(many), { keys: Array(1500).fill('#2') });
 });

@@ -1,6 +1,6 @@
 /** Operations on the IDs of a group's members, which may be too many for one turn. */
 
-import { mapInTurns, type Pace } from '../../base/pace.ts';
+import { mapPaced, type Pace } from '../../base/pace.ts';
 
 /** Those of `ids` that are not among `others`, each once. */
 export async function idsWithout(
@@ -11,8 +11,8 @@ export async function idsWithout(
   const kept: string[] = [];
   if (ids.length === 0) return kept;
   const seen = new Set<string>();
-  await mapInTurns(others, pace, (id) => seen.add(id));
-  await mapInTurns(ids, pace, (id) => {
+  await mapPaced(others, pace, (id) => seen.add(id));
+  await mapPaced(ids, pace, (id) => {
     if (!seen.has(id)) kept.push(id);
     seen.add(id);
   });
@@ -22,7 +22,7 @@ export async function idsWithout(
 /** IDs are random, so those with the same first characters are few enough to sort in one step. */
 export async function sortedIds(ids: readonly string[], pace: Pace): Promise<readonly string[]> {
   const byStart = new Map<string, string[]>();
-  await mapInTurns(ids, pace, (id) => {
+  await mapPaced(ids, pace, (id) => {
     const start = id.slice(0, 2);
     if (byStart.get(start)?.push(id) === undefined) byStart.set(start, [id]);
   });

@@ -6,7 +6,7 @@
  * left from before count for nothing.
  */
 
-import { mapInTurns, type Pace } from '../../base/pace.ts';
+import { mapPaced, type Pace } from '../../base/pace.ts';
 import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { groupShardKey, SHARDED_GROUPS } from './keys.ts';
@@ -60,7 +60,7 @@ export async function writeShards(
   pace: Pace,
 ): Promise<void> {
   const shards = Array.from({ length: SHARDS }, (): string[] => []);
-  await mapInTurns(ids, pace, (id) => shards[shardOf(id)]?.push(id));
+  await mapPaced(ids, pace, (id) => shards[shardOf(id)]?.push(id));
   for (const [shard, members] of shards.entries()) {
     storeList(tx, groupShardKey(groupId, shard), members);
     await pace();

@@ -5,14 +5,18 @@ import { createScope } from '../../base/scope.ts';
 import { FakeAws } from '../../base/testing/aws.ts';
 import { nobodyOutside } from '../../base/testing/outside.ts';
 import { type AwsAccess, awsClient } from './aws-client.ts';
-import type { World } from './reach.ts';
+import type { ExternalContext } from './external-call.ts';
 
 function account() {
   const aws = new FakeAws({ now: () => 0 });
   const keys = aws.addUser('root');
   const env = { clock: { monotonic: () => 0 } };
   // The client needs nothing else of a world.
-  const world = { env, outside: { ...nobodyOutside, aws }, signal: createScope().signal } as unknown as World;
+  const world = {
+    env,
+    outside: { ...nobodyOutside, aws },
+    signal: createScope().signal,
+  } as unknown as ExternalContext;
   const client = (access: Partial<AwsAccess> = {}) =>
     awsClient(world, { service: 'iam', keys, region: '', endpoint: '', retriesMax: -1, ...access });
   return { aws, keys, client };

@@ -11,7 +11,7 @@ import {
   changesNothing,
 } from '../../base/aws.ts';
 import { orAborted } from '../../base/scope.ts';
-import type { World } from './reach.ts';
+import type { ExternalContext } from './external-call.ts';
 
 export type AwsAccess = {
   readonly service: AwsService;
@@ -35,7 +35,7 @@ export type AwsClient = (
   prepare?: () => Promise<void>,
 ) => Promise<AwsAnswer>;
 
-type Caller = Pick<World, 'env' | 'outside' | 'signal' | 'instance'>;
+type Caller = Pick<ExternalContext, 'env' | 'outside' | 'signal' | 'instance'>;
 
 const DEFAULT_REGION = 'us-east-1';
 /** Without `max_retries` no attempt begins later, so that a client hears of a silent endpoint before it gives up. */

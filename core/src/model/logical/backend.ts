@@ -7,11 +7,11 @@ import type { MountEntry } from '../mounts/mount.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Context, Route } from './context.ts';
 import type { Delegate } from './delegate.ts';
+import type { ExternalContext, RunExternal } from './external-call.ts';
 import type { JobContext } from './instance.ts';
 import type { KeyTable } from './key-table.ts';
 import type { FindRevived } from './lost-writes.ts';
 import type { EventSource } from './mount-events.ts';
-import type { Reach, World } from './reach.ts';
 import type { Recovery } from './recovery.ts';
 import type { Json, Response } from './request.ts';
 
@@ -104,7 +104,7 @@ export type Backend = Plugin & {
     view: Tx,
     token: TokenEntry,
     call: RenewalCall,
-  ) => Promise<((world: World) => Promise<unknown>) | undefined>;
+  ) => Promise<((world: ExternalContext) => Promise<unknown>) | undefined>;
   /** Auth methods with roles: the one that a token of theirs was issued for. Their logins need `withRole`. */
   readonly roleOfToken?: (token: Pick<TokenEntry, 'metadata' | 'internal'>) => string | undefined;
   /** Engines with dynamic secrets: without it no secret gets a lease. */
@@ -115,7 +115,7 @@ export type Backend = Plugin & {
      */
     readonly revoke: (
       internal: Json,
-      world: World,
+      world: ExternalContext,
       lease: { readonly id: string; readonly issueTime: number },
     ) => Promise<void>;
     /** A move of the mount drops the leases, and leaves their secrets valid. The engine can still revoke those at its new path. */
@@ -124,14 +124,14 @@ export type Backend = Plugin & {
      * In place of `revoke` when the mount has moved from the root into a namespace, whose rights may not suffice. Work with
      * `asServer` uses no address or statement that the tenant could have chosen.
      */
-    readonly revokeMoved?: (internal: Json, reach: Reach) => Promise<void>;
+    readonly revokeMoved?: (internal: Json, reach: RunExternal) => Promise<void>;
     /** Tells the external system that a secret will live until `expireTime`, ms since 1970. Throws when it may not. */
-    readonly renew?: (internal: Json, expireTime: number, world: World) => Promise<void>;
+    readonly renew?: (internal: Json, expireTime: number, world: ExternalContext) => Promise<void>;
     /** In place of `times` and `renew`, where one call decides on a renewal and carries it out. */
     readonly extend?: (
       lease: { readonly internal: Json; readonly issueTime: number },
       incrementMs: number,
-      world: World,
+      world: ExternalContext,
     ) => Promise<Extension>;
     /** For secrets that no search finds after a failover. `revived` lists them, and revokes them by their stranded leases. */
     readonly stranded?: {
@@ -155,7 +155,7 @@ export type Backend = Plugin & {
     readonly promisedUntil?: (
       internal: Json,
       expireTime: number,
-      world: World,
+      world: ExternalContext,
     ) => Promise<number | undefined>;
   };
   /** Engines of static secrets: the API path of a key below the mount's storage, undefined for others. */

@@ -13,8 +13,8 @@ import type { Acl } from '../policy/acl.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Backend } from './backend.ts';
 import type { Ended } from './ended.ts';
+import type { ExternalSteps } from './external-call.ts';
 import type { MountInstance, Mounts } from './instance.ts';
-import type { Ahead } from './reach.ts';
 import type { Request, Response } from './request.ts';
 import type { Serving } from './serving.ts';
 import type { Subject } from './subject.ts';
@@ -87,7 +87,7 @@ export type Context<E extends Endpoint = Endpoint> = {
 
 /** `reaching` makes one that asks outside of this cluster before its transaction. */
 export type Handler<E extends Endpoint> = ((context: Context<E>, finding?: unknown) => Promise<Response>) & {
-  readonly ahead?: Ahead;
+  readonly ahead?: ExternalSteps;
 };
 
 /** What is known of a login before it is authenticated. */

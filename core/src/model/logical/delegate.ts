@@ -8,9 +8,9 @@ import type { Store } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import type { Context, Route } from './context.ts';
+import type { ExternalContext } from './external-call.ts';
 import type { ForwardedClient } from './forwarded.ts';
 import type { MountInstance } from './instance.ts';
-import type { World } from './reach.ts';
 import type { Json, Request } from './request.ts';
 
 /** What the kernel must know before it lets a write or a login act. */
@@ -27,9 +27,9 @@ export type Delegate = {
   /** Stands in until `resolve` has answered. It has no handlers. */
   readonly unresolved: Route;
   /** Starts the process. If that fails, the route refuses with the reason. */
-  resolve(world: World, mount: MountEntry, request: Request): Promise<Route>;
+  resolve(world: ExternalContext, mount: MountEntry, request: Request): Promise<Route>;
   /** It changes nothing. `question` is from the handler's `ask`. */
-  probe(world: World, question: unknown, wantsUser: boolean): Promise<Probe>;
+  probe(world: ExternalContext, question: unknown, wantsUser: boolean): Promise<Probe>;
   /** `finding` is from the handler's `reach`. */
   mayHaveWritten(finding: unknown): boolean;
   /** Revokes a secret that got no lease. It never rejects. */
@@ -42,7 +42,7 @@ export type Delegate = {
   describeClient(context: Context): Promise<ForwardedClient>;
   /** A call that comes from no client. */
   send(instance: MountInstance, signal: Signal, request: PluginRequest): Promise<PluginReply>;
-  help(world: World, mount: MountEntry, request: Request): Promise<Json>;
+  help(world: ExternalContext, mount: MountEntry, request: Request): Promise<Json>;
   /** With paths from the mount. Undefined while the process is unavailable. */
   openApi(instance: MountInstance): Promise<Json | undefined>;
 };

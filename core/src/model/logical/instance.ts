@@ -19,8 +19,8 @@ import { type Owner, ownerOf } from '../../base/shares.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { MountEntry, MountId } from '../mounts/mount.ts';
 import type { Hosting } from './delegate.ts';
+import type { RunExternal } from './external-call.ts';
 import type { MountEvent } from './mount-events.ts';
-import type { Reach } from './reach.ts';
 import type { Json } from './request.ts';
 import type { MountPlugins, Supervision } from './supervision.ts';
 
@@ -45,7 +45,7 @@ export interface MountInstance {
   memory<T>(slot: Slot<T>): T;
   pool<T>(slot: PoolSlot<T>): T;
   /** Runs work outside of a transaction. A disable lets it finish; the end of the role aborts it. */
-  readonly reach: Reach;
+  readonly reach: RunExternal;
   /** Its sessions in external plugins. */
   readonly plugins: MountPlugins;
   /** Only on the main thread of the active node. */
@@ -87,7 +87,7 @@ export type JobContext = {
   readonly activeSince: number;
   readonly arrivals: Arrivals;
   /** Like `instance.reach`, but aborted with `signal`. */
-  readonly reach: Reach;
+  readonly reach: RunExternal;
   /** Starts a task of this mount that the other mounts do not wait for. */
   readonly spawn: (task: (job: JobContext) => Promise<void>) => void;
   /** How many more of them the mount's share allows. */

@@ -4,7 +4,7 @@
  */
 import type { Endpoint, Field, FieldType, OperationDeclaration, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
-import { atOnce, type Steps } from '../../base/pace.ts';
+import { runSync, type Steps } from '../../base/pace.ts';
 import type { Json } from './request.ts';
 
 /** Where a backend's endpoints appear in the document. */
@@ -208,7 +208,7 @@ function shownPath(mount: DocumentedMount, endpoint: Pick<Endpoint, 'path'>): st
 
 /** The document of the given mounts. `version` is the API level it claims. */
 export function openApiDocument(mounts: readonly DocumentedMount[], version: string): Json {
-  return atOnce(openApiSteps(mounts, version));
+  return runSync(openApiSteps(mounts, version));
 }
 
 /** The same for many mounts. */

@@ -16,7 +16,7 @@ import {
 } from '@holdfast/api/policy-pattern';
 import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics';
 import { isWithin, type Namespace } from '../../base/namespace.ts';
-import { atOnce } from '../../base/pace.ts';
+import { runSync } from '../../base/pace.ts';
 import type {
   AccessAnswer,
   AccessPath,
@@ -69,7 +69,7 @@ export function emptyAcl(): Acl {
 
 /** The Acl of `rules` for one identity. Rules whose template has no value for it do not exist. */
 export function compileAcl(rules: Iterable<NamedRule>, identity: TemplateIdentity | undefined): Acl {
-  return aclOf([{ index: atOnce(compileRules(rules, identity)) }]);
+  return aclOf([{ index: runSync(compileRules(rules, identity)) }]);
 }
 
 /** `namespace` is set when the rules are a descendant's. */

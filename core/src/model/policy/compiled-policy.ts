@@ -4,7 +4,7 @@ import { dataBytes, detached, REFERENCE_BYTES, textBytes } from '../../base/foot
 import { POLICY_TEXT_CACHE_BYTES_MAX } from '../../base/limits.ts';
 import type { Memory, Slot } from '../../base/memory.ts';
 import type { Namespace } from '../../base/namespace.ts';
-import { inTurns, type Pace, type Steps } from '../../base/pace.ts';
+import { type Pace, runPaced, type Steps } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { SharedCache } from '../../base/shared-cache.ts';
 import { ownerOf } from '../../base/shares.ts';
@@ -60,7 +60,7 @@ export function compiledPolicy(
   const key = JSON.stringify(settings) + source.text;
   const known = byText.get(key);
   if (known !== undefined) return known;
-  const policy = inTurns(compilePolicy(source, memory.of(PLAIN_PERMISSIONS)), pace);
+  const policy = runPaced(compilePolicy(source, memory.of(PLAIN_PERMISSIONS)), pace);
   const keep = (bytes: number) =>
     byText.set(ownerOf(namespace, ''), key, policy, PLACE_BYTES + textBytes(key) + bytes);
   keep(0);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { atOnce } from '../../base/pace.ts';
+import { runSync } from '../../base/pace.ts';
 import { policyDifferences, policyOutline, unenforcedKeys } from './differences.ts';
 
-const outline = (text: string) => atOnce(policyOutline(text));
+const outline = (text: string) => runSync(policyOutline(text));
 
 test('a policy is named for each kind of rule that may decide differently, in HCL and JSON', () => {
   for (const [text, expected] of [

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matchesPath, moreSpecific, parsePattern } from '@holdfast/api/policy-pattern';
 import { Memory } from '../../base/memory.ts';
-import { atOnce, UNPACED } from '../../base/pace.ts';
+import { runSync, UNPACED } from '../../base/pace.ts';
 import type { Capability } from './acl.ts';
 import { aclOf, compileAcl } from './compile.ts';
 import { compiledPolicy } from './compiled-policy.ts';
@@ -112,8 +112,8 @@ test('50,000 random questions get the answer of the slow matcher, however the ru
     const parsed = parsePolicy(source.join('\n')).rules;
     const policies = Array.from({ length: count }, (_, n) => parsed.filter((_, i) => i % count === n));
     const named = policies.map((own, n) => own.map((rule) => ({ ...rule, policy: `p${n}` })));
-    const indexes = named.map((own) => atOnce(compileRules(own, undefined)));
-    const joined = atOnce(joinIndexes(indexes.splice(questions % 3)));
+    const indexes = named.map((own) => runSync(compileRules(own, undefined)));
+    const joined = runSync(joinIndexes(indexes.splice(questions % 3)));
     const acl = aclOf([joined, ...indexes].map((index) => ({ index })));
     const whole = compileAcl(named.flat(), undefined);
     assert.deepEqual(acl.resultant(), whole.resultant());
@@ -182,7 +182,7 @@ test('an index finds the best match for every short path, also with wildcard cha
   for (const every of [1, 7, 31]) {
     const some = texts.filter((_, n) => n % every === 0);
     const rules = some.map((text) => ({ path: [{ kind: 'text', text } as const], permissions: DENY }));
-    const index = atOnce(compileRules(rules, undefined));
+    const index = runSync(compileRules(rules, undefined));
     const patterns = some.map(parsePattern).sort((a, b) => moreSpecific(b, a));
     for (const path of texts) {
       const matching = patterns.filter((pattern) => matchesPath(pattern, path));

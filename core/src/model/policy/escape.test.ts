@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { atOnce } from '../../base/pace.ts';
+import { runSync } from '../../base/pace.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { aclBelow } from './acl-below.ts';
 import { compileAcl } from './compile.ts';
@@ -26,7 +26,7 @@ test('an escape is found exactly when some path is readable only in the copy, or
   let escaping = 0;
   for (let round = 0; round < 400; round++) {
     const text = Array.from({ length: 1 + (round % 5) }, rule).join('\n');
-    const acl = compileAcl(atOnce(readPolicy(text)).rules, undefined);
+    const acl = compileAcl(runSync(readPolicy(text)).rules, undefined);
     const reads = (path: string) =>
       acl.decide({ operation: 'read', path, body: {}, wrapTtlMs: undefined }).allowed;
     const expected = paths.some(
@@ -34,7 +34,7 @@ test('an escape is found exactly when some path is readable only in the copy, or
         (reads(`new/${path}`) && !reads(`old/${path}`)) ||
         acl.denies({ path: `new/${path}` }) !== acl.denies({ path: `old/${path}` }),
     );
-    const found = atOnce(findEscape(aclBelow(acl, 'old/'), aclBelow(acl, 'new/'), ['read']));
+    const found = runSync(findEscape(aclBelow(acl, 'old/'), aclBelow(acl, 'new/'), ['read']));
     assert.equal(found !== undefined, expected, text);
     if (expected) escaping += 1;
   }

@@ -1,7 +1,7 @@
 /** The rules of a policy, simplified so that two of them can be compared. Each answer errs towards "it may". */
 
 import { parsePattern } from '@holdfast/api/policy-pattern';
-import { inTurns, type Pace } from '../../base/pace.ts';
+import { type Pace, runPaced } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { limitsOf } from './escape.ts';
 import { isTemplated, readPolicy } from './policy.ts';
@@ -28,7 +28,7 @@ const RULES_MAX = 300;
 
 /** Undefined for a policy that cannot be compared. */
 export async function grantsOf(text: string, pace: Pace): Promise<readonly Grant[] | undefined> {
-  const policy = await inTurns(readPolicy(text), pace).catch((error: unknown) => {
+  const policy = await runPaced(readPolicy(text), pace).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
   });
   if (policy === undefined || policy.rules.length > RULES_MAX) return undefined;

@@ -11,7 +11,7 @@
 import { REFERENCE_BYTES } from '../../base/footprint.ts';
 import type { Memory } from '../../base/memory.ts';
 import { type Namespace, namespaceId, namespacePath, relativeTo } from '../../base/namespace.ts';
-import { inTurns, type Pace, UNPACED } from '../../base/pace.ts';
+import { type Pace, runPaced, UNPACED } from '../../base/pace.ts';
 import { derive } from '../../storage/barrier/derive.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { DerivedKind, ReadTx } from '../../storage/barrier/store.ts';
@@ -82,7 +82,7 @@ export async function loadAcl(
   const add = async (set: PolicySet, seen: TemplateIdentity | undefined, namespace?: Namespace) => {
     for (const part of set.parts) parts.push(namespace ? { ...part, namespace } : part);
     if (seen === undefined || set.templated.length === 0) return;
-    const index = await inTurns(compileRules(set.templated.flat(), seen), pace);
+    const index = await runPaced(compileRules(set.templated.flat(), seen), pace);
     parts.push(namespace ? { index, namespace } : { index });
     bytes += index.bytes;
   };
@@ -158,7 +158,7 @@ async function setOf(policies: readonly CompiledPolicy[], pace: Pace): Promise<P
   const fixed = policies.map((policy) => policy.fixed);
   const short = fixed.filter(({ sorted }) => sorted.length <= JOINED_RULES_MAX);
   const long = fixed.filter(({ sorted }) => sorted.length > JOINED_RULES_MAX);
-  const joined = short.length > SEPARATE_POLICIES_MAX ? await inTurns(joinIndexes(short), pace) : undefined;
+  const joined = short.length > SEPARATE_POLICIES_MAX ? await runPaced(joinIndexes(short), pace) : undefined;
   const parts = (joined ? [joined, ...long] : fixed).map((index) => ({ index }));
   const templated = policies.filter((one) => one.templated.length > 0).map((one) => one.templated);
   const expiries = joinExpiries(policies.map((one) => one.expiries));

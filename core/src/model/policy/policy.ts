@@ -12,7 +12,7 @@ import {
   repeatedKey,
 } from '../../base/hcl/blocks.ts';
 import { hclTree } from '../../base/hcl/parse.ts';
-import { atOnce, type Steps } from '../../base/pace.ts';
+import { runSync, type Steps } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { parseDuration, ZERO_TIME } from '../../base/time.ts';
 import type { Capability } from './acl.ts';
@@ -91,7 +91,7 @@ const LEGACY: ReadonlyMap<string, readonly Capability[]> = new Map<string, reado
  * this server would not enforce (control groups, MFA methods) is refused instead of ignored.
  */
 export function parsePolicy(source: string): ParsedPolicy {
-  return atOnce(readPolicy(source));
+  return runSync(readPolicy(source));
 }
 
 /** Rules that are read in one step. */

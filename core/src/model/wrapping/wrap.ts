@@ -8,7 +8,7 @@ import { assert } from '../../base/assert.ts';
 import { parseJsonExact } from '../../base/json.ts';
 import { jsonText } from '../../base/json-text.ts';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { mustSpendHere } from '../../base/single-use.ts';
 import { rfc3339 } from '../../base/time.ts';
@@ -53,7 +53,7 @@ export type WrapRecord = {
 
 /** Stores the answer in a new wrapping token. Times in the result are seconds. */
 export async function wrapResponse(tx: Tx, deps: TokenDeps, options: WrapOptions): Promise<WrapInfo> {
-  const text = await inTurns(jsonText(options.envelope), paceOf(deps.env));
+  const text = await runPaced(jsonText(options.envelope), paceOf(deps.env));
   return wrapText(tx, deps, text, options);
 }
 

@@ -19,8 +19,12 @@ import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
 import type { HaState } from '../../model/ha/state.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Context, EpochStart, Route } from '../../model/logical/context.ts';
+import {
+  type ExternalCallHandler,
+  type ExternalContext,
+  withExternalCall,
+} from '../../model/logical/external-call.ts';
 import type { Mounts } from '../../model/logical/instance.ts';
-import { type Reaching, reaching, type World } from '../../model/logical/reach.ts';
 import type { Response } from '../../model/logical/request.ts';
 import type { ReplicationControl } from '../../replication/control.ts';
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
@@ -202,15 +206,17 @@ export function systemRoute<E extends Endpoint>(
   return { endpoint, handlers: handlers as unknown as Route['handlers'] };
 }
 
-/** `reaching` for sys endpoints. */
+/** `withExternalCall` for sys endpoints. */
 export function systemReaching<Call extends Pick<SystemContext, 'core'>, Question, Finding>(parts: {
   readonly atOnce?: (call: Call) => Promise<Response | undefined>;
   readonly ask: (call: Call) => Promise<Question>;
-  readonly reach: (question: Question, world: World) => Promise<Finding>;
+  readonly reach: (question: Question, world: ExternalContext) => Promise<Finding>;
   readonly handle: (call: Call, finding: Finding) => Promise<Response>;
 }): (call: Call) => Promise<Response> {
   // The kernel passes a SystemContext to every sys route.
-  const handler: unknown = reaching(parts as unknown as Reaching<Endpoint, Question, Finding>);
+  const handler: unknown = withExternalCall(
+    parts as unknown as ExternalCallHandler<Endpoint, Question, Finding>,
+  );
   return handler as (call: Call) => Promise<Response>;
 }
 

@@ -6,7 +6,7 @@
  * A restore replaces the data together with its mounts and policies, so only its stranded writes come here.
  */
 
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { badRequest, deniedByPolicy } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
@@ -102,5 +102,5 @@ async function hasRightsOverBoth(
   // A secret is read at its own path. A key, a role or a mount is also used at others.
   if (origin === destination || (below !== undefined && destination.type === 'kv')) return true;
   const search = findEscape(await rulesAt(origin), await rulesAt(destination), USING);
-  return (await inTurns(search, paceOf(core.env))) === undefined;
+  return (await runPaced(search, paceOf(core.env))) === undefined;
 }

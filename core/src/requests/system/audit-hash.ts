@@ -1,6 +1,6 @@
 /** sys/audit-hash/{path}. */
 import { sysAuditHash } from '@holdfast/api/endpoints/sys-audit';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { hashingOf } from '../../model/audit/hmac.ts';
 import { auditEntryAt, auditPath } from '../../model/audit/table.ts';
@@ -11,7 +11,7 @@ export const auditHashRoute = systemRoute(sysAuditHash, {
     if (fields.input === undefined || fields.input === '') throw badRequest('the "input" parameter is empty');
     const entry = await auditEntryAt(tx, fields.path);
     if (entry === undefined) throw badRequest(`unknown audit backend "${auditPath(fields.path)}"`);
-    const hash = await inTurns(hashingOf(env.crypto, entry.salt).longHmac(fields.input), paceOf(env));
+    const hash = await runPaced(hashingOf(env.crypto, entry.salt).longHmac(fields.input), paceOf(env));
     return { data: { hash }, topLevel: true };
   },
 });

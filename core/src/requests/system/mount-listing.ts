@@ -7,10 +7,10 @@ import type { Endpoint } from '@holdfast/api';
 import { type Bytes, concat, joined, text, utf8 } from '../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { sameNamespace } from '../../base/namespace.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { Context, Handler } from '../../model/logical/context.ts';
-import { reaching, type World } from '../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../model/logical/external-call.ts';
 import type { Json, Request, Response } from '../../model/logical/request.ts';
 import type { CatalogEntry } from '../../model/mounts/external-plugins.ts';
 import { isHidden } from '../../model/mounts/hidden.ts';
@@ -37,10 +37,10 @@ type Question = { readonly listing: Listing; readonly request: Request };
 const PART_LETTERS: number = 32 * 1024;
 
 export function mountListing<E extends Endpoint>(listingOf: (call: Context<E>) => Listing): Handler<E> {
-  return reaching<E, Question, Response>({
-    atOnce: (call) => smallAnswer(call, listingOf(call)),
-    ask: async (call) => ({ listing: listingOf(call), request: call.request }),
-    reach: largeAnswer,
+  return withExternalCall<E, Question, Response>({
+    tryLocal: (call) => smallAnswer(call, listingOf(call)),
+    prepare: async (call) => ({ listing: listingOf(call), request: call.request }),
+    call: largeAnswer,
     handle: async (_call, response) => response,
   });
 }
@@ -80,7 +80,7 @@ async function smallMembers(
   return members;
 }
 
-async function largeAnswer({ listing, request }: Question, world: World): Promise<Response> {
+async function largeAnswer({ listing, request }: Question, world: ExternalContext): Promise<Response> {
   const topLevel = typeof listing.tables === 'string';
   const members = await writtenData(world, listing);
   const data = [utf8('{'), ...members, utf8('}')];
@@ -92,11 +92,13 @@ async function largeAnswer({ listing, request }: Question, world: World): Promis
     throw new Refusal(413, `a response of more than ${ENTRY_BYTES_MAX} bytes cannot be wrapped`);
   const beside = topLevel ? [...members, utf8(',')] : [];
   const parts = [utf8('{'), ...beside, utf8('"data":'), ...data, utf8(`,${restOfEnvelope(request)}}\n`)];
-  return { raw: { contentType: 'application/json', bytes: await inTurns(joined(parts), paceOf(world.env)) } };
+  return {
+    raw: { contentType: 'application/json', bytes: await runPaced(joined(parts), paceOf(world.env)) },
+  };
 }
 
 /** The members of `data` as JSON, without the braces around them. */
-async function writtenData(world: World, listing: Listing): Promise<readonly Bytes[]> {
+async function writtenData(world: ExternalContext, listing: Listing): Promise<readonly Bytes[]> {
   if (typeof listing.tables === 'string') return writtenMounts(world, listing.tables, listing);
   let parts: readonly Bytes[] = [];
   for (const [name, table] of Object.entries(listing.tables)) {
@@ -107,7 +109,7 @@ async function writtenData(world: World, listing: Listing): Promise<readonly Byt
 }
 
 async function writtenMounts(
-  { env, readAll, signal }: World,
+  { env, readAll, signal }: ExternalContext,
   table: MountTable,
   { selection, shown }: Listing,
 ): Promise<readonly Bytes[]> {

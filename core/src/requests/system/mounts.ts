@@ -3,7 +3,7 @@
 import { sysMount, sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import { badRequest } from '../../base/refusal.ts';
 import { withSubject } from '../../model/logical/context.ts';
-import { reaching } from '../../model/logical/reach.ts';
+import { withExternalCall } from '../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
 import { ignoredInConfig, ignoredPluginName } from '../../model/mounts/ineffective.ts';
 import { type MountInput, mountToRemove, planMount, removeMount } from '../../model/mounts/lifecycle.ts';
@@ -84,14 +84,14 @@ async function secretsOfMount({ tx, fields, core }: Call) {
 }
 
 /** The secrets end before the answer, as in Vault. An engine that cannot revoke keeps its data for the expiry job. */
-const unmount = reaching({
+const unmount = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  async atOnce(context) {
+  async tryLocal(context) {
     const { secrets } = await secretsOfMount(context as Call);
     return secrets.length > 0 ? undefined : remove(context as Call);
   },
-  ask: (context) => secretsOfMount(context as Call),
-  async reach(order, world) {
+  prepare: (context) => secretsOfMount(context as Call),
+  async call(order, world) {
     await revokeAwaited(order, world, async () => 'stop');
     return { uuid: order.uuid };
   },

@@ -7,9 +7,9 @@ import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
 import type { SecretLease } from '../../model/leases/lease.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
+import { type ExternalContext, withExternalCall } from '../../model/logical/external-call.ts';
 import { EMPTY_SCAN, SCAN_NAMES_MAX } from '../../model/logical/page.ts';
 import { isReset } from '../../model/logical/patch.ts';
-import { reaching, type World } from '../../model/logical/reach.ts';
 import { isScan, type Json, NO_CONTENT, type Response, warned } from '../../model/logical/request.ts';
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
@@ -136,7 +136,10 @@ async function askDeletion(call: Call) {
 }
 
 /** The mark comes first, so that nothing new is issued meanwhile. */
-async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world: World): Promise<Response> {
+async function runDeletion(
+  order: Awaited<ReturnType<typeof askDeletion>>,
+  world: ExternalContext,
+): Promise<Response> {
   const { core, id } = order;
   if (id === undefined) return warned([UNKNOWN]);
   await world.writeAll(async (tx) => {
@@ -164,10 +167,10 @@ async function runDeletion(order: Awaited<ReturnType<typeof askDeletion>>, world
   return { status: 200, warnings: [STILL_DELETING] };
 }
 
-const remove = reaching({
+const remove = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  ask: (context) => askDeletion(context as Call),
-  reach: runDeletion,
+  prepare: (context) => askDeletion(context as Call),
+  call: runDeletion,
   handle: async (_context, response: Response) => response,
 });
 

@@ -5,7 +5,7 @@ import { declare } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { route } from '../../model/logical/context.ts';
-import { reaching } from '../../model/logical/reach.ts';
+import { withExternalCall } from '../../model/logical/external-call.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { REACH_MS_MAX } from '../kernel/bulkheads/reach.ts';
 import { systemNode } from './testing/system-node.ts';
@@ -23,12 +23,12 @@ const asks = declare({
 async function world() {
   const state = { effects: 0, runs: 0, hold: false, release: () => {} };
   const engine = route(asks, {
-    update: reaching({
-      async ask({ fields, view }) {
+    update: withExternalCall({
+      async prepare({ fields, view }) {
         if (fields.path === 'wrong') throw badRequest('a wrong question');
         return { before: await getJson<number>(view, 'v1/sum') };
       },
-      async reach() {
+      async call() {
         state.effects += 1;
         if (state.hold) await new Promise<void>((resolve) => (state.release = resolve));
         return { worth: 10 };
@@ -65,14 +65,14 @@ test('each of many requests at once has one effect outside, however often its tr
 test('a handler that can answer at once reaches only when it has to, and leaves no trace of its attempt', async () => {
   const reached: string[] = [];
   const engine = route(asks, {
-    update: reaching({
-      ask: async ({ fields }) => fields.path,
-      async reach(path) {
+    update: withExternalCall({
+      prepare: async ({ fields }) => fields.path,
+      async call(path) {
         reached.push(path);
         return path;
       },
       handle: async (_, path) => ({ data: { path } }),
-      async atOnce({ fields, view }) {
+      async tryLocal({ fields, view }) {
         const tries = (await getJson<number>(view, 'v1/tries')) ?? 0;
         putJson(view, 'v1/tries', tries + 1);
         return fields.path === 'long' ? undefined : { data: { tries } };

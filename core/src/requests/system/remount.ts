@@ -8,8 +8,8 @@ import { getLease, type SecretLease } from '../../model/leases/lease.ts';
 import { noteRevokeError, revokeErrorOf } from '../../model/leases/revoke.ts';
 import { releaseLease } from '../../model/leases/revoke-prefix.ts';
 import { withSubject } from '../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../model/logical/external-call.ts';
 import { admitPlugins, pluginsOfMount } from '../../model/logical/plugin-admission.ts';
-import { reaching, type World } from '../../model/logical/reach.ts';
 import type { Response } from '../../model/logical/request.ts';
 import { type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
 import { builtinMount } from '../../model/mounts/builtin.ts';
@@ -101,7 +101,7 @@ async function ask(call: Call) {
 
 async function revokeFirst(
   { core, entry, secrets: first }: Awaited<ReturnType<typeof ask>>,
-  world: World,
+  world: ExternalContext,
 ): Promise<true> {
   const { clock } = world.env;
   const deadline = clock.monotonic() + REVOKING_MS_MAX;
@@ -132,12 +132,12 @@ async function unreleased(
   return due;
 }
 
-const update = reaching({
+const update = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  atOnce: async (context) =>
+  tryLocal: async (context) =>
     (await ask(context as Call)).secrets.length > 0 ? undefined : move(context as Call),
-  ask: (context) => ask(context as Call),
-  reach: revokeFirst,
+  prepare: (context) => ask(context as Call),
+  call: revokeFirst,
   handle: (context) => move(context as Call),
 });
 

@@ -9,7 +9,7 @@ import {
 import { fromHex, text, toHex, utf8 } from '../../base/bytes.ts';
 import { badRequest, permissionDenied, Refusal } from '../../base/refusal.ts';
 import type { Caller, Context } from '../../model/logical/context.ts';
-import { reaching } from '../../model/logical/reach.ts';
+import { withExternalCall } from '../../model/logical/external-call.ts';
 import type { Response } from '../../model/logical/request.ts';
 import { systemRoute } from '../kernel/core.ts';
 
@@ -58,4 +58,6 @@ async function handle(call: Call, { matches, next }: Found): Promise<Response> {
   return { data: { matches, next: sealed ?? null } };
 }
 
-export const searchRoute = systemRoute(sysSearch, { read: reaching({ ask, reach: searchSecrets, handle }) });
+export const searchRoute = systemRoute(sysSearch, {
+  read: withExternalCall({ prepare: ask, call: searchSecrets, handle }),
+});

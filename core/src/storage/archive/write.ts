@@ -11,7 +11,7 @@
 
 import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { inTurns, mapInTurns, paceOf } from '../../base/pace.ts';
+import { mapPaced, paceOf, runPaced } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { DamagedData, type Entry } from '../engine/engine.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
@@ -71,13 +71,13 @@ export async function* writeState(ledger: Reading, facts: StateFacts): AsyncGene
   const check = new ScanCheck(facts.env, entriesIn(ledger));
   const tries = REPLICATED_CLASSES.map((keyClass) => ledger.trie(keyClass));
   const summing = sumOfTries(tries, (message) => facts.env.crypto.sha256(message));
-  const indexed = inBackground(inTurns(summing, () => pace().then(watch.check)));
+  const indexed = inBackground(runPaced(summing, () => pace().then(watch.check)));
   const reader = { needs: first + 1 };
   let entries = 0;
 
   const recordsTo = async function* (last: number, page?: readonly Entry[]): AsyncGenerator<Bytes> {
     for await (const records of logPages(ledger, reader.needs - 1, last, watch.check)) {
-      if (page !== undefined) await mapInTurns(records, pace, (record) => check.follow(record, page));
+      if (page !== undefined) await mapPaced(records, pace, (record) => check.follow(record, page));
       yield encodeMessages(records.map(recordMessage));
       await pace();
     }

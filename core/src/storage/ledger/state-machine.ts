@@ -12,7 +12,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { LOG_TAIL_ALONE_BYTES_MAX, LOG_TAIL_BYTES_MAX } from '../../base/limits.ts';
 import { Mutex } from '../../base/mutex.ts';
-import { inTurns, paceOf } from '../../base/pace.ts';
+import { paceOf, runPaced } from '../../base/pace.ts';
 import { Fault, NotActive } from '../../base/refusal.ts';
 import type { FencingToken, Key, Need, StorageEngine, Write } from '../engine/engine.ts';
 import { FencedError, NoRoom } from '../engine/engine.ts';
@@ -213,7 +213,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     persist: Persist = this.membership?.commit ?? this.locally,
   ): Promise<void> {
     if (noted === 'new') this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
-    if (draft.isLarge) await inTurns(draft.digest(), paceOf(this.env));
+    if (draft.isLarge) await runPaced(draft.digest(), paceOf(this.env));
     const { content, writes } = draft.finish();
     const begun = this.env.clock.monotonic();
     await persist(writes, content, draft.need ?? this.#needOf(draft));

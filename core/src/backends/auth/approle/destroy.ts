@@ -7,7 +7,7 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
 import { nothingEnded } from '../../../model/logical/ended.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
 import { lostWarning, mayEndUnknown, mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
@@ -93,16 +93,16 @@ export function destroying<E extends Endpoint>(
     if (found !== undefined) removeSecretId(ids, role, found);
     return found !== undefined;
   };
-  return reaching({
+  return withExternalCall({
     onlyLooks: true,
-    async atOnce(context: Context<E>) {
+    async tryLocal(context: Context<E>) {
       const [call, given] = givenIn(context);
       const role = await getRole(call.view, call.fields.role_name);
       if (await remove(call, given, role)) return NO_CONTENT;
       return (await needsSearch(call, given, role)) ? undefined : unknown(call, given, role, false);
     },
-    ask: (context) => searchFor(...givenIn(context)),
-    reach: async (search, world) => !(await isInAnyRole(world, search, find)),
+    prepare: (context) => searchFor(...givenIn(context)),
+    call: async (search, world) => !(await isInAnyRole(world, search, find)),
     async handle(context, isUnused) {
       const [call, given] = givenIn(context);
       const role = await getRole(call.view, call.fields.role_name);
@@ -119,7 +119,11 @@ async function searchFor(call: Call, given: string): Promise<Search> {
 }
 
 /** It searches every role, because a success must not leave the secret ID working. */
-async function isInAnyRole({ env, readAll }: World, { given, mounts }: Search, find: Find): Promise<boolean> {
+async function isInAnyRole(
+  { env, readAll }: ExternalContext,
+  { given, mounts }: Search,
+  find: Find,
+): Promise<boolean> {
   const pace = paceOf(env);
   for (const mount of mounts) {
     const searchPage = async (whole: ReadTx, after: string | undefined) => {

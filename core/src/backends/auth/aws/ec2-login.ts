@@ -3,7 +3,7 @@ import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
 import type { Asking } from '../jose/answer.ts';
 import { checkReauthentication, getAccessEntry, putAccessEntry } from './access-list.ts';
@@ -46,7 +46,7 @@ type Call = Pick<Context, 'view' | 'env' | 'maxLeaseTtlMs'>;
 
 const NONCE_LENGTH_MAX = 128;
 
-export async function verifyEc2(question: Ec2Question, world: World): Promise<Ec2Finding> {
+export async function verifyEc2(question: Ec2Question, world: ExternalContext): Promise<Ec2Finding> {
   const document = await verifiedDocument(world, question.signed);
   const roleName = question.roleName || document.imageId;
   const { role, account } = await world.read(async (view) => ({

@@ -1,7 +1,7 @@
 /** The IAM login: STS says who has signed a request, and the role says whether that principal may log in. */
 import type { HttpQuestion } from '../../../base/outside.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
 import { type Account, accountIn, explained } from './account.ts';
 import { canonicalArn } from './arn.ts';
@@ -40,7 +40,7 @@ export async function askIam(
   return { type: 'iam', roleName, remoteAddress, config, request: stsQuestion(signed, config) };
 }
 
-export async function verifyIam(question: IamQuestion, world: World): Promise<IamFinding> {
+export async function verifyIam(question: IamQuestion, world: ExternalContext): Promise<IamFinding> {
   const principal = await explained(
     'error making upstream request',
     callerIdentity(world, question.request, question.config.retriesMax),

@@ -5,7 +5,7 @@ import { JSON_BODY_LIMITS, parseJsonBody } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { textAt } from '../../../base/parsed.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type DocumentType, registeredKeys } from './certificates.ts';
 import { DSA_KEYS, RSA_KEYS } from './published-keys.ts';
 import { readSignedData, type SignedData } from './signed-data.ts';
@@ -35,7 +35,10 @@ const UNVERIFIED: { readonly [type in DocumentType]: string } = {
 };
 
 /** Refusal 400 unless AWS, or the owner of a registered certificate, has signed it. */
-export async function verifiedDocument(world: World, given: SignedDocument): Promise<IdentityDocument> {
+export async function verifiedDocument(
+  world: ExternalContext,
+  given: SignedDocument,
+): Promise<IdentityDocument> {
   const { crypto } = world.env;
   const { content, message, signature, kind, hash } = signedDataOf(world, given);
   const registered = await world.read((view) => registeredKeys(view, given.type));
@@ -52,7 +55,7 @@ export async function verifiedDocument(world: World, given: SignedDocument): Pro
   );
 }
 
-function signedDataOf({ env }: World, given: SignedDocument): SignedData {
+function signedDataOf({ env }: ExternalContext, given: SignedDocument): SignedData {
   if (given.type === 'pkcs7') {
     const ber = decoded(given.pkcs7, 'failed to decode the PEM encoded PKCS#7 signature');
     const signed = readSignedData(env.crypto, ber);

@@ -2,7 +2,7 @@
 import { awsAuthLogin } from '@holdfast/api/endpoints/aws-auth';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { type Ec2Finding, type Ec2Question, grantEc2, verifyEc2 } from './ec2-login.ts';
 import { askIam, grantIam, type IamFinding, type IamQuestion, verifyIam } from './iam-login.ts';
@@ -11,7 +11,10 @@ type Call = Context<typeof awsAuthLogin>;
 type Question = IamQuestion | Ec2Question;
 type Finding = IamFinding | Ec2Finding;
 
-export const loginRoute = withRole(route(awsAuthLogin, { update: reaching({ ask, reach, handle }) }), roleOf);
+export const loginRoute = withRole(
+  route(awsAuthLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
+  roleOf,
+);
 
 /** For quotas. A login that names no role gets that of its principal or image, which is not verified yet. */
 async function roleOf({ fields }: RoleCall<typeof awsAuthLogin>): Promise<string | undefined> {
@@ -36,7 +39,7 @@ async function ask(call: Call): Promise<Question> {
   throw badRequest("didn't supply required authentication values");
 }
 
-function reach(question: Question, world: World): Promise<Finding> {
+function reach(question: Question, world: ExternalContext): Promise<Finding> {
   return question.type === 'iam' ? verifyIam(question, world) : verifyEc2(question, world);
 }
 

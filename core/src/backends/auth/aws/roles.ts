@@ -4,8 +4,8 @@ import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownOldNames } from '../old-token-fields.ts';
 import { shownTokenFields } from '../token-parameters.ts';
@@ -23,11 +23,11 @@ export const roleRoute = route(
   awsAuthRole,
   {
     read,
-    update: reaching({
-      ask: async (call: Call) => (await planOf(call)).unresolved ?? [],
-      reach: resolve,
+    update: withExternalCall({
+      prepare: async (call: Call) => (await planOf(call)).unresolved ?? [],
+      call: resolve,
       handle: store,
-      atOnce: async (call) =>
+      tryLocal: async (call) =>
         (await planOf(call)).unresolved?.length ? undefined : store(call, { arns: [], ids: [] }),
     }),
     async delete({ view, fields }) {
@@ -73,7 +73,7 @@ async function planOf(call: Call): Promise<{ role: Role; unresolved: readonly st
   };
 }
 
-async function resolve(arns: readonly string[], world: World): Promise<Resolved> {
+async function resolve(arns: readonly string[], world: ExternalContext): Promise<Resolved> {
   const ids: string[] = [];
   for (const text of arns) {
     const failed = `unable to resolve ARN "${text}" to internal ID`;

@@ -4,7 +4,7 @@ import { awsAuthRotateRoot } from '@holdfast/api/endpoints/aws-auth';
 import { awsClient } from '../../../model/logical/aws-client.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { attendRootKey, type RotationSettings, rotatingRootKey } from '../../accounts/aws-root-rotation.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { accessOf, getClientConfig } from './client-config.ts';
@@ -16,7 +16,7 @@ export const rotationJob: BackendJob = upkeepJob({
   duties: { root: { prefix: 'root/', run: (world) => attendRootKey(world, rotationSettings) } },
 });
 
-async function rotationSettings(world: World): Promise<RotationSettings> {
+async function rotationSettings(world: ExternalContext): Promise<RotationSettings> {
   const config = await world.read(getClientConfig);
   // The region of STS tells the partition. A configured endpoint is signed for IAM's own region.
   const region = config.stsRegion && partitionOfRegion(config.stsRegion).iamRegion;

@@ -12,8 +12,8 @@ import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import { type Context, type Handler, type Route, routes } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { pageOf } from '../../../model/logical/page.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -100,15 +100,15 @@ function checkedBuffer(ms: number): number {
 }
 
 function tidying(list: List) {
-  return reaching({
-    ask: async ({ fields }: TidyCall) => checkedBuffer(fields.safety_buffer),
-    reach: (bufferMs, world) => sweep(world, list, bufferMs),
+  return withExternalCall({
+    prepare: async ({ fields }: TidyCall) => checkedBuffer(fields.safety_buffer),
+    call: (bufferMs, world) => sweep(world, list, bufferMs),
     handle: async () => ({ status: 202, warnings: [TIDY_STARTED] }),
   });
 }
 
 async function sweep(
-  { instance, env, signal }: Pick<World, 'instance' | 'env' | 'signal'>,
+  { instance, env, signal }: Pick<ExternalContext, 'instance' | 'env' | 'signal'>,
   { entries }: List,
   bufferMs: number,
 ): Promise<void> {

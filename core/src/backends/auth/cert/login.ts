@@ -9,7 +9,7 @@ import { certLogin } from '@holdfast/api/endpoints/cert';
 import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { reasonOf } from '../jose/answer.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
@@ -37,7 +37,10 @@ type Question = {
   readonly config: Config;
 };
 
-export const loginRoute = withRole(route(certLogin, { update: reaching({ ask, reach, handle }) }), roleOf);
+export const loginRoute = withRole(
+  route(certLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
+  roleOf,
+);
 
 /** For quotas. It asks no responder, so a revoked certificate has a role too. */
 async function roleOf(call: RoleCall<typeof certLogin>): Promise<string> {
@@ -59,7 +62,7 @@ async function ask(call: RoleCall<typeof certLogin>): Promise<Question> {
   return { shown, roles, config: await getConfig(view) };
 }
 
-async function reach({ shown, roles, config }: Question, world: World): Promise<Match> {
+async function reach({ shown, roles, config }: Question, world: ExternalContext): Promise<Match> {
   const memory = memoryOf(world.instance);
   const judge = {
     reasonOf,

@@ -15,7 +15,7 @@ import { Fault } from '../../../base/refusal.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { Chain } from '../../../base/x509/chain.ts';
 import { certificateId, type Doubt, readVerdict, type Verdict } from '../../../base/x509/ocsp.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { answerOnce } from '../jose/answer.ts';
 import { type Memory, OTHERS_MAX, remember } from './memory.ts';
 import { type OcspRules, unwrapped } from './role.ts';
@@ -59,7 +59,7 @@ function knownVerdict(
 
 /** Whether a responder says so. Throws Fault for a doubtful answer, and when there is none and the role wants one. */
 export async function isRevoked(
-  world: World,
+  world: ExternalContext,
   [certificate, issuer]: Chain,
   rules: OcspRules,
   memory: Memory,
@@ -130,7 +130,7 @@ function isFinal(answer: Answer | undefined): answer is Verdict | Doubt {
 }
 
 async function answerFrom(
-  world: World,
+  world: ExternalContext,
   url: string,
   subject: Subject,
   rules: OcspRules,
@@ -156,7 +156,7 @@ async function answerFrom(
 
 /** By GET, which caches know, and when that gives nothing by POST, which every responder knows. */
 async function askOnce(
-  world: World,
+  world: ExternalContext,
   url: string,
   subject: Subject,
   { authorities, ageMsMax }: OcspRules,

@@ -7,8 +7,8 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import type { RevocationList } from '../../../base/x509/revocation-list.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { endUnknown } from '../../../replication/lost-items.ts';
 import { roleName } from '../role-name.ts';
@@ -20,7 +20,7 @@ export const listsRoute = route(certRevocationLists, { list: lowerCaseNamesIn(LI
 
 export const listRoute = route(certRevocationList, {
   read,
-  update: reaching({ ask, reach, handle: async () => NO_CONTENT }),
+  update: withExternalCall({ prepare: ask, call: reach, handle: async () => NO_CONTENT }),
   delete: remove,
 });
 
@@ -62,7 +62,7 @@ async function ask({ fields }: Call): Promise<Given> {
   return { name, url: url.trim() };
 }
 
-async function reach(given: Given, world: World): Promise<void> {
+async function reach(given: Given, world: ExternalContext): Promise<void> {
   if ('url' in given) {
     await putList(world.write, given.name, await published(world, given.url), given.url);
     return;
@@ -74,7 +74,7 @@ async function reach(given: Given, world: World): Promise<void> {
 }
 
 /** Refusal 400 when the address has no list. */
-async function published(world: World, url: string): Promise<RevocationList> {
+async function published(world: ExternalContext, url: string): Promise<RevocationList> {
   try {
     return await fetchedList(world, url);
   } catch (failure) {

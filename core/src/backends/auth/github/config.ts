@@ -2,7 +2,7 @@
 import { githubConfig } from '@holdfast/api/endpoints/github';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -59,13 +59,13 @@ export const configRoute = route(githubConfig, {
       },
     };
   },
-  update: reaching({
-    async atOnce(call: Call) {
+  update: withExternalCall({
+    async tryLocal(call: Call) {
       const config = await changedConfig(call);
       return config.organizationId === 0 ? undefined : store(call, config);
     },
-    ask: changedConfig,
-    reach: withOrganizationId,
+    prepare: changedConfig,
+    call: withOrganizationId,
     async handle(call, found) {
       const config = await changedConfig(call);
       if (!isSameOrganization(config, found))
@@ -118,7 +118,7 @@ function parseBaseUrl(given: string): string {
 }
 
 /** The call is anonymous: the server's own credentials never go to an address that a mount's administrator chose. */
-async function withOrganizationId(config: Config, world: World): Promise<Config> {
+async function withOrganizationId(config: Config, world: ExternalContext): Promise<Config> {
   if (config.organizationId !== 0) return config;
   try {
     const { id } = await getOrganization({ world, baseUrl: config.baseUrl, token: '' }, config.organization);

@@ -3,7 +3,7 @@
 import { githubLogin } from '@holdfast/api/endpoints/github';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { putConfig } from './config.ts';
 import { configFor, type Membership, membershipOf, rightsOf } from './membership.ts';
@@ -15,9 +15,12 @@ type Call = Context<typeof githubLogin>;
 const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
 export const loginRoute = route(githubLogin, {
-  update: reaching({
-    ask: async (call: Call) => ({ config: await configFor(call.view, call.request), token: tokenOf(call) }),
-    reach: ({ config, token }, world) => membershipOf(world, config, token),
+  update: withExternalCall({
+    prepare: async (call: Call) => ({
+      config: await configFor(call.view, call.request),
+      token: tokenOf(call),
+    }),
+    call: ({ config, token }, world) => membershipOf(world, config, token),
     handle,
   }),
 });

@@ -8,14 +8,14 @@ import { Outage, pauseMs, statusFault, Unreached } from '../../../base/outage.ts
 import { type HttpQuestion, type HttpReply, shownUrl } from '../../../base/outside.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 
 /** Longest wait for one answer with its retries, ms: below what a whole login has. */
 export const ANSWER_MS_MAX = 25_000;
 /** They take 4 to 6 s. */
 const RETRIES_MAX = 4;
 
-export type Asking = Pick<World, 'instance' | 'env' | 'outside' | 'signal'>;
+export type Asking = Pick<ExternalContext, 'instance' | 'env' | 'outside' | 'signal'>;
 
 type Attempt = (signal: Signal) => Promise<HttpReply>;
 

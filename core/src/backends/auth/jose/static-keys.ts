@@ -1,7 +1,7 @@
 /** Public keys that an operator gave as PEM. */
 import { pem, pemBlocks } from '@holdfast/api/pem';
 import type { Slot } from '../../../base/memory.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { PublicKey } from './signed-token.ts';
 
 /** Most keys of one configuration: each may have to be tried. */
@@ -11,7 +11,7 @@ const KEYS_MAX = 100;
 const KNOWN: Slot<Map<string, PublicKey>> = { create: () => new Map() };
 const KNOWN_MAX = 2 * KEYS_MAX;
 
-type Mount = Pick<World, 'env' | 'instance'>;
+type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 
 /** The keys of PEM texts, certificates included; undefined when a text holds none, or all together hold too many. */
 export function staticKeys(at: Mount, texts: readonly string[]): readonly PublicKey[] | undefined {

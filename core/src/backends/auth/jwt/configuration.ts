@@ -5,7 +5,7 @@ import { statusAfterCheck } from '../../../base/outage.ts';
 import { shownUrl } from '../../../base/outside.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
 import { useMountFeature } from '../../../model/mounts/restrictions.ts';
 import { membersOf, reasonOf } from '../jose/answer.ts';
@@ -25,7 +25,7 @@ export const configRoute = route(jwtConfig, {
     const config = await getConfig(view);
     return config === undefined ? {} : { data: shown(config) };
   },
-  update: reaching({ ask, reach, handle }),
+  update: withExternalCall({ prepare: ask, call: reach, handle }),
 });
 
 async function ask(call: Call): Promise<Config> {
@@ -34,7 +34,7 @@ async function ask(call: Call): Promise<Config> {
   return config;
 }
 
-async function reach(config: Config, world: World): Promise<void> {
+async function reach(config: Config, world: ExternalContext): Promise<void> {
   const workspace = workspaceOf(config.providerConfig);
   if (workspace) await reached('invalid provider_config', () => serviceAccountKey(world, workspace));
   const source = keySourceOf(world.instance, config);

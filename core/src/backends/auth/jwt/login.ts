@@ -11,7 +11,7 @@ import { sameJson } from '../../../base/json.ts';
 import { Outage, statusAfter } from '../../../base/outage.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { unsigned } from '../jose/key-set.ts';
@@ -37,7 +37,7 @@ type Question = {
 type Finding = { readonly config: Config; readonly token: SignedToken; readonly fetched: Fetched };
 
 export const loginRoute = withRole(
-  route(jwtLogin, { update: reaching({ ask, reach, handle }) }),
+  route(jwtLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
   requestedRole,
 );
 
@@ -83,7 +83,7 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { config, role, jwt, accessToken: pastedText(fields.distributed_claim_access_token ?? '') };
 }
 
-async function reach({ config, role, jwt, accessToken }: Question, world: World): Promise<Finding> {
+async function reach({ config, role, jwt, accessToken }: Question, world: ExternalContext): Promise<Finding> {
   const token = readToken(jwt);
   const refusal = (status: number, reason: string) =>
     new Refusal(status, `error validating token: error verifying token signature: ${reason}`);
@@ -99,7 +99,11 @@ async function reach({ config, role, jwt, accessToken }: Question, world: World)
 }
 
 /** Why no key of the configuration signed the token; undefined when one did. Throws Fault when the keys are not known. */
-async function wrongSignature(world: World, config: Config, token: SignedToken): Promise<string | undefined> {
+async function wrongSignature(
+  world: ExternalContext,
+  config: Config,
+  token: SignedToken,
+): Promise<string | undefined> {
   const source = keySourceOf(world.instance, config);
   switch (source.kind) {
     case 'static': {

@@ -2,7 +2,7 @@
 
 import { statusFault } from '../../../base/outage.ts';
 import { Fault } from '../../../base/refusal.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { answerOf, documentOf, membersOf } from '../jose/answer.ts';
 import { baseUrl } from '../jose/base-url.ts';
 import { certificatesIn } from '../jose/pem.ts';
@@ -19,7 +19,10 @@ export type ApiServer = {
 type Members = Readonly<Record<string, unknown>>;
 
 /** The API server of a configuration, completed by what the pod of this server has. */
-export async function apiServerOf(config: Config, { outside, instance }: World): Promise<ApiServer> {
+export async function apiServerOf(
+  config: Config,
+  { outside, instance }: ExternalContext,
+): Promise<ApiServer> {
   const { host, caCert, reviewerJwt, disableLocal } = config;
   const ownCa = certificatesIn(instance, caCert);
   const pod = disableLocal || (ownCa && reviewerJwt) ? undefined : await outside.podFiles();
@@ -38,7 +41,7 @@ export type Review =
 
 /** Whether Kubernetes takes the token for one of `account`, and the groups of that. Throws Fault without an answer. */
 export async function reviewOf(
-  world: World,
+  world: ExternalContext,
   server: ApiServer,
   jwt: string,
   account: ServiceAccount,
@@ -73,7 +76,7 @@ function rejected(reason: string): Review {
 
 /** Throws Fault without an answer. */
 export async function labelsOfNamespace(
-  world: World,
+  world: ExternalContext,
   server: ApiServer,
   namespace: string,
 ): Promise<Members> {
@@ -85,7 +88,7 @@ export async function labelsOfNamespace(
 
 /** Throws Fault without an answer. */
 export async function annotationsOf(
-  world: World,
+  world: ExternalContext,
   server: ApiServer,
   jwt: string,
   { namespace, name }: ServiceAccount,
@@ -95,7 +98,7 @@ export async function annotationsOf(
 }
 
 async function ask(
-  world: World,
+  world: ExternalContext,
   server: ApiServer,
   jwt: string,
   path: string,

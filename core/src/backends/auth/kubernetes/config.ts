@@ -3,8 +3,8 @@ import { kubernetesConfig } from '@holdfast/api/endpoints/kubernetes';
 import { pastedText } from '@holdfast/api/text';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -48,9 +48,9 @@ export const configRoute = route(kubernetesConfig, {
       },
     };
   },
-  update: reaching({
-    ask: async (call) => configOf(call),
-    async reach(config, world) {
+  update: withExternalCall({
+    prepare: async (call) => configOf(call),
+    async call(config, world) {
       await checkAuthorities(config, world);
       return usesPodToken(config) && Boolean((await world.outside.podFiles()).token);
     },
@@ -102,7 +102,10 @@ function configOf({ fields, env, instance }: Call): Config {
 }
 
 /** As in Vault a server that is to use the authorities of its pod has to be in one. */
-async function checkAuthorities({ caCert, disableLocal }: Config, { outside }: World): Promise<void> {
+async function checkAuthorities(
+  { caCert, disableLocal }: Config,
+  { outside }: ExternalContext,
+): Promise<void> {
   if (caCert.trim() !== '' || disableLocal || (await outside.podFiles()).caPem !== undefined) return;
   throw badRequest(
     'kubernetes_ca_cert is missing, and this server is not running in a pod that provides one; disable_local_ca_jwt=true uses the system CAs',

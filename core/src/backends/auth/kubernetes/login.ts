@@ -12,7 +12,7 @@ import { sameJson } from '../../../base/json.ts';
 import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { reasonOf } from '../jose/answer.ts';
@@ -45,7 +45,7 @@ type Finding = {
 };
 
 export const loginRoute = withRole(
-  route(kubernetesLogin, { update: reaching({ ask, reach, handle }) }),
+  route(kubernetesLogin, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
   async ({ fields }: RoleCall<typeof kubernetesLogin>) => fields.role ?? '',
 );
 
@@ -66,7 +66,7 @@ async function rulesOf(view: ReadTx, { fields, request }: Call): Promise<Rules> 
   return { name, role, config };
 }
 
-async function reach({ jwt, ...rules }: Question, world: World): Promise<Finding> {
+async function reach({ jwt, ...rules }: Question, world: ExternalContext): Promise<Finding> {
   const { role, config } = rules;
   const token = await signedToken(jwt, config, world);
   const issuer = config.disableIssuerValidation ? '' : config.issuer;
@@ -90,18 +90,18 @@ async function reach({ jwt, ...rules }: Question, world: World): Promise<Finding
 }
 
 /** What clients hear says nothing of the cluster: the log does. */
-function denied({ env }: World, reason: string, level: 'debug' | 'warn' = 'debug'): Refusal {
+function denied({ env }: ExternalContext, reason: string, level: 'debug' | 'warn' = 'debug'): Refusal {
   env.log.named('auth.kubernetes').write(level, 'a login was refused', { reason });
   return permissionDenied();
 }
 
-function unavailable({ env }: World, reason: string): Refusal {
+function unavailable({ env }: ExternalContext, reason: string): Refusal {
   env.log.named('auth.kubernetes').write('warn', 'a request to the API server failed', { reason });
   return new Refusal(OUTAGE_STATUS, 'the Kubernetes API server is unavailable; try again');
 }
 
 /** Refusal 403 for what is no token, or is signed by another key than the configuration has. */
-async function signedToken(jwt: string, { pemKeys }: Config, world: World): Promise<SignedToken> {
+async function signedToken(jwt: string, { pemKeys }: Config, world: ExternalContext): Promise<SignedToken> {
   const token = readToken(jwt);
   if (typeof token === 'string') throw denied(world, token);
   if (!ALGORITHMS.has(token.algorithm)) throw denied(world, 'the token is signed with another algorithm');
@@ -117,7 +117,7 @@ async function checkAccount(
   { name, namespace }: ServiceAccount,
   role: Role,
   server: ApiServer,
-  world: World,
+  world: ExternalContext,
 ): Promise<void> {
   if (!matchesAny(role.names, name)) throw new Refusal(403, 'service account name not authorized');
   if (matchesAny(role.namespaces ?? [], namespace)) return;
@@ -138,7 +138,7 @@ const ANNOTATION = 'vault.hashicorp.com/alias-metadata-';
 
 /** Refusal 400 for annotations with the names of what is known anyway, 504 when they cannot be read. */
 async function metadataOf(
-  world: World,
+  world: ExternalContext,
   server: ApiServer,
   jwt: string,
   account: ServiceAccount,

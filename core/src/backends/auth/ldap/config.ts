@@ -4,7 +4,7 @@ import { ldapAuthConfig, ldapAuthRotateRoot } from '@holdfast/api/endpoints/ldap
 import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
@@ -116,11 +116,14 @@ async function accountToRotate({ view }: Context<typeof ldapAuthRotateRoot>) {
 }
 
 export const configRoutes = [
-  route(ldapAuthConfig, { read, update: reaching({ ask: changed, reach: checkKeyPair, handle: store }) }),
+  route(ldapAuthConfig, {
+    read,
+    update: withExternalCall({ prepare: changed, call: checkKeyPair, handle: store }),
+  }),
   route(ldapAuthRotateRoot, {
-    update: reaching({
-      ask: accountToRotate,
-      reach: (account, world) =>
+    update: withExternalCall({
+      prepare: accountToRotate,
+      call: (account, world) =>
         rotate(world, account).catch(refuseWith('failed to rotate the bind password')),
       handle: async () => NO_CONTENT,
     }),

@@ -4,7 +4,7 @@ import type { DirectorySession, Entry } from '../../../base/directories.ts';
 import { DirectoryFailure, hasResult, RESULT } from '../../../base/directories.ts';
 import type { Env } from '../../../base/env.ts';
 import type { Slot } from '../../../base/memory.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
 import { isSameDn, isUsableName, parseDn } from '../../directory/names.ts';
 import { allTextsOf, find } from '../../directory/session.ts';
@@ -48,7 +48,7 @@ export async function groupsOf(
 
 /** For a user without groups: logs a groupdn that does not exist, at most once an hour. It never fails the login. */
 export async function checkGroupDn(
-  { env, instance }: World,
+  { env, instance }: ExternalContext,
   session: DirectorySession,
   settings: Settings,
 ): Promise<void> {

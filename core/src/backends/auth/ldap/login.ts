@@ -6,7 +6,7 @@ import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { entityByFactors } from '../../../model/identity/entity.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { getConnection, getRoot, type Root, urlsIn } from '../../directory/connection.ts';
@@ -38,7 +38,11 @@ export async function rootForLogins(view: ReadTx): Promise<Root<Config>> {
 }
 
 /** Refusal 500 with the reason when the directory gives no verdict. That counts against no user. */
-export async function askDirectory(world: World, root: Root<Config>, given: Credentials): Promise<Finding> {
+export async function askDirectory(
+  world: ExternalContext,
+  root: Root<Config>,
+  given: Credentials,
+): Promise<Finding> {
   try {
     return { settings: root.connection.settings, person: await authenticate(world, root, given) };
   } catch (error) {
@@ -117,5 +121,9 @@ async function handle({ tx, view, mount, fields, request }: Call, finding: Findi
 }
 
 export const loginRoute = route(ldapAuthLogin, {
-  update: reaching({ ask, reach: ({ root, ...given }, world) => askDirectory(world, root, given), handle }),
+  update: withExternalCall({
+    prepare: ask,
+    call: ({ root, ...given }, world) => askDirectory(world, root, given),
+    handle,
+  }),
 });

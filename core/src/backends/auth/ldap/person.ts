@@ -14,7 +14,7 @@ import {
   WHO_AM_I,
 } from '../../../base/directories.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Root, Settings } from '../../directory/connection.ts';
 import { DEFAULT_SETTINGS } from '../../directory/connection.ts';
 import { folded, inDn, inFilter, isSameDn, isUsableName, normalized } from '../../directory/names.ts';
@@ -46,7 +46,11 @@ export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
 const PLAIN_NAME = /^[!-~]+(?: [!-~]+)*$/;
 
 /** Rejects with DirectoryFailure when the directory gives no verdict on the password. */
-export async function authenticate(world: World, root: Root, given: Credentials): Promise<Person | Denied> {
+export async function authenticate(
+  world: ExternalContext,
+  root: Root,
+  given: Credentials,
+): Promise<Person | Denied> {
   const { settings } = root.connection;
   if (!isUsableName(given.name)) return { kind: 'denied', isKnown: false };
   const check = async (session: DirectorySession): Promise<Person | Denied> => {
@@ -74,7 +78,7 @@ export function userBindName(settings: Settings, name: string): string {
 }
 
 async function searchAndBind(
-  world: World,
+  world: ExternalContext,
   session: DirectorySession,
   root: Root,
   { name, password }: Credentials,
@@ -97,7 +101,7 @@ async function searchAndBind(
 }
 
 async function bindAndRead(
-  { env }: World,
+  { env }: ExternalContext,
   session: DirectorySession,
   settings: Settings,
   { name, password }: Credentials,

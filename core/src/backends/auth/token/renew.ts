@@ -9,7 +9,7 @@ import { renewToken, type TokenRenewal } from '../../../model/leases/renew.ts';
 import { authBlock } from '../../../model/logical/auth-block.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../../model/logical/backend.ts';
 import { type Context, type Handler, type Route, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { findMountInCluster } from '../../../model/mounts/table.ts';
@@ -58,11 +58,11 @@ async function askedOf(call: Context, entry: TokenEntry, text: string, increment
 
 /** A renewal is one transaction, unless the auth method asks a server outside first. */
 function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Asked>): Handler<E> {
-  return reaching({
-    ask: async (call: Context<E>) => outsideCheck(await find(call)),
-    reach: async (check, world) => ({ checked: await check?.(world) }),
+  return withExternalCall({
+    prepare: async (call: Context<E>) => outsideCheck(await find(call)),
+    call: async (check, world) => ({ checked: await check?.(world) }),
     handle: async (call, { checked }) => renewed(await find(call), checked),
-    async atOnce(call) {
+    async tryLocal(call) {
       const asked = await find(call);
       return (await outsideCheck(asked)) === undefined ? renewed(asked) : undefined;
     },

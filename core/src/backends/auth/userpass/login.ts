@@ -8,7 +8,7 @@
 import { userpassLogin } from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
@@ -31,7 +31,10 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { password, hash: user?.passwordHash ?? NOBODY, remoteAddress: request.remoteAddress };
 }
 
-async function reach({ password, hash, remoteAddress }: Question, { env, signal }: World): Promise<Finding> {
+async function reach(
+  { password, hash, remoteAddress }: Question,
+  { env, signal }: ExternalContext,
+): Promise<Finding> {
   return { hash, matches: await env.crypto.passwordMatches(password, hash, remoteAddress, signal) };
 }
 
@@ -57,4 +60,6 @@ async function handle({ view, fields, request }: Call, { hash, matches }: Findin
   };
 }
 
-export const loginRoute = route(userpassLogin, { update: reaching({ ask, reach, handle }) });
+export const loginRoute = route(userpassLogin, {
+  update: withExternalCall({ prepare: ask, call: reach, handle }),
+});

@@ -2,7 +2,7 @@
 import { userpassPassword } from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
 import { route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { getUser, givenPassword, hashOf, passwordKept, putUser, type User, userName } from './user.ts';
 
@@ -13,14 +13,14 @@ async function userOf(view: ReadTx, username: string): Promise<User> {
 }
 
 export const passwordRoute = route(userpassPassword, {
-  update: reaching({
-    async ask({ view, fields }) {
+  update: withExternalCall({
+    async prepare({ view, fields }) {
       const given = givenPassword(fields);
       if (given === undefined) throw badRequest('missing password');
       await userOf(view, fields.username);
       return given;
     },
-    reach: hashOf,
+    call: hashOf,
     async handle({ view, fields }, passwordHash) {
       const user = await userOf(view, fields.username);
       putUser(view, userName(fields.username), { ...user, ...(passwordHash && { passwordHash }) });

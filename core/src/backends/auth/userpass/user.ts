@@ -3,7 +3,7 @@
 import { utf8 } from '../../../base/bytes.ts';
 import { PASSWORD_BYTES_MAX, PASSWORD_HASH_COST, USER_NAME_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -102,7 +102,7 @@ export function checkedHash(hash: string): string {
 /** The hash that is stored of what was given. */
 export async function hashOf(
   given: GivenPassword | undefined,
-  world: Pick<World, 'env' | 'turn' | 'signal'>,
+  world: Pick<ExternalContext, 'env' | 'turn' | 'signal'>,
 ): Promise<string | undefined> {
   if (given === undefined) return undefined;
   if ('hash' in given) return given.hash;

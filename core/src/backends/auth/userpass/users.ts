@@ -2,8 +2,8 @@
 import { userpassUser, userpassUsers } from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { reaching } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { oldNamesAfter, shownOldNames } from '../old-token-fields.ts';
 import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
@@ -25,7 +25,7 @@ export const usersRoute = route(userpassUsers, { list: lowerCaseNamesIn(USERS) }
 
 export const userRoute = route(
   userpassUser,
-  { read, update: reaching({ ask, reach: hashOf, handle: update }), delete: remove },
+  { read, update: withExternalCall({ prepare: ask, call: hashOf, handle: update }), delete: remove },
   async ({ view, fields }) => (await getUser(view, userName(fields.username))) !== undefined,
 );
 

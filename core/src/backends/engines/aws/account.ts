@@ -1,7 +1,7 @@
 /** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
 
 import { sameJson } from '../../../base/json.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -74,7 +74,7 @@ export async function keepAccount(view: Tx): Promise<void> {
 }
 
 /** Follows rotations and other changes, and deletes the copy with the last user. */
-export async function refreshKept({ read, write }: World): Promise<void> {
+export async function refreshKept({ read, write }: ExternalContext): Promise<void> {
   const isStale = async (view: ReadTx) =>
     (await hasUsers(view, CONNECTION))
       ? (await newerCopy(view)) !== undefined

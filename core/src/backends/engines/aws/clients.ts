@@ -2,21 +2,21 @@
 
 import { type AwsKeys, type AwsParameters, awsFailedAs, hasAwsCode } from '../../../base/aws.ts';
 import { type AwsAccess, type AwsClient, awsClient } from '../../../model/logical/aws-client.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { withRootKey } from '../../accounts/aws-root-key.ts';
 import { type Account, getAccount, type Settings } from './account.ts';
 
-export function iamOf(world: World, account: Account): AwsClient {
+export function iamOf(world: ExternalContext, account: Account): AwsClient {
   return asRoot(world, account, iamAccess(account.settings));
 }
 
 /** With `keys` in place of the root credentials. */
-export function iamAs(world: World, { settings }: Account, keys: AwsKeys): AwsClient {
+export function iamAs(world: ExternalContext, { settings }: Account, keys: AwsKeys): AwsClient {
   return awsClient(world, { ...iamAccess(settings), keys });
 }
 
 /** Only the last endpoint gets retries, so that a silent one leaves time for the next. */
-export function stsOf(world: World, account: Account): AwsClient {
+export function stsOf(world: ExternalContext, account: Account): AwsClient {
   const { stsEndpoint, stsRegion, region, stsFallbacks, retriesMax } = account.settings;
   const places = [{ endpoint: stsEndpoint, region: stsRegion || region }, ...stsFallbacks];
   const clients = places.map((place, at) =>
@@ -44,6 +44,6 @@ function iamAccess({ region, iamEndpoint: endpoint, retriesMax }: Settings): Omi
   return { service: 'iam', region, endpoint, retriesMax };
 }
 
-function asRoot(world: World, { root }: Account, access: Omit<AwsAccess, 'keys'>): AwsClient {
+function asRoot(world: ExternalContext, { root }: Account, access: Omit<AwsAccess, 'keys'>): AwsClient {
   return withRootKey(world, root, access, async () => (await world.read(getAccount)).root);
 }

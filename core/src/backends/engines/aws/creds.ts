@@ -3,7 +3,7 @@ import { awsCreds, awsSts } from '@holdfast/api/endpoints/aws';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { setUserState } from '../../accounts/serials.ts';
 import { getAccount } from './account.ts';
@@ -16,8 +16,8 @@ type Order = UserOrder | TokenOrder;
 
 /** `ofLegacyRole` is what this path generates for a role with two types. */
 function generating(ofLegacyRole: string) {
-  const handler = reaching({
-    async ask(call: Call): Promise<Order> {
+  const handler = withExternalCall({
+    async prepare(call: Call): Promise<Order> {
       const { view, fields } = call;
       checkDuration('ttl', fields.ttl ?? 0);
       const role = await getRole(view, fields.name);
@@ -36,9 +36,9 @@ function generating(ofLegacyRole: string) {
       const account = await getAccount(view);
       return type === 'iam_user' ? orderUser(call, account, role) : orderToken(call, account, role, type);
     },
-    makes: (order): Json =>
+    leaseData: (order): Json =>
       order.kind === 'user' ? { ...order.user, intendedEnd: order.life.expireTime } : {},
-    reach: async (order, world) => ({
+    call: async (order, world) => ({
       order,
       response: await (order.kind === 'user' ? createUser(order, world) : createToken(order, world)),
     }),

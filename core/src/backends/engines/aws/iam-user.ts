@@ -7,7 +7,11 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { AwsClient } from '../../../model/logical/aws-client.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import { NothingMade, type Reach, type World } from '../../../model/logical/reach.ts';
+import {
+  type ExternalContext,
+  NothingCreated,
+  type RunExternal,
+} from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import type { GrantedTtl } from '../../../model/tokens/ttl.ts';
 import { awsStatus, createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
@@ -94,12 +98,12 @@ export async function orderUser(
 }
 
 /** A refusal other than NothingMade leaves the user to the lease that was stored ahead. */
-export async function createUser(order: UserOrder, world: World): Promise<Response> {
+export async function createUser(order: UserOrder, world: ExternalContext): Promise<Response> {
   const { account, user, life, maxTtlMs } = order;
   const iam = iamOf(world, account);
   const nothingMade = async (error: AwsFailure) => {
     await world.write(async (view) => setUserState(view, user, undefined));
-    return new NothingMade(awsStatus(error), error.message);
+    return new NothingCreated(awsStatus(error), error.message);
   };
   await addUser(iam, order)
     .catch(explained('Error creating IAM user'))
@@ -171,7 +175,7 @@ async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
   );
 }
 
-async function revokeUser(user: User, world: World, account?: Account): Promise<void> {
+async function revokeUser(user: User, world: ExternalContext, account?: Account): Promise<void> {
   const state = await world.read((view) => getUserState(view, user));
   if (!user.isUnique && state === undefined) return;
   const iam = iamOf(world, account ?? (await world.read(getAccount)));
@@ -191,7 +195,7 @@ async function revokeUser(user: User, world: World, account?: Account): Promise<
 }
 
 /** A lease of 0.2.0 does not say whose account made it. The server's is not tried, where "not found" would count as revoked. */
-function revokeMoved(user: User, reach: Reach): Promise<void> {
+function revokeMoved(user: User, reach: RunExternal): Promise<void> {
   if (user.serverAccess === undefined) return reach((world) => revokeUser(user, world));
   const account = accountOfServer(user.serverAccess);
   return reach((world) => revokeUser(user, world, account), { asServer: true });

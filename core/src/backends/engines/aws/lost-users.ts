@@ -5,7 +5,7 @@ import type { Env } from '../../../base/env.ts';
 import { sameJson } from '../../../base/json.ts';
 import type { Pace } from '../../../base/pace.ts';
 import { textAt } from '../../../base/parsed.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -38,7 +38,10 @@ export async function prepareSearch(view: Tx, env: Env, limits: TtlLimits): Prom
 }
 
 /** Gives the time of the next search; undefined when none is needed. */
-export async function searchLostUsers(world: World, mount: MountEntry): Promise<number | undefined> {
+export async function searchLostUsers(
+  world: ExternalContext,
+  mount: MountEntry,
+): Promise<number | undefined> {
   const { env } = world;
   const [stored, account, times] = await world.read((view) =>
     Promise.all([getJson<TtlLimits>(view, SEARCH), getAccount(view), getLeaseTimes(view)]),
@@ -95,7 +98,7 @@ async function likeliestRole(
 }
 
 /** The policy that Vault's manual recommends lacks this permission, so a refusal is not retried every minute. */
-function afterRefusal({ env, epochs }: World, mount: MountEntry): number | undefined {
+function afterRefusal({ env, epochs }: ExternalContext, mount: MountEntry): number | undefined {
   env.metrics.increment('holdfast.aws.upkeep_failures');
   env.log
     .named('aws')

@@ -5,8 +5,8 @@ import { shownTime } from '../../../base/as-migrated.ts';
 import { AwsFailure } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { getPlan, setPlan } from '../../accounts/agenda.ts';
@@ -60,7 +60,7 @@ function changed(fields: Fields, old: StaticRole | undefined): ManagedUser & { r
   return { ...role, periodMs };
 }
 
-async function write(fields: Fields, world: World): Promise<StaticRole> {
+async function write(fields: Fields, world: ExternalContext): Promise<StaticRole> {
   const { name } = fields;
   const { clock } = world.env;
   const [old, key] = await world.read((view) =>
@@ -102,7 +102,7 @@ async function write(fields: Fields, world: World): Promise<StaticRole> {
 }
 
 /** Takes a key that another server has created. The first rotation checks the user, and spares a newer key of that server. */
-function adopt(fields: Fields, known: StaticRole, world: World): Promise<StaticRole> {
+function adopt(fields: Fields, known: StaticRole, world: ExternalContext): Promise<StaticRole> {
   const { name, access_key: accessKeyId, secret_key: secretAccessKey, id: userId = known.userId } = fields;
   if (!accessKeyId || !secretAccessKey || !userId)
     throw badRequest('access_key, secret_key and id must be set together');
@@ -129,7 +129,7 @@ function adopt(fields: Fields, known: StaticRole, world: World): Promise<StaticR
 }
 
 /** The role goes even while AWS is down. Gives the warnings. */
-async function remove(name: string, world: World): Promise<readonly string[]> {
+async function remove(name: string, world: ExternalContext): Promise<readonly string[]> {
   const retired = await world.write((view) => retireRole(view, name));
   try {
     if (retired !== undefined) await deleteRetired(world, retired);
@@ -174,15 +174,15 @@ export const staticRoutes = [
       if (role === undefined) throw notFound();
       return shown(name, role);
     },
-    update: reaching({
-      ask: async ({ fields }: Call) => fields,
-      reach: (fields, world) =>
+    update: withExternalCall({
+      prepare: async ({ fields }: Call) => fields,
+      call: (fields, world) =>
         exclusively(world, `static/${fields.name}`, () => write(fields, world)).catch(refusedAs(failure)),
       handle: async ({ fields }, role) => shown(fields.name, role),
     }),
-    delete: reaching({
-      ask: async ({ fields }: Call) => fields.name,
-      reach: (name, world) => exclusively(world, `static/${name}`, () => remove(name, world)),
+    delete: withExternalCall({
+      prepare: async ({ fields }: Call) => fields.name,
+      call: (name, world) => exclusively(world, `static/${name}`, () => remove(name, world)),
       handle: async (_call, warnings) => warnedWith200(warnings),
     }),
   }),

@@ -10,7 +10,7 @@ import { textAt } from '../../../base/parsed.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { hasElapsed } from '../../../base/steady-clock.ts';
 import type { AwsClient } from '../../../model/logical/aws-client.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { setPlan } from '../../accounts/agenda.ts';
 import { createKey, deleteKey, keysIn, type ListedKey, listKeys } from '../../accounts/aws-iam.ts';
@@ -46,7 +46,11 @@ const LAG_PAUSE_MS = 10_000;
 const SESSION_SECONDS = 900;
 
 /** Refuses the root user, and with `userId` also another user of the same name. */
-export async function inspect(world: World, user: ManagedUser, userId?: string): Promise<Inspected> {
+export async function inspect(
+  world: ExternalContext,
+  user: ManagedUser,
+  userId?: string,
+): Promise<Inspected> {
   const iam = await iamFor(world, user);
   const found = textAt(await iam('GetUser', { UserName: user.username }), 'User', 'UserId');
   if (userId !== undefined && found !== userId) {
@@ -62,7 +66,7 @@ export async function inspect(world: World, user: ManagedUser, userId?: string):
 }
 
 /** Checks the key, and rotates it when it is due or gone. Gives the time of the next rotation. Hold the role's lock. */
-export async function attendStatic(world: World, name: string): Promise<number | undefined> {
+export async function attendStatic(world: ExternalContext, name: string): Promise<number | undefined> {
   const [role, key] = await world.read((view) =>
     Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
   );
@@ -92,7 +96,10 @@ export async function attendStatic(world: World, name: string): Promise<number |
 }
 
 /** Whether only a migration or a switchover has caused this check. */
-function isAfterPlannedMove(world: World, { epoch, importEpoch = '', expireTime }: StaticKey): boolean {
+function isAfterPlannedMove(
+  world: ExternalContext,
+  { epoch, importEpoch = '', expireTime }: StaticKey,
+): boolean {
   return (
     epoch !== currentEpoch(world) &&
     isLosslessSince(world, epoch || importEpoch) &&
@@ -102,7 +109,7 @@ function isAfterPlannedMove(world: World, { epoch, importEpoch = '', expireTime 
 
 /** `storedId` is the key that the role gives out, while AWS has it. Gives the time of the next rotation. */
 export async function rotateStatic(
-  world: World,
+  world: ExternalContext,
   name: string,
   role: StaticRole,
   { iam, keys }: Inspected,
@@ -125,11 +132,11 @@ export async function rotateStatic(
 }
 
 /** Deletes the keys of a deleted role in AWS. The lock keeps the job from taking the request's deletion for lag. */
-export function deleteRetired(world: World, id: string): Promise<undefined> {
+export function deleteRetired(world: ExternalContext, id: string): Promise<undefined> {
   return exclusively(world, RETIRED + id, () => deleteKeys(world, id));
 }
 
-async function deleteKeys(world: World, id: string): Promise<undefined> {
+async function deleteKeys(world: ExternalContext, id: string): Promise<undefined> {
   const retired = await world.read((view) => getJson<RetiredKeys>(view, RETIRED + id));
   if (retired === undefined) return;
   const iam = await iamFor(world, retired.role);
@@ -148,7 +155,12 @@ async function deleteKeys(world: World, id: string): Promise<undefined> {
   });
 }
 
-function storeKey(world: World, name: string, { userId }: StaticRole, key: StaticKey): Promise<void> {
+function storeKey(
+  world: ExternalContext,
+  name: string,
+  { userId }: StaticRole,
+  key: StaticKey,
+): Promise<void> {
   return world.write(async (view) => {
     // Put-back takes no lock.
     if ((await getStaticRole(view, name))?.userId !== userId)
@@ -158,7 +170,7 @@ function storeKey(world: World, name: string, { userId }: StaticRole, key: Stati
   });
 }
 
-async function iamFor(world: World, user: ManagedUser): Promise<AwsClient> {
+async function iamFor(world: ExternalContext, user: ManagedUser): Promise<AwsClient> {
   const account = await world.read(getAccount);
   if (user.assumeRoleArn === '') return iamOf(world, account);
   const session = await stsOf(world, account)('AssumeRole', {

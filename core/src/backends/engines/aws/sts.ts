@@ -4,7 +4,7 @@ import type { AwsParameters } from '../../../base/aws.ts';
 import { textAt } from '../../../base/parsed.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import { NothingMade, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, NothingCreated } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { explained, keysIn, refusedAs } from '../../accounts/aws-iam.ts';
 import { seconds } from '../../accounts/schedule.ts';
@@ -78,13 +78,13 @@ function roleArnOf({ role_arn: asked, name }: Call['fields'], { role_arns: allow
   throw badRequest(`role_arn ${JSON.stringify(arn)} not in allowed role arns for Vault role "${name}"`);
 }
 
-export function createToken(order: TokenOrder, world: World): Promise<Response> {
+export function createToken(order: TokenOrder, world: ExternalContext): Promise<Response> {
   return requestToken(order, world)
     .catch(explained(order.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))
-    .catch(refusedAs((reason, status) => new NothingMade(status, reason)));
+    .catch(refusedAs((reason, status) => new NothingCreated(status, reason)));
 }
 
-async function requestToken(order: TokenOrder, world: World): Promise<Response> {
+async function requestToken(order: TokenOrder, world: ExternalContext): Promise<Response> {
   const { action, account, role, parameters, ttlMs, maxTtlMs } = order;
   const answer = await stsOf(world, account)(action, {
     ...parameters,

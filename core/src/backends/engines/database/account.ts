@@ -4,7 +4,7 @@
  */
 
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
-import { type World, writesMount } from '../../../model/logical/reach.ts';
+import { type ExternalContext, writesMount } from '../../../model/logical/external-call.ts';
 import { generatePassword } from '../../../model/policy/password-policy.ts';
 import type { Task } from '../../accounts/agenda.ts';
 import { exclusively } from '../../accounts/locks.ts';
@@ -58,7 +58,7 @@ export function rootAccount(connection: Connection): Account {
 }
 
 export async function asRoot<T>(
-  world: World,
+  world: ExternalContext,
   connection: Connection,
   work: Work<T>,
   options: SessionOptions = {},
@@ -83,7 +83,7 @@ export async function asRoot<T>(
 }
 
 /** The password to log in with. */
-async function rootPassword(world: World, { owner, connection }: Account): Promise<string> {
+async function rootPassword(world: ExternalContext, { owner, connection }: Account): Promise<string> {
   const stored = await world.read(
     async (view) =>
       (await getPassword(view, owner))?.current ?? (await getKept(view, connection.name))?.password.current,
@@ -95,7 +95,7 @@ async function rootPassword(world: World, { owner, connection }: Account): Promi
 
 /** The primary may have rotated the password without this cluster learning of it. What is found stays in memory. */
 async function findSuccessor(
-  world: World,
+  world: ExternalContext,
   account: Account,
   stored: Password,
   denied: string,
@@ -115,7 +115,7 @@ async function findSuccessor(
 
 /** Finds and stores the password that the database takes in place of the stored one; otherwise throws `denial`. */
 export async function regain(
-  world: World,
+  world: ExternalContext,
   account: Account,
   stored: Password,
   denial: DatabaseFailure,
@@ -127,7 +127,7 @@ export async function regain(
 
 /** After a search without result, only the pending password is tried for a while. */
 async function guessUnlessPausing(
-  world: World,
+  world: ExternalContext,
   account: Account,
   stored: Password,
   count: number,
@@ -142,13 +142,17 @@ async function guessUnlessPausing(
 }
 
 /** A plugin may have failed for another reason than the password, and accept any. So the stored one must still be refused. */
-export async function isProven(world: World, account: Account, { current }: Password): Promise<boolean> {
+export async function isProven(
+  world: ExternalContext,
+  account: Account,
+  { current }: Password,
+): Promise<boolean> {
   return !account.connection.external || (await denialOf(world, account, current)) !== undefined;
 }
 
 /** The first that logs in, of the pending password and `count` successors. */
 export async function guess(
-  world: World,
+  world: ExternalContext,
   account: Account,
   stored: Password,
   count: number,
@@ -161,7 +165,12 @@ export async function guess(
   return undefined;
 }
 
-export function adopt(world: World, account: Account, stored: Password, found: string): Promise<Password> {
+export function adopt(
+  world: ExternalContext,
+  account: Account,
+  stored: Password,
+  found: string,
+): Promise<Password> {
   const facts = { connection: account.connection.name, username: account.name };
   world.env.log
     .named('database')
@@ -171,7 +180,7 @@ export function adopt(world: World, account: Account, stored: Password, found: s
 
 /** Undefined when the password logs in. Other failures than a refused password are thrown. */
 export async function denialOf(
-  world: World,
+  world: ExternalContext,
   { connection, name }: Account,
   password: string,
 ): Promise<DatabaseFailure | undefined> {
@@ -184,7 +193,7 @@ export async function denialOf(
   }
 }
 
-export async function successor(world: World, account: Account, stored: Password): Promise<string> {
+export async function successor(world: ExternalContext, account: Account, stored: Password): Promise<string> {
   if (account.keyBits !== undefined)
     return stored.pending && isPrivateKey(stored.pending)
       ? stored.pending
@@ -194,7 +203,7 @@ export async function successor(world: World, account: Account, stored: Password
   return generatePassword(derivedPasswordEntropy(world.env.crypto, seed, account, stored), policy);
 }
 
-export async function storedPassword(world: World, { owner }: Account): Promise<Password> {
+export async function storedPassword(world: ExternalContext, { owner }: Account): Promise<Password> {
   const stored = await world.read((view) => getPassword(view, owner));
   if (stored === undefined) throw deleted();
   return stored;
@@ -204,7 +213,7 @@ function deleted(): DatabaseFailure {
   return new DatabaseFailure('unreached', 'the connection or role was deleted concurrently');
 }
 
-function guessesFor(world: World, stored: Password): number {
+function guessesFor(world: ExternalContext, stored: Password): number {
   const [, ...later] = world.epochs();
   const isAftermath = later.some(({ time }) => world.env.clock.now() < time + AFTERMATH_MS);
   return isAftermath || stored.epoch !== currentEpoch(world) ? GUESSES_AFTER_FAILOVER_MAX : GUESSES_MAX;

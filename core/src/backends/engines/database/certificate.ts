@@ -11,7 +11,7 @@ import { writeSubject } from '../../../base/x509/names.ts';
 import { pem, pemBlocks } from '../../../base/x509/pem.ts';
 import { newSerial, type Signer, signCertificate } from '../../../base/x509/sign.ts';
 import { algorithmFor } from '../../../base/x509/signature.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { encoderOf } from '../certificate-encoder.ts';
 
@@ -65,7 +65,7 @@ export function certificateConfig(env: Env, given: Readonly<Record<string, strin
 
 /** The members of the answer. */
 export async function clientCertificate(
-  world: World,
+  world: ExternalContext,
   config: CertificateConfig,
   commonName: string,
   notAfter: number,

@@ -14,10 +14,10 @@ import { DatabaseFailure } from '../../../base/databases.ts';
 import { OUTAGE_STATUS } from '../../../base/outage.ts';
 import { badRequest, notFound, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { announceAddress, newAddressWarnings, tryAddress } from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { admitPlugins } from '../../../model/logical/plugin-admission.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import {
   catalogEntry,
@@ -229,7 +229,7 @@ function isTried({ verifies, details }: Connection): boolean {
 
 async function verify(
   { connection, password, move, path }: Awaited<ReturnType<typeof changed>>,
-  world: World,
+  world: ExternalContext,
 ): Promise<Json> {
   const plugin = pluginOfConnection(connection);
   const login = { name: connection.details.username ?? '', password };
@@ -329,7 +329,7 @@ export const configRoutes = [
     databaseConnection,
     {
       read,
-      update: reaching({ ask: (call: Call) => changed(call), reach: verify, handle: store }),
+      update: withExternalCall({ prepare: (call: Call) => changed(call), call: verify, handle: store }),
       delete: remove,
     },
     async ({ view, fields }) => (await getConnection(view, fields.name)) !== undefined,

@@ -4,7 +4,11 @@ import { databaseCreds } from '@holdfast/api/endpoints/database';
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { NothingMade, reaching, type World } from '../../../model/logical/reach.ts';
+import {
+  type ExternalContext,
+  NothingCreated,
+  withExternalCall,
+} from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { generatePassword } from '../../../model/policy/password-policy.ts';
 import { failure } from '../../accounts/failure.ts';
@@ -87,7 +91,7 @@ function checkFit({ credential, creation }: Role, connection: Connection): void 
   if (isSql && unpacked(creation).length === 0) throw badRequest('empty creation statements');
 }
 
-async function issue({ role, life, password, commonName }: Order, world: World): Promise<Issued> {
+async function issue({ role, life, password, commonName }: Order, world: ExternalContext): Promise<Issued> {
   const { type, config } = role.credential;
   if (type === 'password') return { secret: { password } };
   if (type === 'rsa_private_key') {
@@ -101,7 +105,7 @@ async function issue({ role, life, password, commonName }: Order, world: World):
   };
 }
 
-async function reach(order: Order, world: World): Promise<Made> {
+async function reach(order: Order, world: ExternalContext): Promise<Made> {
   const { role, connection, user, password } = order;
   const { secret, told } = await issue(order, world);
   try {
@@ -121,7 +125,7 @@ async function reach(order: Order, world: World): Promise<Made> {
     const refusal = failure(`failed to create user: ${error.message}`);
     if (error.kind === 'lost') throw refusal;
     await forgetUser(world, user);
-    throw new NothingMade(refusal.status, refusal.errors);
+    throw new NothingCreated(refusal.status, refusal.errors);
   }
 }
 
@@ -130,7 +134,7 @@ async function create(
   { role, connection, life, user, password, displayName }: Order,
   told: Issued['told'],
   users: Users,
-  world: World,
+  world: ExternalContext,
 ): Promise<string> {
   const isNew = user.isUnique || (await exists(users, user)) === false;
   if (isNew && !user.isUnique) await world.write(async (view) => setUserState(view, user, 'intended'));
@@ -177,4 +181,6 @@ function makes({ user, life }: Order): User {
   return { ...user, intendedEnd: expirationFor(life.expireTime) };
 }
 
-export const credsRoute = route(databaseCreds, { read: reaching({ ask, makes, reach, handle }) });
+export const credsRoute = route(databaseCreds, {
+  read: withExternalCall({ prepare: ask, leaseData: makes, call: reach, handle }),
+});

@@ -1,12 +1,12 @@
 /** The events of the engine. Those of connections, roles and passwords are derived from their entries. */
 
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import {
   type CommittedWrite,
   type EventSource,
   eventFamily,
   type MountEvent,
 } from '../../../model/logical/mount-events.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import { reporting } from '../../accounts/events.ts';
 import { isRotation } from '../../accounts/password.ts';
 
@@ -48,7 +48,7 @@ export const databaseEvents: EventSource = {
 export const databaseEvent = FAMILY.event;
 
 /** For `catch`: reports that the password of `owner` could not be rotated, and throws again. */
-export function rotationFailed(world: World, owner: string): (error: unknown) => never {
+export function rotationFailed(world: ExternalContext, owner: string): (error: unknown) => never {
   const name = owner.slice(owner.indexOf('/') + 1);
   return owner.startsWith('root/')
     ? reporting(world, databaseEvent('rotate-root-fail', name))

@@ -5,7 +5,7 @@
 
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -39,7 +39,7 @@ export async function keepConnection(view: Tx, name: string): Promise<void> {
 }
 
 /** Follows rotations and other changes, and deletes the copies of connections without users. */
-export async function refreshKept({ read, write }: World): Promise<void> {
+export async function refreshKept({ read, write }: ExternalContext): Promise<void> {
   const [used = [], kept = []] = await read(async (view) =>
     isSplit(view) ? [await connectionsWithUsers(view), await view.list(KEPT)] : [],
   );

@@ -2,7 +2,7 @@
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
 import { lifeOf, limitsOf } from '../../accounts/life.ts';
@@ -16,7 +16,7 @@ import { targetDigest } from './session.ts';
 import { endOfLost, type User } from './user.ts';
 
 type Search = {
-  readonly world: World;
+  readonly world: ExternalContext;
   readonly connection: Connection;
   readonly pace: Pace;
   readonly roles: readonly Role[];
@@ -26,7 +26,7 @@ type Search = {
 
 /** Gives the time of the next search; undefined when none is needed. */
 export async function searchLostUsers(
-  world: World,
+  world: ExternalContext,
   mount: MountEntry,
   connection: Connection,
 ): Promise<number | undefined> {
@@ -44,7 +44,7 @@ export async function searchLostUsers(
 }
 
 /** The last one stands for a role that the failover lost too: it has the times of the mount. */
-async function rolesOf(world: World, connection: Connection, pace: Pace): Promise<readonly Role[]> {
+async function rolesOf(world: ExternalContext, connection: Connection, pace: Pace): Promise<readonly Role[]> {
   const roles: Role[] = [];
   for (const name of await world.read((view) => view.list(ROLES))) {
     const role = await world.read((view) => getRole(view, name));

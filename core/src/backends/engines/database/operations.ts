@@ -10,7 +10,7 @@ import { DatabaseFailure } from '../../../base/databases.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { AT_ONCE, agendaOf, getPlan, setPlan } from '../../accounts/agenda.ts';
@@ -24,7 +24,7 @@ import { rotate } from './rotation.ts';
 import { refuseWith, unlessRefused } from './session.ts';
 import { sharedRootWarnings } from './shared-users.ts';
 
-async function reconnect(connection: Connection, world: World): Promise<void> {
+async function reconnect(connection: Connection, world: ExternalContext): Promise<void> {
   await world.instance.plugins.release(connection.name);
   if (connection.details.self_managed) return;
   await asRoot(world, connection, async () => undefined, { isFresh: true }).catch((error: unknown) => {
@@ -33,7 +33,7 @@ async function reconnect(connection: Connection, world: World): Promise<void> {
   });
 }
 
-async function reload(connection: Connection, world: World): Promise<void> {
+async function reload(connection: Connection, world: ExternalContext): Promise<void> {
   const { plugin, name } = connection;
   await reconnect(connection, world).catch((error: unknown) => {
     world.instance.notify(databaseEvent('reload-connection-fail', plugin, { name }));
@@ -67,7 +67,7 @@ type Check = {
   readonly error: string;
 };
 
-async function check(connection: Connection | undefined, world: World): Promise<Check> {
+async function check(connection: Connection | undefined, world: ExternalContext): Promise<Check> {
   if (connection === undefined) throw notFound();
   const { self_managed, username } = connection.details;
   if (self_managed) return { connected: null, lists_users: null, error: '' };
@@ -110,9 +110,9 @@ async function status(
 
 export const operationRoutes = [
   route(databaseReset, {
-    update: reaching({
-      ask: ({ view, fields }) => needConnection(view, fields.name),
-      async reach(connection, world) {
+    update: withExternalCall({
+      prepare: ({ view, fields }) => needConnection(view, fields.name),
+      async call(connection, world) {
         await reconnect(connection, world);
         world.instance.notify({ ...databaseEvent('reset', connection.name), modified: false });
       },
@@ -120,9 +120,9 @@ export const operationRoutes = [
     }),
   }),
   route(databaseReload, {
-    update: reaching({
-      ask: connectionsOfPlugin,
-      async reach(connections, world) {
+    update: withExternalCall({
+      prepare: connectionsOfPlugin,
+      async call(connections, world) {
         // A process that they share ends only with the last of them.
         await Promise.all(connections.map(({ name }) => world.instance.plugins.release(name)));
         for (const connection of connections) await reload(connection, world);
@@ -140,9 +140,9 @@ export const operationRoutes = [
     }),
   }),
   route(databaseRotateRoot, {
-    update: reaching({
-      ask: rootToRotate,
-      reach: (root, world) =>
+    update: withExternalCall({
+      prepare: rootToRotate,
+      call: (root, world) =>
         rotate(world, root).catch(async (error: unknown) => {
           // No refused login may ever show that a plugin has changed the password, so the job finds out.
           if (root.connection.external) await world.write((view) => setPlan(view, root.owner, AT_ONCE));
@@ -156,9 +156,9 @@ export const operationRoutes = [
     }),
   }),
   route(databaseStatus, {
-    read: reaching({
-      ask: ({ view, fields }) => getConnection(view, fields.name),
-      reach: check,
+    read: withExternalCall({
+      prepare: ({ view, fields }) => getConnection(view, fields.name),
+      call: check,
       onlyLooks: true,
       handle: status,
     }),

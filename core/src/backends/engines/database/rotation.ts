@@ -2,7 +2,7 @@
 
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
 import { base62 } from '../../../base/ids.ts';
-import { type World, writesMount } from '../../../model/logical/reach.ts';
+import { type ExternalContext, writesMount } from '../../../model/logical/external-call.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import { exclusively } from '../../accounts/locks.ts';
 import {
@@ -33,14 +33,18 @@ import { isPrivateKey, publicKeyOf } from './rsa-key.ts';
 import { inSession, isPassing } from './session.ts';
 import type { Work } from './users.ts';
 
-export function rotate(world: World, account: Account): Promise<Password> {
+export function rotate(world: ExternalContext, account: Account): Promise<Password> {
   return exclusively(world, account.owner, async () =>
     change(world, account, await settled(world, account, account.isOnItsOwn)),
   ).catch(rotationFailed(world, account.owner));
 }
 
 /** Ends every doubt, and rotates when the schedule says so. Gives the time of the next rotation. */
-export function attend(world: World, account: Account, schedule?: Schedule): Promise<number | undefined> {
+export function attend(
+  world: ExternalContext,
+  account: Account,
+  schedule?: Schedule,
+): Promise<number | undefined> {
   const { clock } = world.env;
   const next = async ({ time }: Password) => schedule && nextRotation(world, schedule, time);
   const isDue = async (password: Password) =>
@@ -56,7 +60,7 @@ export function attend(world: World, account: Account, schedule?: Schedule): Pro
   }).catch(rotationFailed(world, account.owner));
 }
 
-async function change(world: World, account: Account, before: Password): Promise<Password> {
+async function change(world: ExternalContext, account: Account, before: Password): Promise<Password> {
   const stored = await withActiveSalt(world, before);
   const pending = await successor(world, account, stored);
   await replacePassword(world, account.owner, stored, { ...stored, pending });
@@ -74,7 +78,12 @@ async function change(world: World, account: Account, before: Password): Promise
   return replacePassword(world, account.owner, stored, rotated(world, stored, pending));
 }
 
-function send(world: World, account: Account, { current }: Password, password: string): Promise<void> {
+function send(
+  world: ExternalContext,
+  account: Account,
+  { current }: Password,
+  password: string,
+): Promise<void> {
   const { connection, name, statements } = account;
   const work: Work<void> = async (users) => {
     // A demotion or a fence may have come while this waited for the session, and the new primary owns the password.
@@ -94,7 +103,7 @@ function send(world: World, account: Account, { current }: Password, password: s
 }
 
 /** The password that the database has. A rotation that stays pending is one that the root user can finish. */
-async function settled(world: World, account: Account, needsProof: boolean): Promise<Password> {
+async function settled(world: ExternalContext, account: Account, needsProof: boolean): Promise<Password> {
   const stored = await trustMigrated(world, account.owner, await storedPassword(world, account));
   if (!needsProof && !isInDoubt(world, stored)) return stored;
   const { pending, ...known } = { ...stored, epoch: currentEpoch(world) };
@@ -115,7 +124,12 @@ async function settled(world: World, account: Account, needsProof: boolean): Pro
 }
 
 /** For a plugin whose logins test no password. Only a change shows which of the two the database has. */
-async function finish(world: World, account: Account, stored: Password, pending: string): Promise<Password> {
+async function finish(
+  world: ExternalContext,
+  account: Account,
+  stored: Password,
+  pending: string,
+): Promise<Password> {
   await send(world, account, stored, pending).catch((error: unknown) => {
     if (!failedAs(error, 'refused')) throw error;
     return send(world, account, { ...stored, current: pending }, pending);
@@ -123,7 +137,7 @@ async function finish(world: World, account: Account, stored: Password, pending:
   return replacePassword(world, account.owner, stored, rotated(world, stored, pending));
 }
 
-async function settledByRoot(world: World, account: Account, stored: Password): Promise<Password> {
+async function settledByRoot(world: ExternalContext, account: Account, stored: Password): Promise<Password> {
   const known = { ...stored, epoch: currentEpoch(world) };
   const logins = await tryLogins(world, account, stored);
   if (typeof logins === 'object') return adopt(world, account, stored, logins.successor);
@@ -146,7 +160,7 @@ async function settledByRoot(world: World, account: Account, stored: Password): 
 
 /** Which password logs in. `unknown`: the user may not log in from here, or may without a password. */
 async function tryLogins(
-  world: World,
+  world: ExternalContext,
   account: Account,
   stored: Password,
 ): Promise<'stored' | 'denied' | 'unknown' | { readonly successor: string }> {

@@ -3,10 +3,10 @@ import { type Bytes, toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { pem } from '../../../base/x509/pem.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 
 /** PKCS #8, as PEM. */
-export async function newPrivateKey(world: World, bits: number): Promise<string> {
+export async function newPrivateKey(world: ExternalContext, bits: number): Promise<string> {
   const type = bits === 4096 ? 'rsa-4096' : bits === 3072 ? 'rsa-3072' : 'rsa-2048';
   return pem('PRIVATE KEY', toBase64(await world.env.crypto.keys.generate(type, world)));
 }

@@ -5,7 +5,7 @@ import { toBase64, utf8 } from '../../../base/bytes.ts';
 import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../../base/databases.ts';
 import type { Env } from '../../../base/env.ts';
 import { retried } from '../../../base/outage.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { failure } from '../../accounts/failure.ts';
 import { type Connection, type Details, dialectOf, pluginOfConnection } from './connection.ts';
 import type { Dialect, Login } from './dialects/dialect.ts';
@@ -42,7 +42,7 @@ export function isPassing(error: unknown): boolean {
 }
 
 export function inSession<T>(
-  world: World,
+  world: ExternalContext,
   connection: Connection,
   login: Login,
   options: SessionOptions,
@@ -70,7 +70,7 @@ export function hidingSecrets(
 }
 
 async function inDialect<T>(
-  world: World,
+  world: ExternalContext,
   connection: Connection,
   login: Login,
   options: SessionOptions,
@@ -94,7 +94,7 @@ async function inDialect<T>(
 }
 
 /** Rejects with the reason when the database does not let the user in. */
-export function logIn(world: World, connection: Connection, login: Login): Promise<void> {
+export function logIn(world: ExternalContext, connection: Connection, login: Login): Promise<void> {
   return inSession(world, connection, login, { isFresh: true, isAside: true }, async () => undefined);
 }
 

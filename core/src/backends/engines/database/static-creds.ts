@@ -7,7 +7,7 @@ import { DatabaseFailure } from '../../../base/databases.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { reasonOf } from '../../accounts/failure.ts';
@@ -62,7 +62,7 @@ async function atOnce(call: Call): Promise<Response | undefined> {
   return warnings && shown(found, warnings);
 }
 
-async function catchUp({ role, account }: Found, world: World): Promise<readonly string[]> {
+async function catchUp({ role, account }: Found, world: ExternalContext): Promise<readonly string[]> {
   try {
     await attend(world, account, role.schedule);
     return [];
@@ -73,7 +73,7 @@ async function catchUp({ role, account }: Found, world: World): Promise<readonly
   }
 }
 
-async function rotateNow({ role, account }: Found, world: World): Promise<void> {
+async function rotateNow({ role, account }: Found, world: ExternalContext): Promise<void> {
   try {
     await rotate(world, account).catch(
       refuseWith('unable to finish rotating credentials; it is safe to try again'),
@@ -85,17 +85,17 @@ async function rotateNow({ role, account }: Found, world: World): Promise<void> 
 
 export const staticCredsRoutes = [
   route(databaseStaticCreds, {
-    read: reaching({
-      atOnce,
-      ask: (call: Call) => find(call),
-      reach: catchUp,
+    read: withExternalCall({
+      tryLocal: atOnce,
+      prepare: (call: Call) => find(call),
+      call: catchUp,
       handle: async (call, warnings) => shown(await find(call), warnings),
     }),
   }),
   route(databaseRotateRole, {
-    update: reaching({
-      ask: (call: Call) => find(call, 'no static role found for role name'),
-      reach: rotateNow,
+    update: withExternalCall({
+      prepare: (call: Call) => find(call, 'no static role found for role name'),
+      call: rotateNow,
       handle: async () => NO_CONTENT,
     }),
   }),

@@ -6,9 +6,9 @@ import { failedAs } from '../../../base/databases.ts';
 import { base62 } from '../../../base/ids.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
@@ -172,7 +172,7 @@ async function ask(call: Call) {
 /** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
 async function create(
   { role, password, account }: Awaited<ReturnType<typeof ask>>,
-  world: World,
+  world: ExternalContext,
 ): Promise<true> {
   const { name } = role;
   // The search reads all roles. In the transaction that writes, it would conflict with every other creation.
@@ -228,7 +228,12 @@ export const staticRoleRoutes = [
     databaseStaticRole,
     {
       read,
-      update: reaching({ atOnce: updateExisting, ask, reach: create, handle: (call) => written(call) }),
+      update: withExternalCall({
+        tryLocal: updateExisting,
+        prepare: ask,
+        call: create,
+        handle: (call) => written(call),
+      }),
       delete: ({ view, fields }) => remove(view, fields.name),
     },
     async ({ view, fields }) => (await getStaticRole(view, fields.name)) !== undefined,

@@ -3,7 +3,7 @@
 import { failedAs } from '../../../base/databases.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
-import { type Reach, type World, writesMount } from '../../../model/logical/reach.ts';
+import { type ExternalContext, type RunExternal, writesMount } from '../../../model/logical/external-call.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { refuseDeleted } from '../../accounts/found-users.ts';
 import { currentEpoch } from '../../accounts/seed.ts';
@@ -75,7 +75,7 @@ export async function exists(users: Users, { name, isUnique }: User): Promise<bo
 }
 
 /** `isLeft`: its revocation statements have left it in the database. */
-export async function forgetUser(world: World, user: User, isLeft = false): Promise<void> {
+export async function forgetUser(world: ExternalContext, user: User, isLeft = false): Promise<void> {
   const isWritable = await writesMount(world);
   await world.write(async (view) => {
     if (isLeft) noteLeftBehind(view, user);
@@ -84,7 +84,7 @@ export async function forgetUser(world: World, user: User, isLeft = false): Prom
   });
 }
 
-async function revoke(user: User, world: World): Promise<void> {
+async function revoke(user: User, world: ExternalContext): Promise<void> {
   const { connection, role, state } = await world.read(async (view) => ({
     connection: await getConnectionOfUsers(view, user.connection),
     role: await getRole(view, user.role),
@@ -104,7 +104,7 @@ async function revoke(user: User, world: World): Promise<void> {
 
 /** The plugin's answer is lost. The user may not exist, or have another name, and no call can tell. */
 async function revokeUnanswered(
-  world: World,
+  world: ExternalContext,
   connection: Connection,
   revocation: readonly string[],
   user: User,
@@ -125,10 +125,10 @@ async function revokeUnanswered(
 }
 
 /** The connection may need a socket or a TLS file of the server. It gets them while it is unchanged, for the statements of the lease. */
-function revokeMoved(user: User, reach: Reach): Promise<void> {
+function revokeMoved(user: User, reach: RunExternal): Promise<void> {
   return reach((world) => revoke(user, world)).catch((error: unknown) => {
     if (!failedAs(error, 'unreached')) throw error;
-    const unconfined = async (world: World) => {
+    const unconfined = async (world: ExternalContext) => {
       const connection = await world.read((view) => getConnectionOfUsers(view, user.connection));
       if (
         connection === undefined ||
@@ -143,7 +143,7 @@ function revokeMoved(user: User, reach: Reach): Promise<void> {
 }
 
 async function revokeAt(
-  world: World,
+  world: ExternalContext,
   connection: Connection,
   revocation: readonly string[],
   user: User,
@@ -163,7 +163,7 @@ async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
   return role;
 }
 
-async function renew(user: User, expireTime: number, world: World): Promise<void> {
+async function renew(user: User, expireTime: number, world: ExternalContext): Promise<void> {
   const role = await world.read((view) => roleToRenew(view, user));
   const connection = await world.read((view) => needConnection(view, user.connection));
   if (user.epoch !== currentEpoch(world)) {
@@ -178,7 +178,11 @@ async function renew(user: User, expireTime: number, world: World): Promise<void
   ).catch(refuseWith('failed to renew user'));
 }
 
-async function promisedUntil(user: User, expireTime: number, world: World): Promise<number | undefined> {
+async function promisedUntil(
+  user: User,
+  expireTime: number,
+  world: ExternalContext,
+): Promise<number | undefined> {
   if (user.epoch === currentEpoch(world)) return undefined;
   const state = await world.read((view) => getUserState(view, user));
   if (typeof state === 'object') return state.renewedUntil ?? user.intendedEnd;

@@ -23,7 +23,7 @@ import {
 import { ENTITIES } from '../../../model/identity/keys.ts';
 import { route } from '../../../model/logical/context.ts';
 import { endedItem, nothingEnded } from '../../../model/logical/ended.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { listed } from './listed.ts';
@@ -72,13 +72,13 @@ const DELETED_AT_ONCE_MAX = 100;
 
 export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
   // One record has no room for thousands. Ids that are gone are passed over, so the rest can be asked for again.
-  update: reaching({
-    ask: async ({ fields, mount, markEnded }) => {
+  update: withExternalCall({
+    prepare: async ({ fields, mount, markEnded }) => {
       const { entity_ids: ids = [] } = fields;
       if (ids.length === 0) throw badRequest('missing entity ids to delete');
       return { ids: [...new Set(ids)], mount, markEnded };
     },
-    reach: async ({ ids, mount, markEnded }, { env, writeAll, signal }) => {
+    call: async ({ ids, mount, markEnded }, { env, writeAll, signal }) => {
       const pace = paceOf(env);
       let count = DELETED_AT_ONCE_MAX;
       let unknown = 0;

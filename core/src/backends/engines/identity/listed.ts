@@ -5,7 +5,7 @@
 import type { Endpoint } from '@holdfast/api';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import type { Handler } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
@@ -19,9 +19,9 @@ export function listed<E extends Endpoint>(
   prefixes: string | readonly string[],
   rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,
 ): Handler<E> {
-  return reaching<E, undefined, Json>({
-    ask: async () => undefined,
-    reach: async (_question, { env, readAll }) => {
+  return withExternalCall<E, undefined, Json>({
+    prepare: async () => undefined,
+    call: async (_question, { env, readAll }) => {
       const pace = paceOf(env);
       const names = (await Promise.all([prefixes].flat().map((prefix) => readAll((tx) => tx.list(prefix)))))
         .flat()

@@ -1,7 +1,7 @@
 /** <mount>/data/<path>: reading, writing, patching and soft deletion of versions. */
 
 import { kvV2Data, type kvV2Subkeys } from '@holdfast/api/endpoints/kv-v2';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -107,7 +107,12 @@ async function patch(call: Call): Promise<Response> {
   }
   const document = await loadVersion(call, fields.path, number);
   await loadHistoryToChange(call, fields.path);
-  return append(call, history, settings, await inTurns(mergePatch(document ?? {}, fields.data), paceOf(env)));
+  return append(
+    call,
+    history,
+    settings,
+    await runPaced(mergePatch(document ?? {}, fields.data), paceOf(env)),
+  );
 }
 
 async function remove(call: Call): Promise<Response> {

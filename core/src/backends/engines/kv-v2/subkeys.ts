@@ -1,7 +1,7 @@
 /** <mount>/subkeys/<path>: the structure of a version without its values. */
 
 import { kvV2Subkeys } from '@holdfast/api/endpoints/kv-v2';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { readVersion } from './data.ts';
@@ -12,7 +12,7 @@ async function read(call: Context<typeof kvV2Subkeys>): Promise<Response> {
   const { fields, env } = call;
   return readVersion(call, 'subkeys', async (number) => {
     const document = await loadVersion(call, fields.path, number);
-    return inTurns(withoutValues(document ?? {}, Math.max(0, fields.depth ?? 0)), paceOf(env));
+    return runPaced(withoutValues(document ?? {}, Math.max(0, fields.depth ?? 0)), paceOf(env));
   });
 }
 

@@ -3,8 +3,8 @@
  * make nothing begin again. One call does bounded work and says where the next goes on.
  */
 
-import { mapInTurns, type Pace, paceOf } from '../../../base/pace.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import { mapPaced, type Pace, paceOf } from '../../../base/pace.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
 import { findMount, mountAt, mountsBehind } from '../../../model/mounts/table.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
@@ -34,7 +34,7 @@ const STEPS_MAX = 200;
 /** Sorts behind every name in a folder. */
 const LAST_LETTER = '\u{10FFFF}';
 
-export async function searchSecrets(search: Search, world: World): Promise<Found> {
+export async function searchSecrets(search: Search, world: ExternalContext): Promise<Found> {
   const fits = matcherOf(search.query);
   const matches: Match[] = [];
   let steps = 0;
@@ -68,7 +68,7 @@ type Page = {
   readonly last: string;
 };
 
-async function* pagesOf(search: Search, world: World, pace: Pace): AsyncGenerator<Page> {
+async function* pagesOf(search: Search, world: ExternalContext, pace: Pace): AsyncGenerator<Page> {
   const { acl, below, after } = search;
   const named = namedBy(acl);
   for await (const mount of mountsOf(search, world)) {
@@ -81,7 +81,7 @@ async function* pagesOf(search: Search, world: World, pace: Pace): AsyncGenerato
         const keys = await world.readAll((tx) =>
           viewOf(tx, mountPrefix(mount)).scan(prefix, PAGE_KEYS, last),
         );
-        const seen = await mapInTurns(keys, pace, (key) => ({
+        const seen = await mapPaced(keys, pace, (key) => ({
           key,
           path: key.slice(area.length),
           ...accessTo(key.slice(area.length)),
@@ -100,7 +100,7 @@ async function* pagesOf(search: Search, world: World, pace: Pace): AsyncGenerato
 }
 
 /** The one mount that `below` lies in, or else all that lie below it. */
-async function* mountsOf({ below, after }: Search, { readAll }: World): AsyncGenerator<MountEntry> {
+async function* mountsOf({ below, after }: Search, { readAll }: ExternalContext): AsyncGenerator<MountEntry> {
   const around = below === '' ? undefined : (await readAll((tx) => findMount(tx, below)))?.mount;
   const first = around ?? (after && (await readAll((tx) => mountAt(tx, 'mounts', after.mount))));
   if (first?.type === 'kv') yield first;

@@ -5,7 +5,7 @@ import { shownTime } from '../../../base/as-migrated.ts';
 import { PASSWORD_LENGTH_MAX, PASSWORD_LENGTH_MIN } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -118,13 +118,17 @@ async function remove({ view }: Call): Promise<Response> {
 export const configRoutes = [
   route(
     ldapConfig,
-    { read, update: reaching({ ask: changed, reach: checkKeyPair, handle: store }), delete: remove },
+    {
+      read,
+      update: withExternalCall({ prepare: changed, call: checkKeyPair, handle: store }),
+      delete: remove,
+    },
     async ({ view }) => (await getConnection(view)) !== undefined,
   ),
   route(ldapRotateRoot, {
-    update: reaching({
-      ask: async ({ view }) => rootAccount(await needRoot(view)),
-      reach: (account, world) =>
+    update: withExternalCall({
+      prepare: async ({ view }) => rootAccount(await needRoot(view)),
+      call: (account, world) =>
         rotate(world, account).catch(refuseWith('failed to rotate the bind password')),
       handle: async () => NO_CONTENT,
     }),

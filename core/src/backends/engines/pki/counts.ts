@@ -5,7 +5,7 @@
 
 import type { Slot } from '../../../base/memory.ts';
 import { nowFor } from '../../../base/steady-clock.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { keyPages } from './stored.ts';
 
 /** A smaller count is made anew for each reader. */
@@ -13,7 +13,7 @@ const LARGE_KEYS = 10_000;
 /** Five minutes for a million, of which counting takes a few percent. */
 const KEPT_MS_PER_KEY = 0.3;
 
-type Source = Pick<World, 'read' | 'env' | 'instance'>;
+type Source = Pick<ExternalContext, 'read' | 'env' | 'instance'>;
 type Count = { readonly total: Promise<number>; readonly begun: number; keptUntil: number };
 
 const COUNTS_BY_PREFIX: Slot<Map<string, Count>> = { create: () => new Map() };

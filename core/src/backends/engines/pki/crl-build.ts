@@ -5,7 +5,7 @@ import type { Slot } from '../../../base/memory.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { type ListEntry, signList, visitList, writeEntry } from '../../../base/x509/write-list.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { authorityFor } from './authority.ts';
 import { authorityOf, type Issuer } from './catalog.ts';
 import { getRecovered, lowestListNumber, unifiedListNumber } from './crl-number.ts';
@@ -32,7 +32,7 @@ const QUEUES_BY_AUTHORITY: Slot<Map<string, Queue>> = { create: () => new Map() 
 
 /** A list that shows everything from before this call. With `isForced` a new one in any case. */
 export function buildList(
-  world: World,
+  world: ExternalContext,
   issuer: Issuer,
   kind: ListKind,
   isForced = false,
@@ -57,13 +57,13 @@ export function buildList(
   return built;
 }
 
-async function ensure(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+async function ensure(world: ExternalContext, issuer: Issuer, kind: ListKind): Promise<SignedList> {
   return (
     (await world.read((view) => currentList({ ...world, view }, issuer, kind))) ?? build(world, issuer, kind)
   );
 }
 
-async function build(world: World, issuer: Issuer, kind: ListKind): Promise<SignedList> {
+async function build(world: ExternalContext, issuer: Issuer, kind: ListKind): Promise<SignedList> {
   const { env } = world;
   const base = isDelta(kind) ? await ensure(world, issuer, baseOf(kind)) : undefined;
   const { authority, config, stamp, heads, recovered } = await world.read(async (view) => ({
@@ -95,7 +95,7 @@ async function build(world: World, issuer: Issuer, kind: ListKind): Promise<Sign
 }
 
 async function entriesOf(
-  world: World,
+  world: ExternalContext,
   issuer: Issuer,
   kind: ListKind,
   base: SignedList | undefined,
@@ -119,7 +119,7 @@ async function entriesOf(
 
 /** Each serial number once. Only the lists of a set can meet one twice. */
 export async function* revocationPages(
-  world: Pick<World, 'read' | 'env'>,
+  world: Pick<ExternalContext, 'read' | 'env'>,
   issuer: Issuer,
   kind: ListKind,
 ): AsyncGenerator<readonly ListEntry[]> {

@@ -11,10 +11,10 @@
 
 import { CRL_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
 import { type Bytes, EMPTY, joined, toHex } from '../../../base/bytes.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { parseDuration } from '../../../base/time.ts';
 import type { ListDraft } from '../../../base/x509/write-list.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -37,7 +37,7 @@ export const crlConfig = configAt(
   ({ max_crl_entries }) => max_crl_entries > 0,
 );
 
-export type ListPlace = Place & Pick<World, 'epochs'>;
+export type ListPlace = Place & Pick<ExternalContext, 'epochs'>;
 
 export const LIST_KINDS = ['complete', 'delta', 'unified-complete', 'unified-delta'] as const;
 export type ListKind = (typeof LIST_KINDS)[number];
@@ -157,7 +157,7 @@ const AGE_MS_MIN = 1000;
 
 /** Undefined when the list has to be built. */
 export async function currentHead(
-  place: ReadPlace & Pick<World, 'epochs'>,
+  place: ReadPlace & Pick<ExternalContext, 'epochs'>,
   issuer: Issuer,
   kind: ListKind,
 ): Promise<ListHead | undefined> {
@@ -182,7 +182,7 @@ export async function currentHead(
 }
 
 export async function currentList(
-  place: ReadPlace & Pick<World, 'epochs'>,
+  place: ReadPlace & Pick<ExternalContext, 'epochs'>,
   issuer: Issuer,
   kind: ListKind,
 ): Promise<SignedList | undefined> {
@@ -197,12 +197,12 @@ export async function currentList(
     parts.push(part);
     await pace();
   }
-  return { head, der: await inTurns(joined(parts), pace) };
+  return { head, der: await runPaced(joined(parts), pace) };
 }
 
 /** The head comes last, with the first part, so a crash leaves the old list whole. */
 export async function storeList(
-  { write }: World,
+  { write }: ExternalContext,
   issuer: Issuer,
   kind: ListKind,
   facts: Omit<ListHead, 'parts'>,

@@ -4,11 +4,11 @@ import { ISSUER_PATH } from '@holdfast/api/endpoints/pki-fields';
 import { pkiConfigCrl, pkiCrl, pkiRotateCrl } from '@holdfast/api/endpoints/pki-revocation';
 import { type Bytes, EMPTY, joined, toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { goDuration, parseDuration } from '../../../base/time.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -69,17 +69,17 @@ async function signerAt({ view, fields }: ListCall, path: string): Promise<Issue
 }
 
 function reading(path: string) {
-  return reaching({
-    async atOnce(call: ListCall) {
+  return withExternalCall({
+    async tryLocal(call: ListCall) {
       const issuer = await signerAt(call, path);
       const list = issuer && (await currentList(call, issuer, await kindAt(call.view, path)));
       return issuer && !list ? undefined : answer(call, path, list);
     },
-    ask: async (call: ListCall) => ({
+    prepare: async (call: ListCall) => ({
       issuer: await signerAt(call, path),
       kind: await kindAt(call.view, path),
     }),
-    reach: async ({ issuer, kind }, world) => ({ list: issuer && (await buildList(world, issuer, kind)) }),
+    call: async ({ issuer, kind }, world) => ({ list: issuer && (await buildList(world, issuer, kind)) }),
     handle: (call, { list }) => answer(call, path, list),
   });
 }
@@ -94,7 +94,7 @@ async function answer(call: ListCall, path: string, list: SignedList | undefined
   if (path.endsWith('/pem'))
     return rawAnswer(
       'application/x-pem-file',
-      list ? await inTurns(pemBytes(list.der, end), paceOf(call.env)) : EMPTY,
+      list ? await runPaced(pemBytes(list.der, end), paceOf(call.env)) : EMPTY,
     );
   if (path.startsWith('cert/'))
     return { data: { certificate: await inPem(), ...shownRevocation(undefined) } };
@@ -137,13 +137,13 @@ function* pemParts(der: Bytes): Generator<string> {
 
 /** On the performance primary it has all clusters rebuild their unified lists, as Vault's primary rebuilds them for all. */
 function rotating(extent: Extent) {
-  return reaching({
-    ask: async ({ view, tx, mount }: Call<typeof pkiRotateCrl>) => ({
+  return withExternalCall({
+    prepare: async ({ view, tx, mount }: Call<typeof pkiRotateCrl>) => ({
       issuers: listSigners(await getCatalog(view)),
       isOn: extent === 'complete' || (await crlConfig.get(view)).enable_delta,
       unified: (await hasUnified(view)) && ((await isWritable(tx, mount)) ? 'everywhere' : 'here'),
     }),
-    async reach({ issuers, isOn, unified }, world) {
+    async call({ issuers, isOn, unified }, world) {
       if (unified === 'everywhere' && extent === 'complete')
         await world.write(async (view) => outdateListsEverywhere({ view, env: world.env }));
       for (const issuer of isOn ? issuers : []) {

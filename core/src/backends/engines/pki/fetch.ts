@@ -18,9 +18,9 @@ import { type Certificate, readCertificate } from '../../../base/x509/certificat
 import { keyFactsOf } from '../../../base/x509/key-facts.ts';
 import { subjectOf } from '../../../base/x509/names.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { type Leveled, laterFields } from '../../../model/logical/later-fields.ts';
 import { type Page, pageOf } from '../../../model/logical/page.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -138,25 +138,25 @@ async function readMetadata({ view, fields }: Call<typeof pkiCertificateMetadata
   return { data };
 }
 
-async function listAt(path: string, world: World, page: Page, clusterId: string): Promise<Json> {
+async function listAt(path: string, world: ExternalContext, page: Page, clusterId: string): Promise<Json> {
   if (path === 'certs/unified-revoked' && (await world.read(hasUnified)))
     return listUnifiedRevoked(world, page, clusterId);
   if (path === 'certs/revocation-queue') return listQueue(world, page, clusterId);
   return { keys: await serials(world, LISTED[path] ?? REVOKED_PREFIX, page) };
 }
 
-function listing(list: (world: World, page: Page, clusterId: string) => Promise<Json>) {
-  return reaching({
-    ask: async ({ fields, node }: Call<typeof pkiCertificates>) => ({
+function listing(list: (world: ExternalContext, page: Page, clusterId: string) => Promise<Json>) {
+  return withExternalCall({
+    prepare: async ({ fields, node }: Call<typeof pkiCertificates>) => ({
       page: pageOf({ ...fields, after: fields.after?.replace(/[:-]/g, '').toLowerCase() }),
       clusterId: node.slice(0, node.indexOf('/')),
     }),
-    reach: ({ page, clusterId }, world) => list(world, page, clusterId),
+    call: ({ page, clusterId }, world) => list(world, page, clusterId),
     handle: async (_, data) => ({ data }),
   });
 }
 
-async function serials(world: World, prefix: string, page: Page): Promise<readonly string[]> {
+async function serials(world: ExternalContext, prefix: string, page: Page): Promise<readonly string[]> {
   const found: string[] = [];
 
   for await (const keys of keyPages(world, prefix, page)) {
@@ -169,7 +169,7 @@ async function serials(world: World, prefix: string, page: Page): Promise<readon
 /** Each takes a read and 0.2 ms. */
 const DETAILED_MAX = 10_000;
 
-async function details(world: World, page: Page): Promise<Json> {
+async function details(world: ExternalContext, page: Page): Promise<Json> {
   const keys = await serials(world, CERTIFICATE_PREFIX, {
     ...page,
     limit: Math.min(page.limit ?? Number.POSITIVE_INFINITY, DETAILED_MAX + 1),

@@ -6,7 +6,7 @@ import type { KeyPair, KeyType } from '../../../base/keys.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { KeyFacts } from '../../../base/x509/key-facts.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { Settings } from './settings.ts';
 
@@ -54,16 +54,16 @@ function typeOf(key: KeyFacts): KeyType {
 
 /** An RSA key takes up to seconds, and is made between two transactions. The second one plans again. */
 export function withNewKey<E extends Endpoint>(plan: (call: Context<E>) => Promise<KeyPlan>): Handler<E> {
-  return reaching<E, KeyType, KeyPair & { readonly type: KeyType }>({
-    async atOnce(call) {
+  return withExternalCall<E, KeyType, KeyPair & { readonly type: KeyType }>({
+    async tryLocal(call) {
       const { key, pair, finish } = await plan(call);
       if (pair === undefined && key.type === 'rsa') return undefined;
       return finish(
         pair ?? (await call.env.crypto.keys.generatePair(typeOf(key), { turn: call.mount.accessor })),
       );
     },
-    ask: async (call) => typeOf((await plan(call)).key),
-    reach: async (type, world) => ({ ...(await world.env.crypto.keys.generatePair(type, world)), type }),
+    prepare: async (call) => typeOf((await plan(call)).key),
+    call: async (type, world) => ({ ...(await world.env.crypto.keys.generatePair(type, world)), type }),
     async handle(call, made) {
       const { key, finish } = await plan(call);
       if (typeOf(key) !== made.type)

@@ -6,7 +6,7 @@ import { equalConstantTime } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import { type Context, type Handler, type Route, routes } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { mayLackWrites } from '../../../replication/lost-items.ts';
@@ -35,7 +35,10 @@ export const revokeRoutes: readonly Route[] = [
 ];
 
 /** A lease may be put back without its certificate. */
-export async function revokeLeased(internal: Json, { write, readAll, env, epochs }: World): Promise<void> {
+export async function revokeLeased(
+  internal: Json,
+  { write, readAll, env, epochs }: ExternalContext,
+): Promise<void> {
   const serial = String(internal['serial']);
   const isStored = await write(async (view) => {
     const certificate = await getCertificate(view, serial);
@@ -48,10 +51,10 @@ export async function revokeLeased(internal: Json, { write, readAll, env, epochs
 
 /** With auto_rebuild a revocation belongs to the next delta, so the complete lists must be there before it. */
 function afterBase<E extends Endpoint>(handle: (call: Context<E>) => Promise<Response>): Handler<E> {
-  return reaching<E, readonly Issuer[], unknown>({
-    atOnce: async (call) => ((await withoutBase(call)).length === 0 ? handle(call) : undefined),
-    ask: withoutBase,
-    reach: (issuers, world) => Promise.all(issuers.map((issuer) => buildList(world, issuer, 'complete'))),
+  return withExternalCall<E, readonly Issuer[], unknown>({
+    tryLocal: async (call) => ((await withoutBase(call)).length === 0 ? handle(call) : undefined),
+    prepare: withoutBase,
+    call: (issuers, world) => Promise.all(issuers.map((issuer) => buildList(world, issuer, 'complete'))),
     handle,
   });
 }

@@ -2,7 +2,7 @@
 
 import { pkiResignCrls, pkiSignRevocationList } from '@holdfast/api/endpoints/pki-revocation';
 import { fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
-import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { AUTHORITY_KEY_ID } from '../../../base/x509/certificate.ts';
 import { isSignedBy } from '../../../base/x509/signature.ts';
@@ -57,7 +57,7 @@ async function signed(
     baseNumber: fields.delta_crl_base_number < 0 ? undefined : fields.delta_crl_base_number,
     thisUpdate,
     nextUpdate: thisUpdate + fields.next_update,
-    entries: await mapInTurns(entries, pace, writeEntry),
+    entries: await mapPaced(entries, pace, writeEntry),
     extensions,
   };
   const der = await signList(authority, draft, pace);
@@ -93,7 +93,7 @@ async function combine(call: Call<typeof pkiResignCrls>): Promise<Response> {
 async function signGiven(call: Call<typeof pkiSignRevocationList>): Promise<Response> {
   const authority = await checkedAuthority(call);
   const seen = new Set<string>();
-  const entries = await mapInTurns(
+  const entries = await mapPaced(
     itemsOf('revoked_certs', call.fields.revoked_certs),
     paceOf(call.env),
     (item, at): ListEntry => {

@@ -15,8 +15,8 @@ import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
 import type { ListEntry } from '../../../base/x509/write-list.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Page } from '../../../model/logical/page.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -92,7 +92,7 @@ const PAGE_KEYS_MAX = 256;
 
 /** The keys below a prefix. Each page has a transaction of its own, so new certificates make nothing begin again. */
 export async function* keyPages(
-  { read, env }: Pick<World, 'read' | 'env'>,
+  { read, env }: Pick<ExternalContext, 'read' | 'env'>,
   prefix: string,
   page: Page = {},
 ): AsyncGenerator<readonly string[]> {

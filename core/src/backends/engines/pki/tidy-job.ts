@@ -5,8 +5,8 @@ import { utf8 } from '../../../base/bytes.ts';
 import { isAhead } from '../../../base/steady-clock.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import type { Context } from '../../../model/logical/context.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { JobContext } from '../../../model/logical/instance.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -101,7 +101,7 @@ async function dueTime(
 
 /** Null unless the mount asks for counts. */
 export async function storedCounts(
-  world: Pick<World, 'read' | 'env' | 'instance'>,
+  world: Pick<ExternalContext, 'read' | 'env' | 'instance'>,
   mount: MountEntry,
   since = 0,
 ): Promise<Json> {

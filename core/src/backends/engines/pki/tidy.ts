@@ -10,7 +10,7 @@ import {
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration, rfc3339 } from '../../../base/time.ts';
 import { type Context, type Route, routes } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Place } from './catalog.ts';
@@ -22,9 +22,9 @@ export const tidyRoutes: readonly Route[] = [
   ...routes(pkiTidy, () => ({ update: begin })),
   ...routes(pkiTidyCancel, () => ({ update: cancel })),
   ...routes(pkiTidyStatus, () => ({
-    read: reaching({
-      ask: async ({ mount }: Call<typeof pkiTidyStatus>) => mount,
-      reach: (mount, world) => storedCounts(world, mount),
+    read: withExternalCall({
+      prepare: async ({ mount }: Call<typeof pkiTidyStatus>) => mount,
+      call: (mount, world) => storedCounts(world, mount),
       handle: async (call, counts) => ({ data: { ...(await status(call)), ...counts } }),
     }),
   })),

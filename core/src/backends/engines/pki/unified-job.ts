@@ -4,8 +4,8 @@ import { intervalAfter } from '../../../base/budget.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { JobContext } from '../../../model/logical/instance.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Place } from './catalog.ts';
@@ -59,7 +59,7 @@ export const unifiedJob: BackendJob = {
 };
 
 /** Revokes the certificates of this cluster that one page of the queue asks for. */
-async function serveQueue({ instance, read, write, env }: World): Promise<void> {
+async function serveQueue({ instance, read, write, env }: ExternalContext): Promise<void> {
   const progress = instance.memory(PROGRESS);
   const { next, found } = await read((view) =>
     search(
@@ -91,7 +91,7 @@ async function serveRequest(place: Place, serial: string): Promise<void> {
  * Reports one page of the revocations that the set lacks: those from before `unified_crl` was enabled, and those that a
  * failover of the primary has lost. True while pages are left.
  */
-async function compare({ instance, read, write, env: { clock } }: World): Promise<boolean> {
+async function compare({ instance, read, write, env: { clock } }: ExternalContext): Promise<boolean> {
   const progress = instance.memory(PROGRESS);
   const state = progress.comparison;
   if (state.kind === 'waiting' && clock.monotonic() < state.until) return false;

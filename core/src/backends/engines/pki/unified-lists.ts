@@ -1,8 +1,8 @@
 /** certs/unified-revoked and certs/revocation-queue. Both include what this cluster has not reported yet. */
 
 import { paceOf } from '../../../base/pace.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Page } from '../../../model/logical/page.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -16,14 +16,14 @@ import {
   unifiedRevocations,
 } from './unified.ts';
 
-export function listUnifiedRevoked(world: World, page: Page, clusterId: string): Promise<Json> {
+export function listUnifiedRevoked(world: ExternalContext, page: Page, clusterId: string): Promise<Json> {
   return listed(world, page, [UNIFIED_REVOKED_PREFIX, REVOKED_PREFIX], async (view, serial) => {
     const clusters = (await unifiedRevocations(view, serial)).map(({ cluster }) => cluster);
     return { revoking_clusters: clusters.length > 0 ? clusters : [clusterId] };
   });
 }
 
-export function listQueue(world: World, page: Page, clusterId: string): Promise<Json> {
+export function listQueue(world: ExternalContext, page: Page, clusterId: string): Promise<Json> {
   return listed(
     world,
     page,
@@ -35,7 +35,7 @@ export function listQueue(world: World, page: Page, clusterId: string): Promise<
 }
 
 async function listed(
-  world: World,
+  world: ExternalContext,
   page: Page,
   prefixes: readonly string[],
   infoOf: (view: ReadTx, serial: string) => Promise<Json>,

@@ -7,7 +7,7 @@ import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import {
@@ -32,12 +32,12 @@ type Halves = Pick<Issuer, 'publicKey' | 'privateKey'>;
 
 const CONFIGURED = 'keys are already configured; delete them before reconfiguring';
 
-const configure = reaching<typeof sshConfigCa, Given, Halves>({
-  async ask({ view, fields }) {
+const configure = withExternalCall<typeof sshConfigCa, Given, Halves>({
+  async prepare({ view, fields }) {
     await unconfigured(view, fields);
     return fields;
   },
-  reach: halvesOf,
+  call: halvesOf,
   async handle({ view, env, fields }, halves) {
     const before = await unconfigured(view, fields);
     const awaiting = findIssuer(before, DEFAULT_REF);
@@ -54,9 +54,9 @@ const configure = reaching<typeof sshConfigCa, Given, Halves>({
   },
 });
 
-const add = reaching<typeof sshIssuersImport, Given, Halves>({
-  ask: async ({ fields }) => fields,
-  reach: halvesOf,
+const add = withExternalCall<typeof sshIssuersImport, Given, Halves>({
+  prepare: async ({ fields }) => fields,
+  call: halvesOf,
   async handle({ view, env, fields }, halves) {
     const before = await getIssuers(view);
     const known = findByKey(before, halves.publicKey);
@@ -107,7 +107,7 @@ export function submittedLine(text: string): string {
   return given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd()) ? given : line;
 }
 
-async function halvesOf(given: Given, world: World): Promise<Halves> {
+async function halvesOf(given: Given, world: ExternalContext): Promise<Halves> {
   const { public_key: publicText, private_key: privateText, generate_signing_key: generates } = given;
   if (generates && (publicText || privateText)) {
     throw badRequest('public_key and private_key must not be set when generate_signing_key is set to true');

@@ -1,7 +1,7 @@
 /** Keys that the server makes, for authorities and for callers. */
 import type { KeyType } from '../../../base/keys.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type KeyPair, pairOf } from './openssh/private-key.ts';
 import type { KeyShape } from './openssh/public-key.ts';
 
@@ -33,7 +33,7 @@ export function wantedKey(type: string, bits = 0): NewKey {
   throw badRequest(`key_bits of a new ${name} key must be one of ${sizes.map((key) => key.bits).join(', ')}`);
 }
 
-export async function makePair({ type }: NewKey, world: World): Promise<KeyPair> {
+export async function makePair({ type }: NewKey, world: ExternalContext): Promise<KeyPair> {
   const { keys } = world.env.crypto;
   return pairOf(keys, (await keys.generatePair(type, world)).privateKey);
 }

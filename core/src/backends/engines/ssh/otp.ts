@@ -11,8 +11,8 @@ import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { mustSpendHere } from '../../../base/single-use.ts';
 import { route } from '../../../model/logical/context.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { FindRevived } from '../../../model/logical/lost-writes.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -85,7 +85,7 @@ export const lookupRoute = route(sshLookup, {
   },
 });
 
-export function revokePassword(internal: Json, world: World): Promise<void> {
+export function revokePassword(internal: Json, world: ExternalContext): Promise<void> {
   return world.write(async (view) => view.delete(String(internal['entry'])));
 }
 

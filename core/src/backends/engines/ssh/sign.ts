@@ -5,7 +5,7 @@ import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { templateOfCaller } from '../../../model/logical/caller.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { DEFAULT_REF, getIssuers, issuerOf } from './issuer.ts';
 import { makePair, type NewKey, wantedKey } from './new-key.ts';
@@ -24,26 +24,26 @@ type Approval<Key> = {
 };
 
 export const signRoute = route(sshSign, {
-  update: reaching<typeof sshSign, Approval<PublicKey>, Response>({
-    async atOnce(call) {
+  update: withExternalCall<typeof sshSign, Approval<PublicKey>, Response>({
+    async tryLocal(call) {
       const approval = await approveGivenKey(call);
       return signsBriefly(approval.signer.publicKey) ? signed(call.env, approval) : undefined;
     },
-    ask: approveGivenKey,
-    reach: (approval, { env }) => signed(env, approval),
+    prepare: approveGivenKey,
+    call: (approval, { env }) => signed(env, approval),
     handle: async (_, answer) => answer,
   }),
 });
 
 export const issueRoute = route(sshIssue, {
-  update: reaching<typeof sshIssue, Approval<NewKey>, Response>({
-    async ask(call) {
+  update: withExternalCall<typeof sshIssue, Approval<NewKey>, Response>({
+    async prepare(call) {
       const { fields } = call;
       const role = await getRole(call.view, fields.role);
       if (role === undefined) throw badRequest(`unknown role: ${fields.role}`);
       return approve(call, role, wantedKey(fields.key_type, fields.key_bits));
     },
-    async reach(approval, world) {
+    async call(approval, world) {
       const pair = await makePair(approval.key, world);
       const answer = await signed(world.env, { ...approval, key: pair.publicKey });
       return {

@@ -11,8 +11,8 @@ import { Fault, Refusal } from '../../../base/refusal.ts';
 import { nobodyOutside } from '../../../base/testing/outside.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { route } from '../../../model/logical/context.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { keyTable } from '../../../model/logical/key-table.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
 import type { Json } from '../../../model/logical/request.ts';
 
 const creds = declare({
@@ -26,7 +26,7 @@ const creds = declare({
 
 const TTL_MS = 60_000;
 
-async function order(verb: string, body: Json, world: World): Promise<void> {
+async function order(verb: string, body: Json, world: ExternalContext): Promise<void> {
   const question = {
     method: 'POST',
     url: `https://accounts.test/${verb}`,
@@ -43,10 +43,10 @@ export const accountsBackend: Backend = {
   keys: keyTable([]),
   routes: [
     route(creds, {
-      read: reaching({
-        ask: async ({ env, fields }) => ({ user: `v-${fields.role}-${uuid(env.entropy)}` }),
-        makes: (account) => account,
-        async reach(account, world) {
+      read: withExternalCall({
+        prepare: async ({ env, fields }) => ({ user: `v-${fields.role}-${uuid(env.entropy)}` }),
+        leaseData: (account) => account,
+        async call(account, world) {
           await order('create', account, world);
           return account;
         },

@@ -2,7 +2,7 @@
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { blackAndWhitePng } from './png.ts';
 
@@ -35,5 +35,5 @@ export async function qrCode(env: Env, text: string, pixels: number): Promise<By
     await pace();
   }
   const lines = moduleAt.map((module) => rows[module] ?? light);
-  return inTurns(blackAndWhitePng(pixels, lines), pace);
+  return runPaced(blackAndWhitePng(pixels, lines), pace);
 }

@@ -5,7 +5,7 @@ import { toBase64, utf8 } from '../../../base/bytes.ts';
 import { JSON_FREE_FORM_LIMITS, readJsonBody } from '../../../base/json.ts';
 import { jsonText } from '../../../base/json-text.ts';
 import { JSON_FREE_FORM_STRING_MAX } from '../../../base/limits.ts';
-import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -29,8 +29,8 @@ async function backup({ env, view, fields }: Context<typeof transitBackup>): Pro
   putKey(view, next);
   const versions = await versionsFrom(view, key, Math.max(1, key.minAvailableVersion));
   const pace = paceOf(env);
-  const document = await inTurns(toVault(env, { key: next, versions }), pace);
-  const data = { backup: toBase64(utf8(await inTurns(jsonText(document), pace))) };
+  const document = await runPaced(toVault(env, { key: next, versions }), pace);
+  const data = { backup: toBase64(utf8(await runPaced(jsonText(document), pace))) };
   const warnings = [
     ...(data.backup.length > JSON_FREE_FORM_STRING_MAX ? [TOO_LONG] : []),
     ...(hasRecovered({ key, versions }) ? [WITHOUT_RECOVERED] : []),
@@ -51,8 +51,8 @@ type Restore = {
 async function restore({ env, view, fields }: Restore): Promise<Response> {
   if ((fields.backup ?? '') === '') throw userError("'backup' must be supplied");
   const pace = paceOf(env);
-  const document = await inTurns(backupDocument(fields.backup ?? ''), pace);
-  const { key, versions } = await inTurns(fromVault(env, document, fields.name ?? ''), pace);
+  const document = await runPaced(backupDocument(fields.backup ?? ''), pace);
+  const { key, versions } = await runPaced(fromVault(env, document, fields.name ?? ''), pace);
   const name = keyName(key.name);
   const before = await getKey(view, name);
   if (before !== undefined && !fields.force)

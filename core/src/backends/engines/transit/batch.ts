@@ -5,7 +5,7 @@
 
 import type { Env, Signal } from '../../../base/env.ts';
 import { exactNumberText } from '../../../base/json.ts';
-import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Request, Response } from '../../../model/logical/request.ts';
 import { ItemFailure, internalError, userError } from './failure.ts';
@@ -52,7 +52,7 @@ async function readItems(
   if (input.length === 0) throw userError('missing batch input to process');
   const mistakes: string[] = [];
   const known = [...names, 'reference'];
-  const items = await mapInTurns(input, paceOf(env), (value: unknown, i): Item => {
+  const items = await mapPaced(input, paceOf(env), (value: unknown, i): Item => {
     if (goType(value) !== 'map[string]interface {}')
       throw unreadable(`[${i}] expected a map, got '${goType(value)}'`);
     const members = value as Readonly<Record<string, unknown>>;
@@ -230,7 +230,7 @@ export async function answerItems(
     if (result instanceof ItemFailure) throw result;
     return { data: { ...result } };
   }
-  const batch_results = await mapInTurns(results, paceOf(env), (result, i) => {
+  const batch_results = await mapPaced(results, paceOf(env), (result, i) => {
     // A field behind a spread takes V8 several times as long.
     const shown: Record<string, unknown> = {};
     Object.assign(shown, result instanceof ItemFailure ? { ...without, error: result.text } : result);

@@ -1,9 +1,9 @@
 /** <mount>/encrypt/{name}: an unknown key is made on the way when the policy allows "create" here. */
 
 import { transitEncrypt } from '@holdfast/api/endpoints/transit';
-import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../base/pace.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
@@ -46,11 +46,11 @@ type Finding = { readonly made: Made | undefined; readonly response: Response };
 export const encryptRoute = route(
   transitEncrypt,
   {
-    update: reaching({
-      ask: read,
-      reach: encrypt,
+    update: withExternalCall({
+      prepare: read,
+      call: encrypt,
       handle: finish,
-      async atOnce(call) {
+      async tryLocal(call) {
         if (hasManyItems(call.request)) return undefined;
         const question = await read(call);
         return isLong(question) ? undefined : finish(call, await encrypt(question, makerOf(call)));
@@ -145,7 +145,7 @@ async function newKey({ env, tx, view, mount, fields }: Call, items: readonly It
       base64Bytes(item.texts['plaintext'] ?? '');
       return paddingOf(item, type, index, 'encrypt_padding_scheme');
     });
-  const mistakes = await mapInTurns(items, paceOf(env), read);
+  const mistakes = await mapPaced(items, paceOf(env), read);
   const [first] = mistakes;
   if (first instanceof ItemFailure && mistakes.every((one) => one instanceof ItemFailure)) throw first;
   // Now, since a request that has begun its long work is not forwarded.

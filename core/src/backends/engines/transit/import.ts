@@ -4,7 +4,7 @@ import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import type { HashAlgorithm } from '../../../base/keys.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { base64Bytes } from './base64.ts';
@@ -50,9 +50,9 @@ async function unwrapped({ key, material }: Given, { env }: { readonly env: Env 
 type ImportCall = Context<typeof transitKeyImport>;
 
 export const keyImportRoute = route(transitKeyImport, {
-  update: reaching({
-    ask: newKey,
-    reach: unwrapped,
+  update: withExternalCall({
+    prepare: newKey,
+    call: unwrapped,
     handle: async ({ view, fields }: ImportCall, { key, version }) => {
       await requireNone(view, fields.name);
       return putImported(view, key, version);
@@ -183,12 +183,12 @@ function putImported(view: Tx, key: Key, version: KeyVersion): Response {
 type VersionCall = Context<typeof transitKeyImportVersion>;
 
 export const keyImportVersionRoute = route(transitKeyImportVersion, {
-  update: reaching({
-    ask: async (call: VersionCall) => {
+  update: withExternalCall({
+    prepare: async (call: VersionCall) => {
       const key = await importedKey(call);
       return { key, material: await givenMaterial(call.view, call.fields, key) };
     },
-    reach: unwrapped,
+    call: unwrapped,
     handle: importVersion,
   }),
 });

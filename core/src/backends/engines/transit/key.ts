@@ -7,7 +7,7 @@
 import type { Migrated } from '../../../base/as-migrated.ts';
 import type { Env } from '../../../base/env.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
-import { inTurns, paceOf, type Steps } from '../../../base/pace.ts';
+import { paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { getFrozenJson, getFrozenKeys, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -175,7 +175,7 @@ export async function shownVersions<T>(
   versions: Versions,
   show: (version: KeyVersion) => T,
 ): Promise<Readonly<Record<string, T>>> {
-  return Object.fromEntries(await inTurns(converting(versions, show), paceOf(env)));
+  return Object.fromEntries(await runPaced(converting(versions, show), paceOf(env)));
 }
 
 /** Deletes the versions from `first` to `last`. Only a key that was converted from a snapshot can have too many for that. */

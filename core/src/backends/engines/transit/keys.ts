@@ -2,8 +2,8 @@
 
 import { transitKey, transitKeys } from '@holdfast/api/endpoints/transit-keys';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { pageOf } from '../../../model/logical/page.ts';
-import { reaching } from '../../../model/logical/reach.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { endUnknown } from '../../../replication/lost-items.ts';
 import { base64Bytes } from './base64.ts';
@@ -23,9 +23,9 @@ export const keysRoute = route(transitKeys, {
 
 export const keyRoute = route(transitKey, {
   read,
-  update: reaching({
-    ask: wantedKey,
-    reach: async (wanted, world) => wanted && (await makeKey(world, wanted)),
+  update: withExternalCall({
+    prepare: wantedKey,
+    call: async (wanted, world) => wanted && (await makeKey(world, wanted)),
     handle: create,
   }),
   delete: remove,

@@ -2,7 +2,7 @@
 import { transitKeyRotate } from '@holdfast/api/endpoints/transit-keys';
 import { Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { internalError } from './failure.ts';
 import { type Key, type KeyVersion, putKey, putVersion, requireKey, VERSIONS_MAX } from './key.ts';
@@ -12,9 +12,9 @@ import { shownKey } from './shown.ts';
 type Call = Context<typeof transitKeyRotate>;
 
 export const keyRotateRoute = route(transitKeyRotate, {
-  update: reaching({
-    ask: currentKey,
-    reach: async (key, world) => ({ key, version: await nextVersion(world, key) }),
+  update: withExternalCall({
+    prepare: currentKey,
+    call: async (key, world) => ({ key, version: await nextVersion(world, key) }),
     handle: async (call: Call, found) => {
       const key = await currentKey(call);
       if (!isAlike(key, found.key)) throw changed();

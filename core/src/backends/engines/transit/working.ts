@@ -6,7 +6,7 @@
 import type { Endpoint } from '@holdfast/api';
 import type { Env, Signal } from '../../../base/env.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { hasManyItems } from './batch.ts';
 
@@ -17,11 +17,11 @@ export type Work = {
 };
 
 export function working<E extends Endpoint>(read: (context: Context<E>) => Promise<Work>): Handler<E> {
-  return reaching<E, Work, Response>({
-    ask: read,
-    reach: (work, { env, signal }) => work.answer(env, signal),
+  return withExternalCall<E, Work, Response>({
+    prepare: read,
+    call: (work, { env, signal }) => work.answer(env, signal),
     handle: async (_, answer) => answer,
-    async atOnce(context) {
+    async tryLocal(context) {
       if (hasManyItems(context.request)) return undefined;
       const work = await read(context);
       return work.isLong ? undefined : work.answer(context.env);

@@ -9,7 +9,7 @@ import type { Env } from '../../../base/env.ts';
 import type { HashAlgorithm } from '../../../base/keys.ts';
 import { pem } from '../../../base/x509/pem.ts';
 import { route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
@@ -27,13 +27,13 @@ const ENCRYPTED_BYTES = 512;
 const AES_KEY_BYTES = 32;
 
 export const wrappingKeyRoute = route(transitWrappingKey, {
-  read: reaching({
-    async ask({ tx, view, mount }) {
+  read: withExternalCall({
+    async prepare({ tx, view, mount }) {
       const known = await getWrappingKey(view);
       if (known === undefined && !(await isWritable(tx, mount))) throw new SharedWrite();
       return known;
     },
-    reach: async (known, world) => known ?? (await makeWrappingKey(world)),
+    call: async (known, world) => known ?? (await makeWrappingKey(world)),
     handle: async ({ view }, found) => {
       const known = await getWrappingKey(view);
       if (known === undefined) putWrappingKey(view, found);

@@ -1,7 +1,7 @@
 /** Writes a key as Go's key library stores it, for transit and for the names of KV version 2. */
 import { type Stored, toVault } from '../../../backends/engines/transit/vault-policy.ts';
 import { jsonText } from '../../../base/json-text.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 
@@ -19,9 +19,9 @@ export async function putKeyPolicy(
   root = '',
 ): Promise<number> {
   const pace = paceOf(item.env);
-  const backup = await inTurns(toVault(item.env, stored), pace);
-  const policy = await inTurns(jsonText({ ...backup.policy, ...fields }), pace);
-  const archive = await inTurns(jsonText(backup.archived_keys), pace);
+  const backup = await runPaced(toVault(item.env, stored), pace);
+  const policy = await runPaced(jsonText({ ...backup.policy, ...fields }), pace);
+  const archive = await runPaced(jsonText(backup.archived_keys), pace);
   item.put(`${root}policy/${stored.key.name}`, policy);
   item.put(`${root}archive/${stored.key.name}`, archive);
   return Math.max(policy.length, archive.length);

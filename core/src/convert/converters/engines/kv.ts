@@ -8,7 +8,7 @@ import { type History, upgradedHistory, type Version } from '../../../backends/e
 import { importSecret, migratedHistory, migratedVersion } from '../../../backends/engines/kv-v2/import.ts';
 import { type Bytes, text, toHex, utf8 } from '../../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../../base/limits.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
 import { messageOf, msOf, PAIR, pairsOf, TIME, timeOf, timeTextOf } from '../../source/protobuf.ts';
@@ -230,5 +230,5 @@ async function documentOf({ env }: Item, json: Bytes): Promise<Bytes> {
   if (document !== null && !isObject(document)) throw new Unconvertible('its data is not a JSON object');
   if (json.length <= (env.entryBytesMax ?? ENTRY_BYTES_MAX)) return json;
   // It may fit without Go's escapes.
-  return encodeDocument(env, await inTurns(readDocument(json), paceOf(env)));
+  return encodeDocument(env, await runPaced(readDocument(json), paceOf(env)));
 }

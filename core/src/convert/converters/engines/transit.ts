@@ -8,7 +8,7 @@ import { putWrappingKey } from '../../../backends/engines/transit/wrapping-key.t
 import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, text, toBase64 } from '../../../base/bytes.ts';
 import { readJsonExact } from '../../../base/json.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import type { Converter, Item, Product } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { Stored } from '../../source/stored.ts';
@@ -130,7 +130,7 @@ async function readKey(item: Item, stored: Stored, name: string) {
   };
   // Unlike the restore of a backup, a conversion need not fit into one transaction.
   const versionsMax = Math.max(VERSIONS_MAX, Array.isArray(archived) ? archived.length : 0);
-  return inTurns(
+  return runPaced(
     fromVault(item.env, { policy, archived_keys: { keys: archived } }, name, versionsMax),
     paceOf(item.env),
   );
@@ -149,7 +149,7 @@ function typeOf(product: Product, stored: Stored): KeyType {
 
 /** The numbers of RSA and elliptic curves have hundreds of digits. */
 async function exactKeys({ env }: Item, entry: Bytes): Promise<unknown> {
-  return new Stored(await inTurns(readJsonExact(text(entry)), paceOf(env))).raw('keys');
+  return new Stored(await runPaced(readJsonExact(text(entry)), paceOf(env))).raw('keys');
 }
 
 /** A trim shortens the archive before it changes the key. The place of the latest version shows where the archive begins. */

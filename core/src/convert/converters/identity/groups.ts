@@ -5,7 +5,7 @@
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
-import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../base/pace.ts';
 import type { Member } from '../../../model/identity/foreign-members.ts';
 import {
   type Group,
@@ -85,7 +85,7 @@ async function writeGroup(item: Item, stored: Decoded<typeof GROUP>, refuse: Ref
   if (type === 'external') {
     if (foreign.length > 0) refuse('an external group cannot have members from other namespaces');
     for (const member of foreign) await disableForeign(item, member);
-    await mapInTurns(own, paceOf(item.env), (id) => joinExternalGroup(item.tx, id, group.id));
+    await mapPaced(own, paceOf(item.env), (id) => joinExternalGroup(item.tx, id, group.id));
   }
   await save(item, group, {
     ...(alias && { alias }),

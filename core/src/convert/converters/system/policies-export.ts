@@ -1,7 +1,7 @@
 /** The inverse of `policies.ts`. A policy may deny, so none is left out: it keeps its text, or is changed so that it grants no more. */
 import { parsePattern } from '@holdfast/api/policy-pattern';
 import { isWithin, namespacePath, relativeTo } from '../../../base/namespace.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import { DEFAULT_POLICY } from '../../../model/policy/default-policies.ts';
@@ -88,7 +88,7 @@ async function writeAcl(item: ExportItem, path: string, entry: PolicyEntry): Pro
 
 async function rulesOf(item: ExportItem, { policy, isClosed }: PolicyEntry): Promise<readonly PathRule[]> {
   try {
-    return (await inTurns(readPolicy(policy, new Map(), isClosed), paceOf(item.env))).rules;
+    return (await runPaced(readPolicy(policy, new Map(), isClosed), paceOf(item.env))).rules;
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     throw new Unconvertible(
@@ -112,7 +112,7 @@ async function textOf(
   const { product } = item.target;
   const pace = paceOf(item.env);
   let rules = all.filter(({ expireTime = Infinity }) => expireTime > item.now);
-  let keepsText = isIntact && (await inTurns(isPortable(entry.policy, product), pace));
+  let keepsText = isIntact && (await runPaced(isPortable(entry.policy, product), pace));
   for (const { report, text, apply } of changesFor(
     product,
     entry,
@@ -124,7 +124,7 @@ async function textOf(
     keepsText = false;
     item[report](path, text);
   }
-  const denials = await inTurns(addedDenials(rules, product), pace);
+  const denials = await runPaced(addedDenials(rules, product), pace);
   if (denials.some(hasWildcard))
     item.lose(
       path,
@@ -166,7 +166,7 @@ async function exportPasswordPolicy(item: ExportItem): Promise<void> {
     throw new Unconvertible(
       `the target allows ${CHARSET_MAX} different characters, and generates no password without the policy: shorten its charsets`,
     );
-  const keepsText = (await inTurns(portableTree(stored.policy), paceOf(item.env))) !== undefined;
+  const keepsText = (await runPaced(portableTree(stored.policy), paceOf(item.env))) !== undefined;
   const blocks = rules.map(
     ({ charset, minChars }) =>
       `rule "charset" {\n  charset = ${hclOf(charset.join(''))}\n  min-chars = ${minChars}\n}\n`,

@@ -1,6 +1,6 @@
 /** ACL policies and password policies. */
 import { vaultSemantics } from '@holdfast/api/policy-semantics';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { policyDifferences, policyOutline } from '../../../model/policy/differences.ts';
 import { IMMUTABLE_POLICIES, policyName } from '../../../model/policy/names.ts';
@@ -57,7 +57,7 @@ async function writeAcl(item: Item, path: string): Promise<void> {
   try {
     stored.mustBeTaken();
     const warnings = await putPolicy(tx, name, text, write);
-    const outline = await inTurns(policyOutline(text), write.pace);
+    const outline = await runPaced(policyOutline(text), write.pace);
     for (const note of [...warnings, ...policyDifferences(outline, settings.semantics)])
       item.note(path, note);
   } catch (error) {

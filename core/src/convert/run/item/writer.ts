@@ -12,7 +12,7 @@ import { Memory } from '../../../base/memory.ts';
 import { partial } from '../../../base/partial.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { ReachFirst } from '../../../model/logical/reach.ts';
+import { ExternalCallNeeded } from '../../../model/logical/external-call.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { setsGatedField, useMountFeature } from '../../../model/mounts/restrictions.ts';
@@ -135,13 +135,13 @@ async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): P
   const { ahead } = handler;
   if (ahead === undefined) return handler(context);
   try {
-    if (ahead.isSeldom) return await tx.savepoint(() => handler(context));
+    if (ahead.hasLocalPath) return await tx.savepoint(() => handler(context));
   } catch (error) {
-    if (!(error instanceof ReachFirst)) throw error;
+    if (!(error instanceof ExternalCallNeeded)) throw error;
   }
-  const question = await ahead.ask(context);
+  const question = await ahead.prepare(context);
   if (offline !== undefined) return handler(context, await offline(question));
-  return handler(context, await context.instance.reach((world) => ahead.reach(question, world)));
+  return handler(context, await context.instance.reach((world) => ahead.call(question, world)));
 }
 
 function requestOf(mount: MountEntry, path: string, body: Json): Request {

@@ -9,7 +9,7 @@ import { readJsonExact } from '../../../base/json.ts';
 import { jsonBytes } from '../../../base/json-text.ts';
 import { HTTP_BODIES_BYTES_MAX } from '../../../base/limits.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
@@ -34,7 +34,7 @@ export class CallBodies {
 
   /** Refusal 413 for a body that the other side would not take. */
   async encode(body: Json): Promise<Bytes> {
-    const bytes = await inTurns(jsonBytes(body), paceOf(this.#env));
+    const bytes = await runPaced(jsonBytes(body), paceOf(this.#env));
     if (bytes.length > HTTP_BODIES_BYTES_MAX) throw new Refusal(413, PERFORMANCE_TEXT.callTooLarge);
     return bytes;
   }
@@ -64,8 +64,8 @@ export class CallBodies {
     const ahead = this.#received?.id === id ? this.#received.parts : [];
     if (ahead.length > 0) this.#received = undefined;
     const pace = paceOf(this.#env);
-    const whole = ahead.length === 0 ? body : await inTurns(joined([...ahead, body]), pace);
-    const document = await inTurns(readJsonExact(text(whole)), pace);
+    const whole = ahead.length === 0 ? body : await runPaced(joined([...ahead, body]), pace);
+    const document = await runPaced(readJsonExact(text(whole)), pace);
     if (!isObject(document)) throw new MalformedFrame('the body of a call or reply is not a JSON object');
     return document;
   }

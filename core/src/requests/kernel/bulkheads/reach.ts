@@ -9,8 +9,8 @@ import type { Outside } from '../../../base/outside.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { EpochStart } from '../../../model/logical/context.ts';
+import type { ExternalContext, RunExternal } from '../../../model/logical/external-call.ts';
 import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
-import type { Reach, World } from '../../../model/logical/reach.ts';
 import type { Coverage } from '../../../replication/dr/keys/key-guard.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -45,7 +45,7 @@ export type ReachDeps = OutsideDeps & {
   /** Only on the main thread of the active node. */
   readonly calls?: OutsideCalls;
   /** Absent where this node stores nothing. */
-  readonly areKeysReplicated?: World['areKeysReplicated'];
+  readonly areKeysReplicated?: ExternalContext['areKeysReplicated'];
   readonly epochs: () => readonly EpochStart[];
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;
@@ -54,12 +54,12 @@ export type ReachDeps = OutsideDeps & {
 /** Makes a change outside, if it may begin. The work counts as a call from its first change on. */
 type Admit = <T>(noLease: string, change: () => Promise<T>) => Promise<T>;
 
-/** The `Reach` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
+/** The `RunExternal` of one mount. Its work is aborted with `owner`: the signal of the role, or of a job. */
 export function reachFrom(
   deps: ReachDeps & { readonly store: Store; readonly role: Signal },
   instance: MountInstance,
   owner: Signal,
-): Reach {
+): RunExternal {
   const { env, epochs, mayWrite, sharesCredentials } = deps;
   return async (
     work,
@@ -86,15 +86,17 @@ export function reachFrom(
     const store = storeInNamespace(deps.reachStore(deps.store, coverage), instance.namespace);
     // The work keeps the rights that it began with, so it must not see what a tenant has configured since.
     const isOfRoot = asServer === undefined && !instance.namespace && instance.uuid !== SYSTEM_MOUNT.uuid;
-    const readAll: World['readAll'] = (reading) =>
+    const readAll: ExternalContext['readAll'] = (reading) =>
       store.read(async (tx) => {
         const result = await reading(tx);
         if (isOfRoot && (await mayBeOfTenant(tx, instance.prefix))) throw new Refusal(503, MOVED);
         return result;
       });
-    const read: World['read'] = (reading) => readAll(async (tx) => reading(await instance.view(tx)));
-    const writeAll: World['writeAll'] = (writing) => store.transact(writing);
-    const write: World['write'] = (writing) => store.transact(async (tx) => writing(await instance.view(tx)));
+    const read: ExternalContext['read'] = (reading) =>
+      readAll(async (tx) => reading(await instance.view(tx)));
+    const writeAll: ExternalContext['writeAll'] = (writing) => store.transact(writing);
+    const write: ExternalContext['write'] = (writing) =>
+      store.transact(async (tx) => writing(await instance.view(tx)));
     const msMax = Math.max(REACH_MS_MAX, requestMsMax - ANSWER_MS);
     let late = false;
     const deadline = env.timers.sleep(msMax, signal).then(

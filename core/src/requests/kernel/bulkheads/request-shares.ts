@@ -121,7 +121,7 @@ function take(
 
 function waitOf({ core, target, request, forwarding }: Pass, mount: MountEntry): Wait {
   if (!backendAt(core.backends, mount)?.callsPerRequest) return 'work';
-  return forwarding === undefined && target.route.handlers[request.operation]?.ahead?.makes
+  return forwarding === undefined && target.route.handlers[request.operation]?.ahead?.leaseData
     ? 'secret'
     : 'call';
 }

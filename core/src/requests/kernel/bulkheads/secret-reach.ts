@@ -6,8 +6,8 @@ import { badRequest } from '../../../base/refusal.ts';
 import { SingleFlight } from '../../../base/single-flight.ts';
 import { mountOfLease, type SecretLease } from '../../../model/leases/lease.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
+import type { RunExternal } from '../../../model/logical/external-call.ts';
 import type { MountInstance, Mounts } from '../../../model/logical/instance.ts';
-import type { Reach } from '../../../model/logical/reach.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_REVOCATION, UNCONVERTED } from '../../../model/mounts/closed.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
@@ -22,7 +22,7 @@ const REVOCATIONS: Slot<SingleFlight<void>> = { create: () => new SingleFlight()
 export async function reachOfLease(
   { mounts, store }: Deps,
   lease: SecretLease,
-): Promise<{ readonly instance: MountInstance; readonly reach: Reach; readonly isConfined: boolean }> {
+): Promise<{ readonly instance: MountInstance; readonly reach: RunExternal; readonly isConfined: boolean }> {
   const { mount, isOfTenant } = await store.read(async (tx) => ({
     mount: lease.left && (await mountOfLease(tx, lease)),
     isOfTenant: await mayBeOfTenant(tx, lease.storage),

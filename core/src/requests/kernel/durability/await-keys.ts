@@ -1,6 +1,6 @@
 /** Holds an answer back while it rests on key material that the secondaries have not confirmed (R34), or on such a paths filter. */
 
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { revisedIn } from '../../../model/mounts/filter-revisions.ts';
 import { publicType } from '../../../model/mounts/mount.ts';
@@ -28,7 +28,10 @@ export function awaitKeys(pass: Pass): Promise<void> | undefined {
 }
 
 /** The world of a handler: in the namespace of its request, and with its keys tracked between its transactions too. */
-export function trackedWorld({ touched, request: { namespace } }: Pass, world: World): World {
+export function trackedWorld(
+  { touched, request: { namespace } }: Pass,
+  world: ExternalContext,
+): ExternalContext {
   if (touched === undefined && namespace === undefined) return world;
   const tracked = (tx: ReadTx) => {
     const root = inNamespace(withoutWrites(tx), undefined);

@@ -2,7 +2,7 @@
  * Which requests depend on the secondaries, under a write lease or in synchronous mode. With both off, a request pays for
  * `isGuarded` alone.
  */
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
 import { type Demand, Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import type { Pass } from '../matrix/pass.ts';
@@ -36,14 +36,14 @@ export function isCovered(pass: Pass): boolean {
 }
 
 /** The world of a handler that stores a password before it sets it outside: the secondaries have it first. */
-export function coveredWorld(pass: Pass, world: World): World {
+export function coveredWorld(pass: Pass, world: ExternalContext): ExternalContext {
   const held = refusalByExport(pass);
   // An export must not miss even what a read stores. Earlier requests have ended with its role change.
   if (held !== undefined)
     return { ...world, write: () => Promise.reject(held), writeAll: () => Promise.reject(held) };
   if (!isCovered(pass)) return world;
   const covered =
-    (write: World['write']): World['write'] =>
+    (write: ExternalContext['write']): ExternalContext['write'] =>
     async (work) => {
       await admit(pass);
       const result = await write(work);

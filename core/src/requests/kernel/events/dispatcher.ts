@@ -7,7 +7,7 @@
  */
 import { uuid } from '../../../base/ids.ts';
 import { Jobs } from '../../../base/jobs.ts';
-import { keepingUp, type Pace } from '../../../base/pace.ts';
+import { adaptivePace, type Pace } from '../../../base/pace.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Owner } from '../../../base/shares.ts';
 import type { Ending } from '../../../model/events/event.ts';
@@ -210,7 +210,7 @@ export class Dispatcher {
     while (this.#queue.length > 0 || (this.isOpen && this.#audience.hasStale)) {
       // The writers get their answers first, and the barrier loads a key that the commit has brought.
       await env.timers.sleep(this.#isBusy && this.isOpen ? BATCH_MS : 0, signal);
-      const round: Round = { pace: keepingUp(env) };
+      const round: Round = { pace: adaptivePace(env) };
       const taken = this.#queue.splice(0).reverse();
       await this.#audience.refresh(round.pace);
       for (this.#current = taken.pop(); this.#current && !signal.aborted; this.#current = taken.pop()) {

@@ -7,7 +7,7 @@ import { isObject } from '@holdfast/api/values';
 import { assert } from '../../../base/assert.ts';
 import { text } from '../../../base/bytes.ts';
 import { readJsonExact } from '../../../base/json.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
 import type { IdentityChange } from '../../../model/identity/change.ts';
 import { namesLocalAliases } from '../../../model/identity/group.ts';
@@ -114,7 +114,7 @@ export function forwardedAnswer(
 
 async function replyTo({ env }: Core, answering: Promise<HttpAnswer>): Promise<Json> {
   const { status, body } = await answering;
-  const document = await inTurns(readJsonExact(text(body)), paceOf(env));
+  const document = await runPaced(readJsonExact(text(body)), paceOf(env));
   assert(isObject(document), 'the answer to a forwarded request is a JSON object');
   if (status === 200) return document;
   const { errors, ...more } = document;

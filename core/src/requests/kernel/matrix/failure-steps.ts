@@ -3,7 +3,7 @@
 import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { dropLease, revokeMade } from '../../../model/leases/revoke.ts';
-import { NothingMade } from '../../../model/logical/reach.ts';
+import { NothingCreated } from '../../../model/logical/external-call.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
 import { Uncovered } from '../../../replication/dr/safety/write-guard.ts';
 import { confirmRead } from '../consistency/standby-read.ts';
@@ -29,7 +29,7 @@ async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Prom
   if (intent === undefined) return refusal;
   if (phase === 'reached' || phase === 'committed') {
     await core.store.transact((tx) => revokeMade(tx, tokenDeps(core), intent.id)).catch(() => undefined);
-  } else if (refusal instanceof NothingMade) {
+  } else if (refusal instanceof NothingCreated) {
     await core.store.transact((tx) => dropLease(tx, intent.id)).catch(() => undefined);
   }
   return refusal;

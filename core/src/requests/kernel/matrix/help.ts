@@ -5,7 +5,7 @@
 
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
@@ -34,12 +34,12 @@ export async function helpTarget({ core, router, help }: HelpDeps, request: Requ
   const found = await core.store.read((tx) => findMount(inNamespace(tx, request.namespace), request.path));
   const delegate = found && !found.mount.closed && backendAt(core.backends, found.mount)?.delegate;
   if (delegate) {
-    const ofPlugin = reaching({
-      async ask({ mount }) {
+    const ofPlugin = withExternalCall({
+      async prepare({ mount }) {
         if (isWithheldFromPlugin(core.config, mount, request)) throw badRequest(NOT_CANONICAL);
         return mount;
       },
-      reach: (mount: MountEntry, world) => delegate.help(world, mount, request),
+      call: (mount: MountEntry, world) => delegate.help(world, mount, request),
       handle: async (_context, bare: Json) => ({ bare }),
     });
     return { ...undeclared(request.operation, found.mount, ofPlugin), kind: 'help' };

@@ -6,7 +6,7 @@ import { notActive, Refusal } from '../../../base/refusal.ts';
 import { OverShare } from '../../../base/shares.ts';
 import { EntityNeeded, IdentityWrite } from '../../../model/identity/change.ts';
 import type { Delegate } from '../../../model/logical/delegate.ts';
-import { ReachFirst, type World } from '../../../model/logical/reach.ts';
+import { ExternalCallNeeded, type ExternalContext } from '../../../model/logical/external-call.ts';
 import { isRead } from '../../../model/logical/request.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
@@ -188,7 +188,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
   if (standby !== undefined && target.declaration.onStandbyNode !== 'serve') notActive();
   const work = transactionOf(pass, steps);
   try {
-    await (ahead.makes === undefined && standby === undefined
+    await (ahead.leaseData === undefined && standby === undefined
       ? store.read((tx) => work(withoutWrites(tx)))
       : store.transact(work, (writes) => beforeCommit(pass, writes)));
   } catch (failure) {
@@ -205,7 +205,7 @@ async function reachOutside(pass: Pass, steps: readonly Step[], stepAside: StepA
     core.mounts.of(target.mount).reach(
       (world) => {
         keepIntent(pass, world);
-        return ahead.reach(pass.question, worldOf(pass, world));
+        return ahead.call(pass.question, worldOf(pass, world));
       },
       { onlyLooks: ahead.onlyLooks, isCovered: isCovered(pass), requestMsMax: request.listener.requestMsMax },
     ),
@@ -245,7 +245,7 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   if (!isRead(request)) await admitWrites(pass);
   const call = callDelegate(pass, stepAside, async (world) => {
     // Kept at once, so that no later failure loses track of a secret.
-    pass.finding = await ahead.reach(pass.question, world);
+    pass.finding = await ahead.call(pass.question, world);
   });
   await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
@@ -255,7 +255,11 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   await runInside(pass, row.inside);
 }
 
-function callDelegate<T>(pass: Pass, stepAside: StepAside, work: (world: World) => Promise<T>): Promise<T> {
+function callDelegate<T>(
+  pass: Pass,
+  stepAside: StepAside,
+  work: (world: ExternalContext) => Promise<T>,
+): Promise<T> {
   const { core, target, request } = pass;
   pass.tx = undefined;
   // The supervisor checks the write lease.
@@ -263,7 +267,7 @@ function callDelegate<T>(pass: Pass, stepAside: StepAside, work: (world: World) 
   return stepAside(() => core.mounts.of(target.mount).reach(work, options));
 }
 
-function worldOf(pass: Pass, world: World): World {
+function worldOf(pass: Pass, world: ExternalContext): ExternalContext {
   const tracked = trackedWorld(pass, world);
   return pass.standby ? { ...tracked, write: notActive, writeAll: notActive } : coveredWorld(pass, tracked);
 }
@@ -284,12 +288,12 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
 
 /** Tries a handler that seldom needs the outside in one transaction. False when it does need it. */
 async function answeredAtOnce(pass: Pass, steps: readonly Step[]): Promise<boolean> {
-  if (!handlerOf(pass).ahead?.isSeldom) return false;
+  if (!handlerOf(pass).ahead?.hasLocalPath) return false;
   try {
     await runInside(pass, steps);
     return true;
   } catch (failure) {
-    if (failure instanceof ReachFirst) return false;
+    if (failure instanceof ExternalCallNeeded) return false;
     throw failure;
   }
 }

@@ -19,8 +19,8 @@ import { confirmLease, extendUnconfirmed, registerLease } from '../../../model/l
 import { authBlock, noteFirstLogin } from '../../../model/logical/auth-block.ts';
 import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller, Handler } from '../../../model/logical/context.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { grantToSpec } from '../../../model/logical/grant.ts';
-import type { World } from '../../../model/logical/reach.ts';
 import { isScan } from '../../../model/logical/request.ts';
 import { withoutSnapshot } from '../../../model/logical/snapshot-use.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
@@ -259,7 +259,7 @@ export function handlerOf({ target, request }: Pass): Handler<Endpoint> {
 }
 
 async function ask(pass: Pass): Promise<void> {
-  pass.question = await handlerOf(pass).ahead?.ask(contextOf(pass));
+  pass.question = await handlerOf(pass).ahead?.prepare(contextOf(pass));
 }
 
 async function handle(pass: Pass): Promise<void> {
@@ -328,7 +328,7 @@ function leaseOrigin({ core, request, caller, target }: Pass) {
 
 /** Stores the lease of a secret before it is made: it ends by itself when nobody confirms it. */
 async function intend(pass: Pass): Promise<void> {
-  const makes = handlerOf(pass).ahead?.makes;
+  const makes = handlerOf(pass).ahead?.leaseData;
   if (makes === undefined) return;
   pass.intent = await registerLease(txOf(pass), tokenDeps(pass.core), {
     ...leaseOrigin(pass),
@@ -341,7 +341,7 @@ async function intend(pass: Pass): Promise<void> {
 }
 
 /** Keeps that lease from expiring while the handler waits outside. If this fails, `confirmLease` refuses the request. */
-export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }: World): void {
+export function keepIntent({ core: { env }, intent }: Pass, { signal, writeAll }: ExternalContext): void {
   if (intent === undefined) return;
   new Jobs(env, undefined, createScope(signal)).every(EXTENSION_INTERVAL_MS, {
     name: 'extend the leases of pending secrets',

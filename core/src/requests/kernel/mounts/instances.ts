@@ -13,9 +13,9 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Wakeup } from '../../../base/wakeup.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Hosting } from '../../../model/logical/delegate.ts';
+import type { ExternalContext, ExternalOptions, RunExternal } from '../../../model/logical/external-call.ts';
 import type { MountInstance, Mounts, PoolSlot } from '../../../model/logical/instance.ts';
 import type { MountEvent } from '../../../model/logical/mount-events.ts';
-import type { Reach, ReachOptions, World } from '../../../model/logical/reach.ts';
 import type { MountPlugins, Supervision } from '../../../model/logical/supervision.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, type MountId, mountPrefix, parseMountPrefix } from '../../../model/mounts/mount.ts';
@@ -105,7 +105,7 @@ export class Instance implements MountInstance {
     return state.pools.of(slot);
   }
 
-  async reach<T>(work: (world: World) => Promise<T>, options?: ReachOptions): Promise<T> {
+  async reach<T>(work: (world: ExternalContext) => Promise<T>, options?: ExternalOptions): Promise<T> {
     const state = this.#state;
     if (state.kind === 'ended') throw roleLeft();
     state.calls += 1;
@@ -126,7 +126,7 @@ export class Instance implements MountInstance {
   }
 
   /** Runs `task` with a signal that a disable aborts. Undefined when the task was aborted, or the instance has ended. */
-  async runJob<T>(task: (signal: Signal, reach: Reach) => Promise<T>): Promise<T | undefined> {
+  async runJob<T>(task: (signal: Signal, reach: RunExternal) => Promise<T>): Promise<T | undefined> {
     const state = this.#state;
     if (state.kind === 'ended') return undefined;
     const scope = createScope(state.deps.role);

@@ -17,7 +17,7 @@ import {
 import { badRequest } from '../../../base/refusal.ts';
 import { ownerOf } from '../../../base/shares.ts';
 import { FairQueue } from '../../../base/turns.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type CatalogEntry, type CatalogKind, startPlugin } from '../../../model/mounts/external-plugins.ts';
 import type { Core } from '../core.ts';
 
@@ -36,12 +36,12 @@ const SCRATCH_BYTES_MAX = 8 * 1024 * 1024;
 const SCRATCH_KEYS_MAX = 1000;
 const QUEUE: Slot<FairQueue> = { create: () => new FairQueue(TRIALS_MAX) };
 
-export function pluginsOf({ outside }: World): Plugins {
+export function pluginsOf({ outside }: ExternalContext): Plugins {
   if (outside.plugins !== undefined) return outside.plugins;
   throw badRequest('plugin directory is not configured: set plugin_directory on every node');
 }
 
-export function tryPlugin(trial: Trial, world: World): Promise<TrialResult> {
+export function tryPlugin(trial: Trial, world: ExternalContext): Promise<TrialResult> {
   const plugins = pluginsOf(world);
   return trial.core.memory
     .of(QUEUE)

@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import { EMPTY, utf8 } from '../../../base/bytes.ts';
 import { jsonBytes } from '../../../base/json-text.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { NotActive, NotServing, Refusal, RefusalWithHeaders } from '../../../base/refusal.ts';
 import { OverShare } from '../../../base/shares.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -28,7 +28,7 @@ export async function answerOf(pass: Pass): Promise<HttpAnswer> {
   const { core, envelope, durability } = pass;
   const response = withHeaderWarnings(pass);
   if (pass.request.forwarded !== undefined) {
-    const body = await inTurns(jsonBytes(forwardedAnswer(pass, response)), paceOf(core.env));
+    const body = await runPaced(jsonBytes(forwardedAnswer(pass, response)), paceOf(core.env));
     return { status: 200, headers: JSON_HEADERS, body };
   }
   const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
@@ -55,7 +55,7 @@ export async function answerOf(pass: Pass): Promise<HttpAnswer> {
     return { status: response.status ?? 200, headers, body: jsonBody(bare) };
   }
   if (envelope === undefined) return { status: response?.status ?? 204, headers, body: EMPTY };
-  const body = await inTurns(jsonBytes(withNamespaceWarning(envelope, pass.request)), paceOf(core.env));
+  const body = await runPaced(jsonBytes(withNamespaceWarning(envelope, pass.request)), paceOf(core.env));
   return { status: response?.status ?? 200, headers, body };
 }
 

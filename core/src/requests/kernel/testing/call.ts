@@ -8,7 +8,7 @@ import { createScope } from '../../../base/scope.ts';
 import { type TestEnv, testEnv } from '../../../base/testing/env.ts';
 import { nobodyOutside } from '../../../base/testing/outside.ts';
 import type { Caller, Route } from '../../../model/logical/context.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
 import { testRequest } from '../../../model/logical/testing/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
@@ -93,7 +93,8 @@ export function handlerWorld(
       return act({ ...contextOf(core, tx, mount, request, validated), caller: what.caller, ...what.at });
     };
     const finding =
-      handler.ahead && (await handler.ahead.reach(await store.read(inTransaction(handler.ahead.ask)), world));
+      handler.ahead &&
+      (await handler.ahead.call(await store.read(inTransaction(handler.ahead.prepare)), world));
     return (await store.transact(inTransaction((context) => handler(context, finding)))) as Response;
   }
 
@@ -105,7 +106,7 @@ export function worldOf(
   { env, store, mounts }: Core,
   mount: MountEntry,
   outside: Outside = nobodyOutside,
-): World {
+): ExternalContext {
   return {
     instance: mounts.of(mount),
     env,

@@ -13,7 +13,7 @@ import { Memory } from '../../../base/memory.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import type { Caller, Route } from '../../../model/logical/context.ts';
-import { ReachFirst } from '../../../model/logical/reach.ts';
+import { ExternalCallNeeded } from '../../../model/logical/external-call.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { testRequest } from '../../../model/logical/testing/request.ts';
 import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
@@ -151,20 +151,20 @@ export async function mountedWorld(systemRoutes: readonly Route[] = [], checkWri
       const theLongWay = async () => {
         const asking = await locate(operation, path, asked, async (found) => {
           const { ahead } = handlerFor(found);
-          return ahead && { ahead, mount: found.context.mount, question: await ahead.ask(found.context) };
+          return ahead && { ahead, mount: found.context.mount, question: await ahead.prepare(found.context) };
         });
-        const finding = asking && (await asking.ahead.reach(asking.question, worldOf(core, asking.mount)));
+        const finding = asking && (await asking.ahead.call(asking.question, worldOf(core, asking.mount)));
         return locate(operation, path, asked, (found) => answer(found, finding));
       };
       const isSeldom = await locate(
         operation,
         path,
         asked,
-        async (found) => handlerFor(found).ahead?.isSeldom,
+        async (found) => handlerFor(found).ahead?.hasLocalPath,
       );
       if (!isSeldom) return await theLongWay();
       return await atOnce().catch((failure: unknown) => {
-        if (failure instanceof ReachFirst) return theLongWay();
+        if (failure instanceof ExternalCallNeeded) return theLongWay();
         throw failure;
       });
     } catch (failure) {

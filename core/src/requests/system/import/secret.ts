@@ -6,7 +6,7 @@ import type { History, Version } from '../../../backends/engines/kv-v2/history.t
 import { importSecret, migratedHistory, migratedVersion } from '../../../backends/engines/kv-v2/import.ts';
 import { checkMaxVersions } from '../../../backends/engines/kv-v2/numbers.ts';
 import { loadHistoryToChange } from '../../../backends/engines/kv-v2/secrets.ts';
-import { mapInTurns, type Pace, paceOf } from '../../../base/pace.ts';
+import { mapPaced, type Pace, paceOf } from '../../../base/pace.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
 import { type Json, NO_CONTENT } from '../../../model/logical/request.ts';
@@ -48,7 +48,7 @@ async function historyOf(metadata: Json, pace: Pace): Promise<History> {
   const numbers = Object.keys(versions);
   const history: History = {
     versions: Object.fromEntries(
-      await mapInTurns(numbers, pace, (number) => [number, versionOf(versions[number])] as const),
+      await mapPaced(numbers, pace, (number) => [number, versionOf(versions[number])] as const),
     ),
     currentVersion,
     oldestVersion,

@@ -4,7 +4,7 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
 import { secretsBelow, secretsLeftBy } from '../../../model/leases/owned.ts';
 import { claimRevocation, dropLease } from '../../../model/leases/revoke.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { mountOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -33,7 +33,7 @@ export function awaitedAmong(secrets: readonly SecretLease[]): readonly SecretLe
 /** Revokes one secret after the other, and removes its lease. `failed` says what follows when an engine could not. */
 export async function revokeAwaited(
   { core, secrets, force = false }: Order,
-  world: World,
+  world: ExternalContext,
   failed: (secret: SecretLease, failure: unknown) => Promise<'stop' | 'remove the lease'>,
 ): Promise<true> {
   if (secrets.length === 0) return true;

@@ -17,7 +17,7 @@ import {
 } from '../../../model/leases/renew.ts';
 import type { Extension } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_LEASE, UNCONVERTED } from '../../../model/mounts/closed.ts';
@@ -73,13 +73,13 @@ async function ask(call: Call) {
 
 async function reach(
   { core, renewed, incrementMs }: Awaited<ReturnType<typeof ask>>,
-  { writeAll }: World,
+  { writeAll }: ExternalContext,
 ): Promise<Outcome> {
   const { lease } = renewed;
   const { renew, extend } = engineNamed(core.backends, lease.mountType)?.secrets ?? {};
   if (renew === undefined && extend === undefined) return {};
   await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
-  const tell = async (world: World): Promise<Outcome> => {
+  const tell = async (world: ExternalContext): Promise<Outcome> => {
     if (extend !== undefined) return { extension: await extend(lease, incrementMs, world) };
     await renew?.(lease.internal, lease.expireTime, world);
     return { told: renewed };
@@ -117,9 +117,9 @@ async function handle(call: Call, { told, extension }: Outcome): Promise<Respons
   };
 }
 
-const update = reaching({
-  ask: (context) => ask(context as Call),
-  reach,
+const update = withExternalCall({
+  prepare: (context) => ask(context as Call),
+  call: reach,
   handle: (context, outcome: Outcome) => handle(context as Call, outcome),
 });
 

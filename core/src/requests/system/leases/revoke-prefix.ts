@@ -10,7 +10,7 @@ import { loggedCause, noteRevokeError, revokeLease } from '../../../model/leases
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../../model/leases/secret-revoker.ts';
 import { endedLease, nothingEnded } from '../../../model/logical/ended.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
@@ -42,7 +42,7 @@ async function leftBelow(tx: ReadTx, given: string): Promise<readonly SecretLeas
   );
 }
 
-async function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Promise<string> {
+async function reach(order: Awaited<ReturnType<typeof ask>>, world: ExternalContext): Promise<string> {
   const { core, prefix, force, owner } = order;
   await revokeAwaited(order, world, async (secret, failure) => {
     if (!force) {
@@ -60,7 +60,7 @@ async function reach(order: Awaited<ReturnType<typeof ask>>, world: World): Prom
   return prefix;
 }
 
-/** 204 when all are revoked, 202 when the expiry job goes on with them. `hasRevoked` says that `reach` has ended some already. */
+/** 204 when all are revoked, 202 when the expiry job goes on with them. `hasRevoked` says that `call` has ended some already. */
 async function handle(
   { tx, core, fields, markEnded }: Call,
   prefix: string,
@@ -87,13 +87,13 @@ async function handle(
 
 export function revokeBelow({ force }: { readonly force: boolean }) {
   // The kernel passes a SystemContext to every sys route.
-  return reaching({
-    async atOnce(context) {
+  return withExternalCall({
+    async tryLocal(context) {
       const { secrets, prefix } = await ask(context as Call, force);
       return secrets.length > 0 ? undefined : handle(context as Call, prefix, force, false);
     },
-    ask: (context) => ask(context as Call, force),
-    reach,
+    prepare: (context) => ask(context as Call, force),
+    call: reach,
     handle: (context, prefix: string) => handle(context as Call, prefix, force, true),
   });
 }

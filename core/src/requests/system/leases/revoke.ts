@@ -21,7 +21,7 @@ import {
 } from '../../../model/leases/revoke.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { endedLease, nothingEnded } from '../../../model/logical/ended.ts';
-import { reaching, type World } from '../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -53,7 +53,7 @@ async function ask(call: Call) {
 
 async function reach(
   { core, secret }: Awaited<ReturnType<typeof ask>>,
-  world: World,
+  world: ExternalContext,
 ): Promise<SecretLease | undefined> {
   if (secret === undefined) return undefined;
   await world.writeAll((tx) => claimRevocation(tx, tokenDeps(core), secret.id, false, REACH_MS_MAX));
@@ -98,9 +98,9 @@ async function refusePrefix(tx: ReadTx, id: string): Promise<void> {
     throw badRequest('nothing was revoked: this is a prefix of lease IDs; use sys/leases/revoke-prefix');
 }
 
-const update = reaching({
-  ask: (context) => ask(context as Call),
-  reach,
+const update = withExternalCall({
+  prepare: (context) => ask(context as Call),
+  call: reach,
   handle: (context, revoked: SecretLease | undefined) => handle(context as Call, revoked),
 });
 

@@ -9,7 +9,7 @@ import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { notFound } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import {
   CATALOG_KINDS,
@@ -58,7 +58,7 @@ function showing<C extends Place>(
   });
 }
 
-async function stateOf(core: Core, { outside }: World, entry: CatalogEntry): Promise<State> {
+async function stateOf(core: Core, { outside }: ExternalContext, entry: CatalogEntry): Promise<State> {
   const problem = outside.plugins
     ? (await outside.plugins.check(entry))?.message
     : 'this node has no plugin_directory';

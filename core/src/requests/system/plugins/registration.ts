@@ -3,7 +3,7 @@ import type { sysPluginsCatalogOfType } from '@holdfast/api/endpoints/sys-plugin
 import { sameJson } from '../../../base/json.ts';
 import { PluginFailure, WRONG_PROTOCOL } from '../../../base/plugins.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { World } from '../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
 import { checkedCatalogEntry } from '../../../model/mounts/catalog-entry.ts';
 import {
@@ -78,7 +78,7 @@ function parseEntry({ kind, name }: Named, fields: Call['fields']): CatalogEntry
 
 async function inspect(
   { core, entry, detects }: Trial & { readonly detects: boolean },
-  world: World,
+  world: ExternalContext,
 ): Promise<Inspected> {
   const problem = await pluginsOf(world).check(entry);
   if (problem !== undefined && problem.kind !== 'checksum')
@@ -128,7 +128,11 @@ function agreedVersion({ name, version }: CatalogEntry, reported: string): strin
 }
 
 /** Mounts switch to a new entry at once, so one that cannot start must not replace one that works. */
-async function keepWorkingEntry(core: Core, world: World, { entry, failure }: Inspected): Promise<void> {
+async function keepWorkingEntry(
+  core: Core,
+  world: ExternalContext,
+  { entry, failure }: Inspected,
+): Promise<void> {
   // A refused setup may only lack the options of a mount.
   if (failure === undefined || failure.kind === 'refused') return;
   const before = await world.readAll((tx) => catalogEntry(tx, entry));

@@ -3,7 +3,7 @@
 import { sysPoliciesAcl, sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { textOf, withoutMark } from '@holdfast/api/text';
 import { fromBase64Lines } from '../../../base/bytes.ts';
-import { inTurns, paceOf } from '../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { stopwatch } from '../../../base/stopwatch.ts';
 import { rfc3339 } from '../../../base/time.ts';
@@ -87,7 +87,7 @@ export async function writePolicy(
     [...renamed, ...remarks, ...warnings],
     [
       ...resetWarnings(fields, before, settings),
-      ...(await inTurns(invisiblePathWarnings(text), paceOf(env))),
+      ...(await runPaced(invisiblePathWarnings(text), paceOf(env))),
     ],
   );
 }
@@ -101,7 +101,7 @@ async function patchPolicy(call: PolicyCall): Promise<Response> {
   checkVersion({ ...fields, cas_required: false }, before);
   const text = fields.policy === undefined ? before.text : policyText(fields.policy);
   const warnings = await storeVersion(call, before, text, patchedSettings(fields, before, now));
-  const invisible = await inTurns(invisiblePathWarnings(text), paceOf(env));
+  const invisible = await runPaced(invisiblePathWarnings(text), paceOf(env));
   return { status: 200, data: null, warnings: [...warnings, ...invisible] };
 }
 

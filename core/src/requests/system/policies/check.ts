@@ -1,7 +1,7 @@
 /** sys/policies/check: what the text of a policy grants on a path. It stores and caches nothing. */
 
 import { type PolicyCheck, sysPoliciesCheck } from '@holdfast/api/endpoints/sys-policies';
-import { inTurns, mapInTurns, paceOf } from '../../../base/pace.ts';
+import { mapPaced, paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { backendOf, findMount } from '../../../model/mounts/table.ts';
 import { descend } from '../../../model/namespaces/registry.ts';
@@ -22,10 +22,10 @@ export const policiesCheckRoute = systemRoute(sysPoliciesCheck, {
     if (path === '') throw badRequest('missing path');
     const pace = paceOf(env);
     const [matching, now] = [{ semantics: givenSemantics(fields.semantics) }, env.clock.now()];
-    const parsed = await inTurns(readPolicy(policyText(fields.policy)), pace);
+    const parsed = await runPaced(readPolicy(policyText(fields.policy)), pace);
     const live = parsed.rules.filter(({ expireTime = Infinity }) => expireTime > now);
-    const rules = await mapInTurns(live, pace, (rule) => ({ ...rule, matching }));
-    const index = await inTurns(compileRules(rules, undefined), pace);
+    const rules = await mapPaced(live, pace, (rule) => ({ ...rule, matching }));
+    const index = await runPaced(compileRules(rules, undefined), pace);
     const { capabilities, rule } = explain(index, await asHandled({ tx, core }, path));
     const data: PolicyCheck = {
       capabilities,

@@ -5,7 +5,7 @@ import { assert } from '../../../base/assert.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Later } from '../../../model/logical/recovery.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { snapshotUseOf } from '../../../model/logical/snapshot-use.ts';
@@ -110,10 +110,10 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
   });
 }
 
-export const recoverPath: NonNullable<Route['recoverPath']> = reaching({
+export const recoverPath: NonNullable<Route['recoverPath']> = withExternalCall({
   // The kernel passes a SystemContext to this handler.
-  ask: (context) => ask(context as SystemContext),
-  reach: ({ core, id, order, caller, request }, { signal }) =>
+  prepare: (context) => ask(context as SystemContext),
+  call: ({ core, id, order, caller, request }, { signal }) =>
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
       const { past, now } = order.mounts;
       const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };

@@ -9,7 +9,7 @@ import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { DeletionTrace } from '../../../model/logical/recovery.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
@@ -103,10 +103,10 @@ async function dated(
   });
 }
 
-const read = reaching({
+const read = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  ask: (context) => ask(context as Call),
-  reach: ({ asker, fields }) =>
+  prepare: (context) => ask(context as Call),
+  call: ({ asker, fields }) =>
     asker.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(asker, fields, snapshot)),
   handle: async (_context, data: RecoveryChanges) => ({ data }),
   onlyLooks: true,

@@ -2,7 +2,7 @@
 
 import { hasDeletedVersions } from '../../../backends/engines/kv/recovery.ts';
 import { METADATA } from '../../../backends/engines/kv-v2/secrets.ts';
-import { inTurns } from '../../../base/pace.ts';
+import { runPaced } from '../../../base/pace.ts';
 import { deniedByPolicy, type Refusal } from '../../../base/refusal.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
@@ -23,7 +23,7 @@ export async function refuseEscape(
   operations: readonly Capability[],
 ): Promise<void> {
   if (from === to) return;
-  const path = await inTurns(
+  const path = await runPaced(
     findEscape(await permits.below(from), await permits.below(to), operations),
     pace,
   );

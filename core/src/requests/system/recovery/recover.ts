@@ -2,7 +2,7 @@
 
 import { sysRecoveryRecover } from '@holdfast/api/endpoints/sys-recovery';
 import type { Route } from '../../../model/logical/context.ts';
-import { reaching } from '../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { recoverPath } from './by-path.ts';
@@ -26,10 +26,10 @@ async function ask(call: Call) {
   };
 }
 
-const update = reaching({
+const update = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
-  ask: (context) => ask(context as Call),
-  async reach({ asker, order, planId, origin }, { env, signal }) {
+  prepare: (context) => ask(context as Call),
+  async call({ asker, order, planId, origin }, { env, signal }) {
     const job = startJob(asker, order, planId, origin);
     await Promise.race([job.ended, env.timers.sleep(WAIT_MS, signal)]);
     if (job.failure !== undefined) throw job.failure;

@@ -6,7 +6,7 @@ import {
   sysReplicationDrPutBack,
   sysReplicationDrPutBackSet,
 } from '@holdfast/api/endpoints/sys-replication-safety';
-import { mapInTurns, paceOf } from '../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -242,7 +242,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
     kept.set.cause === 'performance' ? core.replication.performanceMonitor : core.replication;
   if (count > 0) history.record('put-back', 'info', `An operator put back stranded writes: ${count}.`);
   const told = outcomes.filter(({ reason }) => !fields.all || reason !== NOTHING);
-  const results = await mapInTurns(told, paceOf(core.env), ({ item, ...outcome }) => ({
+  const results = await mapPaced(told, paceOf(core.env), ({ item, ...outcome }) => ({
     path: item.path,
     ...outcome,
   }));

@@ -14,7 +14,7 @@
  *   -   Nothing is stored here. After an error the caller drops the draft, and the ledger is as it was.
  */
 import { sameValue } from '../../../base/bytes.ts';
-import { inTurns, LARGE_BYTES, type Pace } from '../../../base/pace.ts';
+import { LARGE_BYTES, type Pace, runPaced } from '../../../base/pace.ts';
 import type { Write } from '../../engine/engine.ts';
 import type { IndexDraft } from '../draft.ts';
 import { EPOCHS_KEY, extendsHistory } from '../epochs.ts';
@@ -76,7 +76,7 @@ export async function applyCommit(
     }
     await pace();
   }
-  if (draft.isLarge) await inTurns(draft.digest(), pace);
+  if (draft.isLarge) await runPaced(draft.digest(), pace);
   const { index } = draft.position;
   if (expected?.root === undefined || (expected.index ?? index) !== index) return 'unknown';
   return draft.content().head.root === expected.root ? 'matches' : 'differs';

@@ -9,7 +9,7 @@
 import { messageOf } from '@holdfast/api/values';
 import { INBOX_BYTES_MAX, INBOX_OPS_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { inTurns, LARGE_BYTES, paceOf, type Steps } from '../../../base/pace.ts';
+import { LARGE_BYTES, paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { GenerationFolder, GenerationFolders } from '../../engine/volume.ts';
 import { assertFollows, assertInEpoch } from '../apply/apply-commit.ts';
@@ -136,7 +136,7 @@ export class FileInbox implements Inbox {
     this.#receivingUntil = Number.POSITIVE_INFINITY;
     try {
       if (records[0]?.index !== this.#tip().index + 1) return false;
-      const run = await inTurns(this.#check(records), paceOf(env));
+      const run = await runPaced(this.#check(records), paceOf(env));
       if (run === undefined || !(await this.#folder().hasRoom(COPIES * (this.#total('bytes') + bytes))))
         return false;
       await this.#files.append(records, { ...run, head: head?.index === run.last.index ? head : undefined });

@@ -1,7 +1,7 @@
 /** Tries computed from the stored rows, and the comparison of what is stored with what is in memory. */
 
 import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
-import { inTurns, type Pace } from '../../../base/pace.ts';
+import { type Pace, runPaced } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { slabUtf8 } from '../../../base/slab.ts';
 import {
@@ -104,7 +104,7 @@ export async function trieOfData(
     }
     progress(page.length);
   }
-  return inTurns(sorter.finish(sha256), pace);
+  return runPaced(sorter.finish(sha256), pace);
 }
 
 /** The same as pages of `index`, in a new file. `progress` hears the size of each page of entries. */

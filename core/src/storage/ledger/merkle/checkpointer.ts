@@ -3,7 +3,7 @@
  * A failure here costs memory and start time, never data.
  */
 import { toHex, utf8 } from '../../../base/bytes.ts';
-import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
+import { type Pace, paceOf, runPaced } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import { NoRoom } from '../../engine/engine.ts';
@@ -203,8 +203,8 @@ export class Checkpointer {
     await machine.exclusive(async () => {
       const before = this.#triesOf(pages);
       const turns = paceOf(machine.env);
-      const shared = await inTurns(rebased(before.shared, classes.shared.pages, machine.sha256), turns);
-      const local = await inTurns(rebased(before.local, classes.local.pages, machine.sha256), turns);
+      const shared = await runPaced(rebased(before.shared, classes.shared.pages, machine.sha256), turns);
+      const local = await runPaced(rebased(before.local, classes.local.pages, machine.sha256), turns);
       machine.rest({ shared, local });
       pages.use(classes);
     });

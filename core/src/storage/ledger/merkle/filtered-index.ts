@@ -7,7 +7,7 @@
 
 import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { inTurns, type Pace, paceOf } from '../../../base/pace.ts';
+import { type Pace, paceOf, runPaced } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { slabUtf8 } from '../../../base/slab.ts';
 import { type Key, keyAfter, type Write } from '../../engine/engine.ts';
@@ -115,7 +115,7 @@ export class FilteredIndex {
         await pace();
       }
     }
-    await inTurns(edit.digest(), pace);
+    await runPaced(edit.digest(), pace);
     return edit.finish();
   }
 
@@ -155,11 +155,11 @@ export class FilteredIndex {
         next = last && keyAfter(last.key);
         await pace();
         if (work - hashed < UNHASHED_KEYS_MAX) continue;
-        await inTurns(edit.digest(), pace);
+        await runPaced(edit.digest(), pace);
         hashed = work;
       }
     }
-    await inTurns(edit.digest(), pace);
+    await runPaced(edit.digest(), pace);
     this.#follows = work > FEW_EXCLUDED;
     return edit;
   }

@@ -1,7 +1,7 @@
 /** The entries of one key class, gathered in key order, from which a Merkle index is built. */
 
 import type { Bytes } from '../../../base/bytes.ts';
-import { inTurns, type Pace, type Steps } from '../../../base/pace.ts';
+import { type Pace, runPaced, type Steps } from '../../../base/pace.ts';
 import { slabUtf8 } from '../../../base/slab.ts';
 import type { Key } from '../../engine/engine.ts';
 import type { PagedClass } from '../pages/page-writer.ts';
@@ -49,7 +49,7 @@ export class GatheredIndex {
   /** Takes no entry afterwards. */
   async trie(pace: Pace): Promise<Trie<'memory'>> {
     for (let bucket = 0; this.#trie === undefined && bucket < BUCKETS; bucket++)
-      await inTurns(this.move(bucket), pace);
+      await runPaced(this.move(bucket), pace);
     this.#trie ??= this.#builder.finish();
     return this.#trie;
   }

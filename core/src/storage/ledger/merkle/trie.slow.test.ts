@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sha256 } from '../../../../../server/src/crypto/symmetric.ts';
 import { type Bytes, concat, toHex, utf8 } from '../../../base/bytes.ts';
-import { atOnce } from '../../../base/pace.ts';
+import { runSync } from '../../../base/pace.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import { rootsOf } from '../content.ts';
 import { dice } from '../testing/world.ts';
@@ -122,7 +122,7 @@ it('deep in a large trie, edits one by one and a builder give the root of the de
     const sorter = new TrieSorter();
     for (const [key, value] of model) sorter.add(deep(key), hashOf(value));
     assert.equal(root, rootByDefinition(model, deep));
-    assert.equal(toHex(atOnce(sorter.finish(sha256)).root), root);
+    assert.equal(toHex(runSync(sorter.finish(sha256)).root), root);
   }
 });
 
@@ -185,7 +185,7 @@ it('a sorter fed in any order makes the same trie, whatever the size', () => {
     const model = new Map(Array.from({ length: size }, (_, i) => [`k${i}`, `v${i}`]));
     const sorter = new TrieSorter();
     for (const [key, value] of model) sorter.add(hashOf(key), hashOf(value));
-    const sorted = atOnce(sorter.finish(sha256));
+    const sorted = runSync(sorter.finish(sha256));
     assert.equal(toHex(sorted.root), rootByDefinition(model), `${size}`);
     assert.equal(sorted.count, size);
   }
@@ -258,7 +258,7 @@ it('hashes that begin alike are sorted, found and deleted like all others', () =
       edit.set(hash, hash);
       return toHex(root);
     });
-    const sorted = atOnce(sorter.finish(sha256));
+    const sorted = runSync(sorter.finish(sha256));
     assert.equal(toHex(sorted.root), toHex(edit.finish().root));
     const back = new TrieEdit(sorted, sha256);
     for (const hash of hashes.reverse()) {

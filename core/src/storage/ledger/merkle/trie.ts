@@ -21,7 +21,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, toHex } from '../../../base/bytes.ts';
-import { atOnce, type Steps } from '../../../base/pace.ts';
+import { runSync, type Steps } from '../../../base/pace.ts';
 
 export const LEAF_ENTRIES_MAX = 32;
 export const HASH_BYTES = 32;
@@ -469,7 +469,7 @@ export class TrieBuilder {
   }
 
   #closeBucket(): void {
-    this.#buckets[this.#bucket] = atOnce(this.#built(this.#entries.subarray(0, this.#length), 2));
+    this.#buckets[this.#bucket] = runSync(this.#built(this.#entries.subarray(0, this.#length), 2));
     this.#length = 0;
   }
 

@@ -9,7 +9,7 @@ import type { Env } from '../../../../base/env.ts';
 import { OUTAGE_STATUS, Outage } from '../../../../base/outage.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import { type Context, route, withRole } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { reasonOf } from '../../jose/answer.ts';
 import { type Config, hasBrowserLogins, issuerOf } from '../config.ts';
@@ -32,7 +32,7 @@ type Question = {
 const CLIENT_NONCE_MAX = 256;
 
 export const authUrlRoute = withRole(
-  route(jwtOidcAuthUrl, { update: reaching({ ask, reach, handle }) }),
+  route(jwtOidcAuthUrl, { update: withExternalCall({ prepare: ask, call: reach, handle }) }),
   requestedRole,
 );
 
@@ -50,7 +50,7 @@ async function ask({ view, fields, request }: Context<typeof jwtOidcAuthUrl>): P
   return { config, name, role, redirectUri, clientNonce, remoteAddress };
 }
 
-async function reach(question: Question, world: World): Promise<string> {
+async function reach(question: Question, world: ExternalContext): Promise<string> {
   try {
     return await addressFor(question, world);
   } catch (failure) {
@@ -69,7 +69,7 @@ async function handle(_call: Context<typeof jwtOidcAuthUrl>, address: string): P
 }
 
 /** Throws Fault when the role does not allow the redirect URI, or the issuer is not known. */
-async function addressFor(question: Question, world: World): Promise<string> {
+async function addressFor(question: Question, world: ExternalContext): Promise<string> {
   const { config, role, name, clientNonce, remoteAddress } = question;
   const { env } = world;
   const { bare, namespace } = withoutNamespace(question);

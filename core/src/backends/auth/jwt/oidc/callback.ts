@@ -9,7 +9,7 @@ import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
 import { OUTAGE_STATUS, Outage, statusAfter } from '../../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { reasonOf } from '../../jose/answer.ts';
 import type { Claims } from '../../jose/signed-token.ts';
@@ -34,8 +34,8 @@ const NO_STATE =
   'Expired or missing OAuth state. A login attempt is single-use, and expires after 10 minutes or when the server restarts or fails over: start it again.';
 
 export const callbackRoute = route(jwtOidcCallback, {
-  read: reaching({ ask, reach, handle }),
-  update: reaching({ ask: askPosted, reach: reachPosted, handle: handlePosted }),
+  read: withExternalCall({ prepare: ask, call: reach, handle }),
+  update: withExternalCall({ prepare: askPosted, call: reachPosted, handle: handlePosted }),
 });
 
 type Question = {
@@ -70,7 +70,7 @@ async function ask({ view, fields, request }: Call): Promise<Question> {
   return { config, state, code, clientNonce, remoteAddress };
 }
 
-async function reach(question: Question, world: World): Promise<Finding> {
+async function reach(question: Question, world: ExternalContext): Promise<Finding> {
   const { config, state, clientNonce, remoteAddress } = question;
   const login = end(world, state);
   if (login === undefined || !hasBrowserLogins(config)) throw failed(NO_STATE);
@@ -91,7 +91,7 @@ async function reach(question: Question, world: World): Promise<Finding> {
 }
 
 async function claimsOf(
-  world: World,
+  world: ExternalContext,
   { config, code: given }: Question,
   login: StartedLogin,
   role: Role,
@@ -122,7 +122,7 @@ async function claimsOf(
 
 /** A login does without what the issuer says besides, unless an outage withholds a claim that the role needs. */
 async function moreClaims(
-  world: World,
+  world: ExternalContext,
   discovery: Discovery,
   accessToken: string,
   claims: Claims,
@@ -175,7 +175,7 @@ async function askPosted({ view, fields }: Call): Promise<Posted> {
   return { state, code, idToken };
 }
 
-async function reachPosted({ state, code, idToken }: Posted, world: World): Promise<boolean> {
+async function reachPosted({ state, code, idToken }: Posted, world: ExternalContext): Promise<boolean> {
   return post(world, state, { code, idToken });
 }
 

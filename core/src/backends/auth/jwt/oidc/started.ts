@@ -6,8 +6,8 @@
 import { toBase64Url } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { SharedCache } from '../../../../base/shared-cache.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import { ownerOfMount, type PoolSlot } from '../../../../model/logical/instance.ts';
-import type { World } from '../../../../model/logical/reach.ts';
 
 export type StartedLogin = {
   readonly role: string;
@@ -31,7 +31,7 @@ export type StartedLogin = {
 /** `mount` is a UUID: a state is valid only at the mount that issued it. */
 type Kept = StartedLogin & { readonly mount: string; readonly until: number };
 
-type Mount = Pick<World, 'env' | 'instance'>;
+type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 
 const LOGIN_MS_MAX = 10 * 60_000;
 /** Of all mounts together: far more than log in within that time. */

@@ -7,7 +7,7 @@ import type { Signal } from '../../../../base/env.ts';
 import { sameJson } from '../../../../base/json.ts';
 import { type DatabaseProcess, type PluginDatabase, PluginFailure } from '../../../../base/plugins.ts';
 import { orAborted } from '../../../../base/scope.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { PluginUnavailable } from '../../../../model/logical/supervision.ts';
 import type { PluginId } from '../../../../model/mounts/external-plugins.ts';
@@ -43,7 +43,7 @@ const INSTANCES = {
 };
 
 /** In the instance that the connection keeps. */
-export function inKeptInstance<T>(world: World, target: PluginTarget, work: Work<T>): Promise<T> {
+export function inKeptInstance<T>(world: ExternalContext, target: PluginTarget, work: Work<T>): Promise<T> {
   const { plugin, connection, login } = target;
   const config = configOf(world.env, connection, login);
   const user = { ...INSTANCES, plugin, key: connection.name, revision: JSON.stringify(config) };
@@ -63,7 +63,7 @@ export function inKeptInstance<T>(world: World, target: PluginTarget, work: Work
 }
 
 /** Logs in anew. */
-export function inFreshInstance<T>(world: World, target: PluginTarget, work: Work<T>): Promise<T> {
+export function inFreshInstance<T>(world: ExternalContext, target: PluginTarget, work: Work<T>): Promise<T> {
   return transiently(world, target, async (instance) => {
     await initialize(world, instance, configOf(world.env, target.connection, target.login), true);
     return work(usersOf(world, target, instance.database, async () => true));
@@ -71,7 +71,11 @@ export function inFreshInstance<T>(world: World, target: PluginTarget, work: Wor
 }
 
 /** Has the plugin check the connection's fields, and returns those that it wants added or changed. */
-export async function tryInitialize(world: World, target: PluginTarget, verifies: boolean): Promise<Json> {
+export async function tryInitialize(
+  world: ExternalContext,
+  target: PluginTarget,
+  verifies: boolean,
+): Promise<Json> {
   const { connection, login } = target;
   const config = configOf(world.env, connection, login);
   const returned = await transiently(world, target, (instance) =>
@@ -97,7 +101,7 @@ export function spellingsOf(secret: string): readonly string[] {
 }
 
 /** Closes the instances of connections that are gone, or built in by now. */
-export async function releaseUnused({ instance, read }: World): Promise<void> {
+export async function releaseUnused({ instance, read }: ExternalContext): Promise<void> {
   for (const name of instance.plugins.keys()) {
     if (!(await read((view) => getConnectionOfUsers(view, name)))?.external)
       void instance.plugins.release(name);
@@ -106,7 +110,7 @@ export async function releaseUnused({ instance, read }: World): Promise<void> {
 
 /** One at a time for a connection, because each may need a process. */
 function transiently<T>(
-  world: World,
+  world: ExternalContext,
   { plugin, connection }: PluginTarget,
   work: (instance: Instance) => Promise<T>,
 ): Promise<T> {
@@ -117,7 +121,7 @@ function transiently<T>(
 }
 
 async function initialize(
-  { signal }: World,
+  { signal }: ExternalContext,
   { database }: Instance,
   config: Json,
   verifies: boolean,
@@ -134,7 +138,7 @@ async function initialize(
 }
 
 /** False when the database refuses the password, which another cluster may have rotated. */
-async function testLogin(world: World, target: PluginTarget, instance: Instance): Promise<boolean> {
+async function testLogin(world: ExternalContext, target: PluginTarget, instance: Instance): Promise<boolean> {
   instance.isDenied = await tryInitialize(world, target, true).then(
     () => false,
     (error: unknown) => failedAs(error, 'denied'),
@@ -143,7 +147,7 @@ async function testLogin(world: World, target: PluginTarget, instance: Instance)
 }
 
 function usersOf(
-  { signal }: World,
+  { signal }: ExternalContext,
   { connection, login }: PluginTarget,
   database: PluginDatabase,
   logsIn: () => Promise<boolean>,

@@ -3,7 +3,7 @@ import { identityOidcIntrospect } from '@holdfast/api/endpoints/identity-oidc';
 import { JSON_STRING_BYTES_MAX } from '../../../../base/limits.ts';
 import { entityOfToken } from '../../../../model/identity/entity.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
 import { type ParsedJwt, parseJwt } from '../../../../model/wrapping/jwt.ts';
 import { identityTokenUrls } from './config.ts';
@@ -31,7 +31,7 @@ async function ask({ tx, env, fields }: Call): Promise<Question> {
   return { jwt, signer: keys.find((key) => key.kid === kid && key.alg === alg) };
 }
 
-async function reach({ jwt, signer }: Question, { env }: World): Promise<Finding> {
+async function reach({ jwt, signer }: Question, { env }: ExternalContext): Promise<Finding> {
   const { keys } = env.crypto;
   const key = signer === undefined ? undefined : keys.readJwk(signer);
   if (jwt === undefined || signer === undefined || key === undefined) return { jwt, signed: false };
@@ -60,7 +60,7 @@ async function handle({ tx, env, fields, ...here }: Call, { jwt, signed }: Findi
 }
 
 export const oidcIntrospectRoute = route(identityOidcIntrospect, {
-  update: reaching({ ask, reach, handle }),
+  update: withExternalCall({ prepare: ask, call: reach, handle }),
 });
 
 function inactive(error: string): Response {

@@ -8,7 +8,7 @@ import {
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
-import { reaching } from '../../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { checkPlainName } from '../name.ts';
@@ -55,12 +55,12 @@ export const oidcKeyRoute = route(
         },
       };
     },
-    update: reaching({
-      ask: async (call) => {
+    update: withExternalCall({
+      prepare: async (call) => {
         const { before, settings } = await changeOf(call);
         return { algorithm: settings.algorithm, count: needsPairs(before, settings) ? 2 : 0 };
       },
-      reach: makePairs,
+      call: makePairs,
       handle: async (call, made) => {
         const { before, settings } = await changeOf(call);
         const { tx, env, fields } = call;
@@ -85,13 +85,13 @@ export const oidcKeyRoute = route(
 );
 
 export const oidcKeyRotateRoute = route(identityOidcKeyRotate, {
-  update: reaching({
-    ask: async ({ tx, fields }) => {
+  update: withExternalCall({
+    prepare: async ({ tx, fields }) => {
       checkDuration('verification_ttl', fields.verification_ttl ?? 0);
       const { algorithm, pairs } = await keyToRotate(tx, fields.name);
       return { algorithm, count: pairs === undefined ? 2 : 1 };
     },
-    reach: makePairs,
+    call: makePairs,
     handle: async ({ tx, env, fields }, made) => {
       const key = await keyToRotate(tx, fields.name);
       const { pairs, algorithm } = key;

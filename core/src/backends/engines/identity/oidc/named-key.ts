@@ -14,7 +14,7 @@ import type { Asker } from '../../../../base/crypto.ts';
 import { uuid } from '../../../../base/ids.ts';
 import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import { getFrozenKeys, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 
@@ -134,7 +134,7 @@ export function allowsClient({ allowedClientIds }: Pick<NamedKey, 'allowedClient
   return allowedClientIds.includes('*') || allowedClientIds.includes(id);
 }
 
-type Maker = Pick<World, 'env'> & Asker;
+type Maker = Pick<ExternalContext, 'env'> & Asker;
 
 export async function newPair(maker: Maker, algorithm: Algorithm): Promise<KeyPair> {
   const { env } = maker;

@@ -5,7 +5,7 @@ import { base62 } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
-import { reaching } from '../../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import { checkPlainName } from '../name.ts';
 import { checkClaims, plainTemplate } from './claims.ts';
@@ -27,9 +27,9 @@ export const oidcRoleRoute = route(
       const { clientId, key, template, ttlMs } = role;
       return { data: { client_id: clientId, key, template, ttl: Math.floor(ttlMs / 1000) } };
     },
-    update: reaching({
-      ask: async (call) => lackingPairs((await changeOf(call)).key),
-      reach: makePairs,
+    update: withExternalCall({
+      prepare: async (call) => lackingPairs((await changeOf(call)).key),
+      call: makePairs,
       handle: async (call, made) => {
         const { before, role, key } = await changeOf(call);
         const { tx, env, fields } = call;

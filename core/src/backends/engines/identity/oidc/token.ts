@@ -5,7 +5,7 @@ import { sameNamespace } from '../../../../base/namespace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { identityOfLogin } from '../../../../model/logical/caller.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { claimsOf } from './claims.ts';
 import { identityTokenUrls, noteIssuer } from './config.ts';
@@ -58,14 +58,14 @@ async function ask({
   return { claims, pair: key.pairs.signing, clientId, ttlMs };
 }
 
-async function reach({ claims, pair, clientId, ttlMs }: Question, { env }: World): Promise<Json> {
+async function reach({ claims, pair, clientId, ttlMs }: Question, { env }: ExternalContext): Promise<Json> {
   return { client_id: clientId, token: await signedToken(env, pair, claims), ttl: Math.floor(ttlMs / 1000) };
 }
 
 export const oidcTokenRoute = route(identityOidcToken, {
-  read: reaching({
-    ask,
-    reach,
+  read: withExternalCall({
+    prepare: ask,
+    call: reach,
     async handle({ tx, ...here }, data) {
       await noteIssuer(tx, here);
       return { data };

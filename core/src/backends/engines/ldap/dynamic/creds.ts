@@ -3,7 +3,11 @@ import { ldapCreds } from '@holdfast/api/endpoints/ldap';
 import { DirectoryFailure, type DirectorySession, failedAs } from '../../../../base/directories.ts';
 import { notFound } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
-import { NothingMade, reaching, type World } from '../../../../model/logical/reach.ts';
+import {
+  type ExternalContext,
+  NothingCreated,
+  withExternalCall,
+} from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { failure } from '../../../accounts/failure.ts';
 import { lifeFor } from '../../../accounts/life.ts';
@@ -58,7 +62,7 @@ async function ask(call: Call) {
   return { root, role, life, user, password, creation, rollback };
 }
 
-async function reach(order: Order, world: World): Promise<Order> {
+async function reach(order: Order, world: ExternalContext): Promise<Order> {
   const { root, user } = order;
   const run = () => asRoot(world, root, (session) => create(order, session, world));
   try {
@@ -69,7 +73,7 @@ async function reach(order: Order, world: World): Promise<Order> {
     const refusal = failure(`failed to create user: ${error.message}`);
     if (error.kind === 'lost') throw refusal;
     await world.write(async (view) => setUserState(view, user, undefined));
-    throw new NothingMade(refusal.status, refusal.errors);
+    throw new NothingCreated(refusal.status, refusal.errors);
   }
 }
 
@@ -77,7 +81,7 @@ async function reach(order: Order, world: World): Promise<Order> {
 async function create(
   { root, user, creation, rollback }: Order,
   session: DirectorySession,
-  world: World,
+  world: ExternalContext,
 ): Promise<void> {
   if (!user.isUnique) {
     for (const { kind, dn } of creation) {
@@ -111,5 +115,5 @@ async function handle({ view }: Call, { role, life, user, password, creation }: 
 }
 
 export const credsRoute = route(ldapCreds, {
-  read: reaching({ ask, makes: ({ user }) => user, reach, handle }),
+  read: withExternalCall({ prepare: ask, leaseData: ({ user }) => user, call: reach, handle }),
 });

@@ -4,7 +4,7 @@
  */
 
 import { sameJson } from '../../../../base/json.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import { hasUsers } from '../../../accounts/serials.ts';
@@ -23,7 +23,7 @@ export async function keepRoot(view: Tx): Promise<void> {
 }
 
 /** Follows rotations and other changes, and deletes the copy after the last user. */
-export async function refreshKept({ read, write }: World): Promise<void> {
+export async function refreshKept({ read, write }: ExternalContext): Promise<void> {
   const isStale = await read(async (view) => {
     const kept = await getFrozenJson(view, KEPT);
     return (await hasUsers(view, DIRECTORY))

@@ -10,7 +10,7 @@ import {
 } from '../../../../base/directories.ts';
 import type { Env } from '../../../../base/env.ts';
 import { paceOf } from '../../../../base/pace.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { TtlLimits } from '../../../../model/tokens/ttl.ts';
 import { lifeOf, limitsOf } from '../../../accounts/life.ts';
 import { type LostUser, type Suspect, searchLost } from '../../../accounts/lost-users.ts';
@@ -52,7 +52,7 @@ export const searchDuty: Duty = {
 };
 
 /** A search that the directory refuses is added to `refusals`, and does not hide the users of other roles. */
-async function listUsers(world: World, root: Root, refusals: string[]): Promise<readonly Listed[]> {
+async function listUsers(world: ExternalContext, root: Root, refusals: string[]): Promise<readonly Listed[]> {
   const pace = paceOf(world.env);
   const homes = new Map<string, Home & { readonly roles: Role[] }>();
   for (const key of await world.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {

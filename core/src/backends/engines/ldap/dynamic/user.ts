@@ -9,7 +9,7 @@ import {
   RESULT,
 } from '../../../../base/directories.ts';
 import { badRequest } from '../../../../base/refusal.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { refuseDeleted } from '../../../accounts/found-users.ts';
 import { mayLag } from '../../../accounts/lag.ts';
@@ -68,7 +68,7 @@ async function isGone(
   return comparisons.length > 0 && (await find(session, root.connection.settings, query)).length === 0;
 }
 
-export async function deleteUser(world: World, user: User): Promise<void> {
+export async function deleteUser(world: ExternalContext, user: User): Promise<void> {
   const [root, state] = await world.read(
     async (view) => [await getRootOfUsers(view), await getUserState(view, user)] as const,
   );

@@ -7,7 +7,7 @@
  */
 
 import type { Env } from '../../../../base/env.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { Task } from '../../../accounts/agenda.ts';
@@ -77,7 +77,7 @@ export async function storeAccount(
 }
 
 export function isReady(
-  world: Pick<World, 'epochs'>,
+  world: Pick<ExternalContext, 'epochs'>,
   account: Account,
 ): account is Account & { kind: 'ready' } {
   return account.kind === 'ready' && account.epoch === currentEpoch(world);
@@ -87,7 +87,7 @@ export function isReady(
  * Gives an account a password that nobody has seen, unless it has one or is lent. `loanId` ends that loan, but only once its
  * password has stopped working.
  */
-export function makeReady(world: World, place: string, loanId?: string): Promise<void> {
+export function makeReady(world: ExternalContext, place: string, loanId?: string): Promise<void> {
   const isDue = (account: Account | undefined): account is Account =>
     account !== undefined &&
     (account.kind === 'lent' ? account.loan.id === loanId : !isReady(world, account));
@@ -128,14 +128,17 @@ export const lendingDuty: Duty = {
 };
 
 /** Whether it is available, and no check-out can have been lost. */
-function keepsPassword(world: World, account: Account | undefined): account is Account & { epoch: string } {
+function keepsPassword(
+  world: ExternalContext,
+  account: Account | undefined,
+): account is Account & { epoch: string } {
   // Release 0.3.0 converted accounts without an epoch.
   if (account?.kind === 'imported' && account.epoch === '') return true;
   return account !== undefined && 'epoch' in account && isLosslessSince(world, account.epoch);
 }
 
 /** After a planned migration or a switchover. It drops a stored password, which every cluster of the former epoch has. */
-function enterEpoch(world: World, place: string): Promise<void> {
+function enterEpoch(world: ExternalContext, place: string): Promise<void> {
   return world.write(async (view) => {
     const [account, epoch] = [await getAccount(view, place), currentEpoch(world)];
     if (keepsPassword(world, account) && account.epoch !== epoch)

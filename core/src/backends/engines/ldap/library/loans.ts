@@ -14,7 +14,11 @@ import { namespaceId } from '../../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
-import { reaching, type World, writesMount } from '../../../../model/logical/reach.ts';
+import {
+  type ExternalContext,
+  withExternalCall,
+  writesMount,
+} from '../../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
 import { lostWarning, mayLackWrites } from '../../../../replication/lost-items.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -116,7 +120,7 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
 }
 
 /** One account that the directory refuses does not block the others. */
-async function prepareAny(places: readonly string[], world: World): Promise<true> {
+async function prepareAny(places: readonly string[], world: ExternalContext): Promise<true> {
   for (const [at, place] of places.entries()) {
     try {
       await makeReady(world, place);
@@ -169,9 +173,9 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
 }
 
 function checkingIn(isForced: boolean) {
-  return reaching({
-    ask: (call: CheckIn) => loansToEnd(call, isForced),
-    async reach({ loans, warnings }, world) {
+  return withExternalCall({
+    prepare: (call: CheckIn) => loansToEnd(call, isForced),
+    async call({ loans, warnings }, world) {
       for (const { name, place, id } of loans)
         await makeReady(world, place, id).catch(refuseWith(`failed to check in "${name}"`));
       return { data: { check_ins: loans.map(({ name }) => name) }, warnings };
@@ -205,7 +209,7 @@ function shownAccount(account: Account): Json {
 }
 
 /** A lease that outlives its check-in ends no later loan. After a demotion the new primary ends the loan, at its maximum TTL. */
-export async function endLoan(world: World, { place, id }: Borrowed): Promise<void> {
+export async function endLoan(world: ExternalContext, { place, id }: Borrowed): Promise<void> {
   if ((await loanAt(world.read, place))?.id === id && (await writesMount(world)))
     await makeReady(world, place, id);
 }
@@ -218,7 +222,7 @@ export async function timesOfLoan(view: ReadTx, { set: name, name: account, plac
   return { ttlMs: set.ttlMs, maxTtlMs: Math.min(set.maxTtlMs || loan.maxTtlMs, loan.maxTtlMs) };
 }
 
-async function loanAt(read: World['read'], place: string): Promise<Loan | undefined> {
+async function loanAt(read: ExternalContext['read'], place: string): Promise<Loan | undefined> {
   const account = await read((view) => getAccount(view, place));
   return account?.kind === 'lent' ? account.loan : undefined;
 }
@@ -226,11 +230,11 @@ async function loanAt(read: World['read'], place: string): Promise<Loan | undefi
 export const lendingRoutes = [
   route(ldapLibraryStatus, { read: status }),
   route(ldapCheckOut, {
-    update: reaching({
-      atOnce: lend,
-      ask: async (call: CheckOut) =>
+    update: withExternalCall({
+      tryLocal: lend,
+      prepare: async (call: CheckOut) =>
         (await shelfOf(call)).shelf.flatMap(({ place, account }) => (account.kind === 'lent' ? [] : place)),
-      reach: prepareAny,
+      call: prepareAny,
       async handle(call) {
         const response = await lend(call);
         if (response === undefined)

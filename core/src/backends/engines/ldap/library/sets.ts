@@ -6,7 +6,7 @@ import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -115,7 +115,7 @@ function checkSet({ accounts, ttlMs, maxTtlMs }: LibrarySet, old: LibrarySet | u
 }
 
 /** No password changes until every new account is found, and the set is stored. */
-async function write({ root, old, set, added, state }: Order, world: World): Promise<true> {
+async function write({ root, old, set, added, state }: Order, world: ExternalContext): Promise<true> {
   const { env } = world;
   const replace = (from: LibrarySet | undefined, to: LibrarySet | undefined) =>
     world.write(async (view) => {
@@ -159,7 +159,7 @@ export const setRoute = route(
   ldapLibrary,
   {
     read,
-    update: reaching({ ask, reach: write, handle: async () => NO_CONTENT }),
+    update: withExternalCall({ prepare: ask, call: write, handle: async () => NO_CONTENT }),
     async delete(call) {
       await storeSet(call, nameIn(call), undefined);
       return NO_CONTENT;

@@ -7,7 +7,7 @@ import { DirectoryFailure } from '../../../../base/directories.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { ZERO_TIME } from '../../../../base/time.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { reasonOf } from '../../../accounts/failure.ts';
 import { getPassword } from '../../../accounts/password.ts';
@@ -48,7 +48,7 @@ async function atOnce(call: Call): Promise<Response | undefined> {
   return warnings && { data, warnings };
 }
 
-async function catchUp(role: StaticRole, world: World): Promise<readonly string[]> {
+async function catchUp(role: StaticRole, world: ExternalContext): Promise<readonly string[]> {
   return attend(world, accountOf(role), dueTimeOf(world, role)).then(
     () => [],
     (error: unknown) => {
@@ -60,17 +60,17 @@ async function catchUp(role: StaticRole, world: World): Promise<readonly string[
 
 export const staticCredRoutes = [
   route(ldapStaticCred, {
-    read: reaching({
-      atOnce,
-      ask: (call: Call) => roleOf(call),
-      reach: catchUp,
+    read: withExternalCall({
+      tryLocal: atOnce,
+      prepare: (call: Call) => roleOf(call),
+      call: catchUp,
       handle: async (call, warnings) => ({ data: (await credentialOf(call)).data, warnings }),
     }),
   }),
   route(ldapRotateRole, {
-    update: reaching({
-      ask: async (call: Call) => accountOf(await roleOf(call, "role doesn't exist")),
-      reach: (account, world) =>
+    update: withExternalCall({
+      prepare: async (call: Call) => accountOf(await roleOf(call, "role doesn't exist")),
+      call: (account, world) =>
         rotate(world, account).catch(
           refuseWith('unable to finish rotating credentials; it is safe to try again'),
         ),

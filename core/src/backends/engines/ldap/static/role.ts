@@ -1,7 +1,7 @@
 /** A static role as it is stored, and its rotation by the job. */
 
 import type { Context } from '../../../../model/logical/context.ts';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -47,7 +47,7 @@ export function accountOf({ name, username, dn }: StaticRole): Account {
 }
 
 /** The first rotation is due at once, unless the role skips it. */
-export function dueTimeOf(at: Pick<World, 'env' | 'instance'>, role: StaticRole): DueTime {
+export function dueTimeOf(at: Pick<ExternalContext, 'env' | 'instance'>, role: StaticRole): DueTime {
   return async ({ isRotated, time }) =>
     isRotated || role.skipsImportRotation ? nextRotation(at, role.schedule, time) : time;
 }

@@ -5,7 +5,7 @@ import { shownTime } from '../../../../base/as-migrated.ts';
 import { base62 } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { AT_ONCE, setPlan } from '../../../accounts/agenda.ts';
 import { getPassword, putPassword } from '../../../accounts/password.ts';
@@ -82,7 +82,10 @@ async function newRole(call: Call): Promise<StaticRole> {
 }
 
 /** Stores the role before the password changes. It stays when nobody knows whether that happened, and the job goes on. */
-async function create({ role, current }: { role: StaticRole; current: string }, world: World): Promise<true> {
+async function create(
+  { role, current }: { role: StaticRole; current: string },
+  world: ExternalContext,
+): Promise<true> {
   const { env } = world;
   const account = accountOf(role);
   const time = env.clock.now();
@@ -129,10 +132,10 @@ export const staticRoleRoute = route(
   ldapStaticRole,
   {
     read,
-    update: reaching({
-      atOnce: updateExisting,
-      ask: async (call: Call) => ({ role: await newRole(call), current: call.fields.password ?? '' }),
-      reach: create,
+    update: withExternalCall({
+      tryLocal: updateExisting,
+      prepare: async (call: Call) => ({ role: await newRole(call), current: call.fields.password ?? '' }),
+      call: create,
       handle: async () => NO_CONTENT,
     }),
     async delete(call) {

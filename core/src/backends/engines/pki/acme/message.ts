@@ -1,6 +1,6 @@
 /** A request of an ACME client whose signature, nonce and URL are right. */
 import type { pkiAcmeMessage } from '@holdfast/api/endpoints/pki-acme';
-import type { World } from '../../../../model/logical/reach.ts';
+import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { MountTimes } from '../lifetime.ts';
@@ -14,7 +14,7 @@ import { type Account, getAccount } from './records.ts';
 export type MessageFields = Call<typeof pkiAcmeMessage>['fields'];
 
 export type Exchange = {
-  readonly world: World;
+  readonly world: ExternalContext;
   readonly times: MountTimes;
   readonly directory: Directory;
   /** Of this request. */

@@ -4,7 +4,7 @@ import { assert } from '../../../../base/assert.ts';
 import { EMPTY } from '../../../../base/bytes.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import { type Context, type Handler, type Route, routes } from '../../../../model/logical/context.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { rawAnswer } from '../encoding.ts';
 import type { Call } from '../settings.ts';
@@ -69,7 +69,7 @@ type AcmeEndpoint = (typeof pkiAcmeStart | typeof pkiAcmeMessage)[number];
 function exchanging<E extends AcmeEndpoint>(
   answer: (exchange: Exchange, call: Context<E>) => Promise<Response>,
 ): Handler<E> {
-  const answered = async (call: Context<E>, world: World): Promise<Response> => {
+  const answered = async (call: Context<E>, world: ExternalContext): Promise<Response> => {
     const { env, defaultLeaseTtlMs, maxLeaseTtlMs, request, mount } = call;
     // Both endpoints have these parameters.
     const directory = await world.read((view) => directoryAt(view, call.fields as DirectoryParameters));
@@ -80,9 +80,9 @@ function exchanging<E extends AcmeEndpoint>(
     );
     return { ...response, headers: { link: `<${directory.url}directory>;rel="index"`, ...response.headers } };
   };
-  return reaching<E, Context<E>, Response>({
-    ask: async (call) => call,
-    async reach(call, world) {
+  return withExternalCall<E, Context<E>, Response>({
+    prepare: async (call) => call,
+    async call(call, world) {
       const response = await answered(call, world).catch(problemAnswer);
       return { ...response, headers: { ...response.headers, 'replay-nonce': newNonce(world) } };
     },

@@ -1,11 +1,11 @@
 /** sys/internal/specs/openapi: the API below the mounts that the caller can see, as one document. */
 import { sysInternalSpecsOpenapi } from '@holdfast/api/endpoints/sys-internal';
 import { jsonBytes } from '../../../../base/json-text.ts';
-import { inTurns, paceOf } from '../../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../../base/pace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import { documentedMount } from '../../../../model/logical/documented-mount.ts';
+import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import { type DocumentedMount, openApiSteps } from '../../../../model/logical/openapi.ts';
-import { reaching, type World } from '../../../../model/logical/reach.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { backendAt } from '../../../../model/mounts/catalog.ts';
 import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
@@ -24,7 +24,10 @@ const MOUNTS_AT_ONCE_MAX = 16;
 
 const TOO_MANY = `more than ${MOUNTS_MAX} mounts or ${ENDPOINTS_MAX} endpoints are visible; ask with a token that reaches fewer mounts`;
 
-async function describe({ caller, core, fields }: Question, { env, readAll }: World): Promise<Response> {
+async function describe(
+  { caller, core, fields }: Question,
+  { env, readAll }: ExternalContext,
+): Promise<Response> {
   const pace = paceOf(env);
   const mounts: DocumentedMount[] = [];
   let endpoints = 0;
@@ -39,15 +42,15 @@ async function describe({ caller, core, fields }: Question, { env, readAll }: Wo
       if (mounts.length > MOUNTS_MAX || endpoints > ENDPOINTS_MAX) throw new Refusal(413, TOO_MANY);
     }
   }
-  const document = await inTurns(openApiSteps(mounts, core.config.apiLevel), pace);
+  const document = await runPaced(openApiSteps(mounts, core.config.apiLevel), pace);
   if (mounts.length <= MOUNTS_AT_ONCE_MAX) return { bare: document };
-  return { raw: { contentType: 'application/json', bytes: await inTurns(jsonBytes(document), pace) } };
+  return { raw: { contentType: 'application/json', bytes: await runPaced(jsonBytes(document), pace) } };
 }
 
-const read = reaching<typeof sysInternalSpecsOpenapi, Question, Response>({
+const read = withExternalCall<typeof sysInternalSpecsOpenapi, Question, Response>({
   // The kernel passes a SystemContext to every sys route.
-  ask: async (call) => call as Call,
-  reach: describe,
+  prepare: async (call) => call as Call,
+  call: describe,
   handle: async (_call, response) => response,
 });
 

@@ -1,7 +1,7 @@
 /** The changes of a stranded set by the paths that clients wrote. plan.ts compares each with this cluster. */
 
 import { builtinUuid, type Namespace } from '../../../../base/namespace.ts';
-import { mapInTurns, paceOf } from '../../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../../base/pace.ts';
 import type { Collection, PutBack } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
 import { ordersEndedBy, removedBy } from '../../../../model/mounts/deletions.ts';
@@ -163,7 +163,7 @@ export async function lostWrites(
     ...drafts.values(),
   ];
   const writes: LostWrite[] = [];
-  for (const write of await mapInTurns(all, pace, (draft): Unplaced => {
+  for (const write of await mapPaced(all, pace, (draft): Unplaced => {
     const { uuid } = draft.owner.mount;
     const moments = draft.item?.records ?? draft.changes;
     const time = moments.reduce((last, one) => Math.max(last, one.time ?? 0), 0);

@@ -5,7 +5,7 @@
 
 import type { Bytes } from '../../../../base/bytes.ts';
 import { sameJson } from '../../../../base/json.ts';
-import { mapInTurns, type Pace, paceOf } from '../../../../base/pace.ts';
+import { mapPaced, type Pace, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
   deleteEntity,
@@ -339,7 +339,7 @@ async function groupsOfWrite(
   }
   const isPartial = ids.length < stored.shardedCount;
   if (isPartial)
-    await mapInTurns(here?.memberEntityIds ?? [], pace, (member) => {
+    await mapPaced(here?.memberEntityIds ?? [], pace, (member) => {
       if (!rows.has(groupShardKey(id, shardOf(member)))) ids.push(member);
     });
   return { here, written: withMembers(stored, ids), lacksMembers: isPartial && here === undefined };

@@ -1,6 +1,6 @@
 import { sysReplicationPerformanceRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-safety';
-import { mapInTurns, paceOf } from '../../../../base/pace.ts';
+import { mapPaced, paceOf } from '../../../../base/pace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
@@ -40,7 +40,7 @@ async function revokeRevived({ core, fields, caller }: Call): Promise<Response> 
       : replication;
   if (revoked > 0)
     history.record('revived-revoked', 'info', `An operator revoked revived credentials: ${revoked}.`);
-  const results = await mapInTurns(outcomes, paceOf(core.env), ({ item, ...outcome }) => ({
+  const results = await mapPaced(outcomes, paceOf(core.env), ({ item, ...outcome }) => ({
     ...item.shown,
     ...outcome,
   }));

@@ -4,7 +4,7 @@ import {
 } from '@holdfast/api/endpoints/sys-replication';
 import { sysReplicationPerformanceStrandedRecords } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { readDocument } from '../../../../backends/engines/document.ts';
-import { inTurns, paceOf } from '../../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../../base/pace.ts';
 import { badRequest, notFound } from '../../../../base/refusal.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
@@ -45,7 +45,7 @@ async function exportSet(core: Core, id: string, from: number, limit: number): P
       ...nameOf({ index, key }),
       version: null,
       ...placeOf(key),
-      value: value === undefined ? null : await inTurns(readDocument(value), pace),
+      value: value === undefined ? null : await runPaced(readDocument(value), pace),
     });
     await pace();
   }

@@ -8,7 +8,7 @@
  * - None of them has ever held an entry of `own/`. Those are in the WAL and in a table of their own, and the secondary begins both empty.
  * - The table is linked, and a checkpoint of the index begins, between the same two commits. So both are exactly at one head.
  */
-import { inTurns, paceOf } from '../../../../base/pace.ts';
+import { paceOf, runPaced } from '../../../../base/pace.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { FileSource } from '../../../engine/volume.ts';
 import type { Content } from '../../content.ts';
@@ -129,7 +129,7 @@ async function stage(
 ): Promise<StateMachine<IndexPages>> {
   const { pages } = index;
   const open = async ({ directory, file, bytes }: ReceivedIndex) => {
-    if (!(await inTurns(isConsistent(directory, bytes, sha256), paceOf(env))))
+    if (!(await runPaced(isConsistent(directory, bytes, sha256), paceOf(env))))
       throw new Divergence('the copied Merkle index is damaged');
     return pages.open(file, bytes, directory);
   };

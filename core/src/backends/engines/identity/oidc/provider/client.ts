@@ -7,7 +7,7 @@ import { base62 } from '../../../../../base/ids.ts';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { type Context, type Handler, route } from '../../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../../model/logical/duration.ts';
-import { reaching } from '../../../../../model/logical/reach.ts';
+import { withExternalCall } from '../../../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT } from '../../../../../model/logical/request.ts';
 import { noteClusterAddress } from '../config.ts';
 import { ensurePairs, getNamedKey, lackingPairs, makePairs, type NamedKey } from '../named-key.ts';
@@ -56,9 +56,9 @@ export const clientRoute = route(
 export function storingClient<E extends Endpoint>(
   clientOf: (call: Context<E>) => Promise<readonly [name: string, client: Client]>,
 ): Handler<E> {
-  return reaching({
-    ask: async (call: Context<E>) => lackingPairs(await checkedKey(call, (await clientOf(call))[1])),
-    reach: makePairs,
+  return withExternalCall({
+    prepare: async (call: Context<E>) => lackingPairs(await checkedKey(call, (await clientOf(call))[1])),
+    call: makePairs,
     handle: async (call, made) => {
       const { tx, env } = call;
       const [name, client] = await clientOf(call);
