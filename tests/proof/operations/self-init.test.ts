@@ -12,7 +12,7 @@ import { freePort } from '../../../tools/cluster/ports.ts';
 import { needBundledEtcd } from '../../../tools/need.ts';
 import { staticSeal } from '../../acceptance/site.ts';
 
-const MANUAL = readFileSync(new URL('../../../docs/self-initialization.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../../docs/initialize.md', import.meta.url), 'utf8');
 const EXAMPLE = /```hcl\n(.*?)```/s.exec(MANUAL)?.[1] ?? '';
 const SEAL = staticSeal();
 const LOGIN = { password: 'hunter2' };

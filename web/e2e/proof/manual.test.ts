@@ -43,7 +43,7 @@ test('the manual can be read and searched on a sealed server, and from disk', as
   const home = pathToFileURL(join(ROOT, 'web', 'dist', 'manual', 'index.html')).href;
   await page.goto(`${home}?q=autopilot`);
   await page.getByRole('option').first().click();
-  await page.waitForURL(/^file:.*autopilot.html/);
+  await page.waitForURL(/^file:.*raft.html/);
 
   const plain = await browser.newPage({ javaScriptEnabled: false, viewport: PHONE });
   await plain.goto(home);
