@@ -16,7 +16,7 @@ import { STREAM_FRAMES } from './stream.ts';
 /** Vault's name of the DR protocol on the cluster port. */
 export const ALPN_DR = 'replication_dr_v1';
 
-/** Versions N and N-1 interoperate. */
+/** Peers use the lower of their two versions. Every release is at or above the minimum. */
 export const PROTOCOL_VERSION = 5;
 export const PROTOCOL_VERSION_MIN = 1;
 /** The first version in which a primary serves a scan-request. */
