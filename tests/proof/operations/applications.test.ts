@@ -12,8 +12,11 @@ import { startSite } from '../../acceptance/site.ts';
 type Block = { readonly by: 'operator' | 'application'; readonly script: string };
 
 /** What the page shows for Kubernetes needs a cluster of it; `tests/acceptance/jwt.test.ts` plays one. */
+/** These logins need a directory, AWS or GitHub. */
+const EXTERNAL_LOGINS = /^## (?:LDAP|AWS|GitHub) login\n.*?(?=^## )/gms;
+
 function blocksOf(page: string): readonly Block[] {
-  return [...page.matchAll(/^```sh(?: (\w+))?\n(.*?)^```$/gms)]
+  return [...page.replace(EXTERNAL_LOGINS, '').matchAll(/^```sh(?: (\w+))?\n(.*?)^```$/gms)]
     .filter(([, by]) => by !== 'kubernetes')
     .map(([, by, script = '']) => ({ by: by === 'application' ? 'application' : 'operator', script }));
 }
