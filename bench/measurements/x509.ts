@@ -9,10 +9,10 @@ import { certificateId } from '@holdfast/core/base/x509/ocsp';
 import { cachingEncoder } from '@holdfast/core/base/x509/profile';
 import { readStatusRequest, signStatuses } from '@holdfast/core/base/x509/responder';
 import { readRevocationList } from '@holdfast/core/base/x509/revocation-list';
-import { type Draft, newSerial, signCertificate } from '@holdfast/core/base/x509/sign';
+import { type CertificateTemplate, newSerial, signCertificate } from '@holdfast/core/base/x509/sign';
 import { algorithmNamed } from '@holdfast/core/base/x509/signature';
 import { readSigningRequest, writeSigningRequest } from '@holdfast/core/base/x509/signing-request';
-import { signList, writeEntry } from '@holdfast/core/base/x509/write-list';
+import { signCrl, writeCrlEntry } from '@holdfast/core/base/x509/write-crl';
 import { CertificationRequest } from '@peculiar/asn1-csr';
 import { BasicOCSPResponse, OCSPRequest, OCSPResponse } from '@peculiar/asn1-ocsp';
 import { AsnConvert } from '@peculiar/asn1-schema';
@@ -68,7 +68,7 @@ async function cases(): Promise<readonly Case[]> {
     algorithm: algorithmNamed('ECDSAWithSHA256') ?? assert.fail(),
     certificate: { subject, subjectKeyId: env.entropy.bytes(20) },
   };
-  const draft: Draft = {
+  const draft: CertificateTemplate = {
     ...{ subject, serial: newSerial(env.entropy), notBefore: now, notAfter: now },
     names: writeNames({ ...NO_NAMES, dnsNames: ['web.example.com'] }, []),
     publicKey: (await env.crypto.keys.generatePair('ecdsa-p256', { turn: '' })).publicKey,
@@ -79,9 +79,9 @@ async function cases(): Promise<readonly Case[]> {
   const certificate = readCertificate(await issue()) ?? assert.fail();
   const list = () => {
     const entries = Array.from({ length: CRL_ENTRIES }, () =>
-      writeEntry({ serial: draft.serial, time: now }),
+      writeCrlEntry({ serial: draft.serial, time: now }),
     );
-    return signList(
+    return signCrl(
       signer,
       { number: 1, baseNumber: undefined, thisUpdate: now, nextUpdate: now, entries },
       UNPACED,

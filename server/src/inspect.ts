@@ -3,7 +3,7 @@
 import type { PolicySemantics } from '@holdfast/api/policy-semantics';
 import { runSync } from '@holdfast/core/base/pace';
 import { readCertificate } from '@holdfast/core/base/x509/certificate';
-import { keyFactsOf } from '@holdfast/core/base/x509/key-facts';
+import { publicKeyInfoOf } from '@holdfast/core/base/x509/key-info';
 import { isTime, sequenceOf, time, wellFormed } from '@holdfast/core/base/x509/values';
 import { compileAcl } from '@holdfast/core/model/policy/compile';
 import { policyDifferences, policyOutline, unenforcedKeys } from '@holdfast/core/model/policy/differences';
@@ -11,7 +11,7 @@ import { parsePolicy } from '@holdfast/core/model/policy/policy';
 
 export function inspectCertificate(der: Uint8Array) {
   const certificate = readCertificate(der);
-  return certificate && { ...certificate, key: keyFactsOf(certificate.publicKey) };
+  return certificate && { ...certificate, key: publicKeyInfoOf(certificate.publicKey) };
 }
 
 /** This update and the next, ms since 1970; empty when `der` is no CRL. */

@@ -5,11 +5,11 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { HttpQuestion, HttpReply } from '@holdfast/core/base/outside';
+import type { HttpReply, OutboundRequest } from '@holdfast/core/base/outside';
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
 import type { Cleanup } from './site.ts';
 
-type Answering = { answer(question: HttpQuestion): Promise<HttpReply> };
+type Answering = { answer(question: OutboundRequest): Promise<HttpReply> };
 
 /** What `make` makes for the address, and the authority of its certificate. */
 export async function serveOutside<T extends Answering>(

@@ -12,7 +12,7 @@ import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
 import { mapPaced, paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
-import { isAhead } from '../base/steady-clock.ts';
+import { isFarFuture } from '../base/steady-clock.ts';
 import { adoptedAt } from '../replication/dr/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
 import type { Archive } from '../storage/archive/archive.ts';
@@ -149,7 +149,7 @@ export class Archiver {
     this.#sizes = sizes;
     this.lastFull = catalog
       .fulls(this.isIncremental ? tip?.to : undefined)
-      .find(({ time }) => !isAhead(time, env.clock.now()));
+      .find(({ time }) => !isFarFuture(time, env.clock.now()));
     const gap = catalog.openGap();
     const isOpen = gap !== undefined && gap.last.name !== this.#closedGap;
     this.shortfall = isOpen ? gapText(gap) : this.#missing ? missingText(this.#missing) : '';

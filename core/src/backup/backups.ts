@@ -9,7 +9,7 @@ import { utf8 } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import { Mutex } from '../base/mutex.ts';
-import { statusAfterCheck } from '../base/outage.ts';
+import { statusForFailedCheck } from '../base/outage.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
@@ -165,7 +165,12 @@ export class Backups {
         `sys/replication/dr/backup/config/${name}`,
         ofEndpoint,
         () =>
-          atDestination(this.#deps, settings, (destination) => tryOut(destination, probe), statusAfterCheck),
+          atDestination(
+            this.#deps,
+            settings,
+            (destination) => tryOut(destination, probe),
+            statusForFailedCheck,
+          ),
       );
       const proofs = before !== undefined && shareFiles(before.settings, settings) ? before.proofs : {};
       const restoredAt = await this.#deps.barrier.transact(async (tx) => {

@@ -2,7 +2,7 @@
 
 import { toHex, utf8 } from '../base/bytes.ts';
 import { mapPaced, type Pace } from '../base/pace.ts';
-import { isAhead } from '../base/steady-clock.ts';
+import { isFarFuture } from '../base/steady-clock.ts';
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import type { Destination, StoredFile } from './deps.ts';
 import { momentOfStamp, stampOf } from './moment.ts';
@@ -69,15 +69,15 @@ export async function listFiles(
  * just before the file that follows it in the WAL, if that one has a credible time.
  */
 function redated(files: BackupFile[], now: number): BackupFile[] {
-  if (!files.some(({ time }) => isAhead(time, now))) return files;
-  const rankOf = ({ to, time }: BackupFile) => 2 * indexOf(to) + Number(!isAhead(time, now));
+  if (!files.some(({ time }) => isFarFuture(time, now))) return files;
+  const rankOf = ({ to, time }: BackupFile) => 2 * indexOf(to) + Number(!isFarFuture(time, now));
   const following = new Map<string, number>();
   return files
     .sort((a, b) => rankOf(b) - rankOf(a) || b.time - a.time)
     .map((file) => {
       const next = following.get(file.lineage);
-      const time = isAhead(file.time, now) && next !== undefined ? next - 1 : file.time;
-      if (!isAhead(time, now)) following.set(file.lineage, time);
+      const time = isFarFuture(file.time, now) && next !== undefined ? next - 1 : file.time;
+      if (!isFarFuture(time, now)) following.set(file.lineage, time);
       return { ...file, time };
     });
 }

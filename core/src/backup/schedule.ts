@@ -10,10 +10,10 @@ import { intervalAfter } from '../base/budget.ts';
 import type { Log } from '../base/env.ts';
 import { Jobs } from '../base/jobs.ts';
 import { Mutex } from '../base/mutex.ts';
-import { statusAfter } from '../base/outage.ts';
+import { statusForFailure } from '../base/outage.ts';
 import { Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
-import { hasElapsed, isAhead } from '../base/steady-clock.ts';
+import { hasElapsed, isFarFuture } from '../base/steady-clock.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Json } from '../model/logical/request.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
@@ -183,7 +183,7 @@ export class Schedule {
   async verifyNow(moment: number | undefined): Promise<void> {
     if (moment !== undefined) {
       await planOfProof(this.archiver, moment).catch((error: unknown) => {
-        throw new Refusal(statusAfter(error), messageOf(error));
+        throw new Refusal(statusForFailure(error), messageOf(error));
       });
     }
     this.#mustHaveRoom();
@@ -388,7 +388,7 @@ export class Schedule {
 
   /** What a wrong clock has dated in the future counts as long ago. */
   #past(time: number): number {
-    return isAhead(time, this.#deps.env.clock.now()) ? 0 : time;
+    return isFarFuture(time, this.#deps.env.clock.now()) ? 0 : time;
   }
 
   #isLost(time: number): boolean {

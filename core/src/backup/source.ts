@@ -3,7 +3,7 @@ import type { Fields } from '@holdfast/api';
 import type { BackupFiles } from '@holdfast/api/backup';
 import type { sysBackupFiles, sysBackupLoad, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
 import { messageOf } from '@holdfast/api/values';
-import { statusAfter } from '../base/outage.ts';
+import { statusForFailure } from '../base/outage.ts';
 import { mapPaced, paceOf } from '../base/pace.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
@@ -34,7 +34,7 @@ export async function atDestination<T>(
   deps: BackupDeps,
   settings: Settings,
   work: (destination: Destination) => Promise<T>,
-  statusOf: (failure: unknown) => number = statusAfter,
+  statusOf: (failure: unknown) => number = statusForFailure,
 ): Promise<T> {
   const edge = edgeOf(deps);
   try {

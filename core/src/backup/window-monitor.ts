@@ -2,7 +2,7 @@
 import type { RecoveryWindow, WindowLossCause } from '@holdfast/api/backup';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { isAhead } from '../base/steady-clock.ts';
+import { isFarFuture } from '../base/steady-clock.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
 import { readSealConfig } from '../storage/seal/seal-config.ts';
 import type { Archiver } from './archiver.ts';
@@ -147,7 +147,7 @@ export class WindowMonitor {
     const { time, index } = this.#rekey;
     if (this.holds(index)) this.#rekey.index = 0;
     // A rekey that a wrong clock has dated in the future counts as long ago.
-    const rekeyed = isAhead(time, this.#deps.env.clock.now()) ? 0 : time;
+    const rekeyed = isFarFuture(time, this.#deps.env.clock.now()) ? 0 : time;
     return shownWindow({
       spans: this.#isKnown() ? this.spans() : undefined,
       losses: this.#record?.losses ?? [],

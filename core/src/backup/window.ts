@@ -3,7 +3,7 @@
  * cannot show a loss: a destination that was emptied looks healthy again after the next full backup.
  */
 import type { WindowLossCause } from '@holdfast/api/backup';
-import { isAhead } from '../base/steady-clock.ts';
+import { isFarFuture } from '../base/steady-clock.ts';
 import type { Catalog, Span } from './catalog.ts';
 import type { Tip } from './file-name.ts';
 import type { Settings } from './settings.ts';
@@ -57,7 +57,7 @@ export function reviewWindow(before: ExpectedWindow, seen: Observation): Expecte
     losses.find(({ from, to }) => from <= lost.to && lost.from <= to)?.cause ??
     (damaged.some(({ time }) => includes(lost, time)) ? 'damage' : (seen.change ?? 'missing-files'));
   const lost = without(joined([...retained(expected), ...losses]), covered).filter(
-    ({ to }) => !isAhead(to, now) && now - to < settings.retain * settings.interval,
+    ({ to }) => !isFarFuture(to, now) && now - to < settings.retain * settings.interval,
   );
   const nextOpenFrom =
     isIncremental && seen.isContinued && last ? Math.max(last.from, retainedFrom) : openFrom;

@@ -8,10 +8,10 @@
 
 import { rfc3339 } from './time.ts';
 
-type Shown = string | Readonly<Record<string, string>> | null;
+type DisplayValue = string | Readonly<Record<string, string>> | null;
 
 export type Migrated = {
-  readonly asMigrated?: Readonly<Record<string, readonly [time: number, shown: Shown]>>;
+  readonly asMigrated?: Readonly<Record<string, readonly [time: number, shown: DisplayValue]>>;
 };
 
 const RFC_3339 = /^[1-9]\d{3}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
@@ -34,19 +34,19 @@ export function withMigrated<T extends Migrated>(
   item: T,
   name: string,
   time: number | undefined,
-  shown: Shown | undefined,
+  shown: DisplayValue | undefined,
 ): T {
   if (time === undefined || shown === undefined) return item;
   return { ...item, asMigrated: { ...item.asMigrated, [name]: [time, shown] } };
 }
 
-export function asMigrated(item: Migrated, name: string, time: number | undefined): Shown | undefined {
+export function asMigrated(item: Migrated, name: string, time: number | undefined): DisplayValue | undefined {
   const kept = item.asMigrated?.[name];
   return kept?.[0] === time ? kept?.[1] : undefined;
 }
 
 /** A time of `item` for a response; undefined when it has none. */
-export function shownTime<F extends string>(
+export function displayTime<F extends string>(
   item: Migrated & { readonly [field in NoInfer<F>]?: number | undefined },
   field: F,
 ): string | undefined {

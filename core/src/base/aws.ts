@@ -1,6 +1,7 @@
 /** The Query APIs of AWS. Core chooses the calls and which may be repeated; the edge signs, sends and paces the retries. */
+
+import type { ConnectionOwner } from './connection-owner.ts';
 import type { Signal } from './env.ts';
-import type { Keeper } from './keeper.ts';
 
 export type AwsService = 'iam' | 'sts' | 'ec2';
 
@@ -30,7 +31,7 @@ export type AwsCall = {
  * The XML below `<ActionResult>`, or for EC2 below `<ActionResponse>`. Every leaf is a string, and a list is below `member`
  * (EC2: `item`). Read it with `textAt` and `itemsAt`.
  */
-export type AwsAnswer = unknown;
+export type AwsResponse = unknown;
 
 /** What the server's environment, files or instance role provide. Only `logical/aws-client.ts` may use it. */
 export interface AmbientAws {
@@ -46,7 +47,7 @@ export type AwsRetries = (failure: AwsFailure, signal: Signal) => Promise<boolea
 
 export interface Aws {
   /** One attempt. Rejects with AwsFailure. */
-  call(call: AwsCall, signal: Signal, keeper?: Keeper): Promise<AwsAnswer>;
+  call(call: AwsCall, signal: Signal, keeper?: ConnectionOwner): Promise<AwsResponse>;
   /** For one call; a negative maximum is the default. Absent where nothing is retried. */
   readonly retries?: ((retriesMax: number) => AwsRetries) | undefined;
   readonly ambient?: AmbientAws;
@@ -95,7 +96,7 @@ export function hasAwsCode(failure: unknown, code: string): boolean {
 }
 
 /** Whether the action leaves the account as it is. Tokens of STS count: they end by themselves. */
-export function changesNothing({ service, action }: Pick<AwsCall, 'service' | 'action'>): boolean {
+export function isReadOnlyAction({ service, action }: Pick<AwsCall, 'service' | 'action'>): boolean {
   return service === 'sts' || /^(?:Get|List|Describe)/.test(action);
 }
 

@@ -49,7 +49,7 @@ export function text(bytes: Bytes): string {
 }
 
 /** Undefined when there are no bytes, or they are not UTF-8. */
-export function textIn(bytes: Bytes | undefined): string | undefined {
+export function tryText(bytes: Bytes | undefined): string | undefined {
   try {
     return bytes && text(bytes);
   } catch {
@@ -75,7 +75,7 @@ export function concat(...parts: readonly Bytes[]): Bytes {
 const STEP_BYTES: number = 1024 * 1024;
 
 /** As `concat`, for many megabytes. */
-export function* joined(parts: readonly Bytes[]): Steps<Bytes> {
+export function* concatInSteps(parts: readonly Bytes[]): Steps<Bytes> {
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;
   let step = STEP_BYTES;

@@ -50,7 +50,7 @@ export type DigestAlgorithm =
  * Who asks for long work. All who have the same `turn` share one place in its queue, so that nobody's work holds up that of
  * others; what `signal` gives up is not begun.
  */
-export type Asker = { readonly turn: string; readonly signal?: Signal };
+export type Requester = { readonly turn: string; readonly signal?: Signal };
 
 export interface Crypto {
   /** Asymmetric keys of every kind. */
@@ -73,7 +73,7 @@ export interface Crypto {
    * bcrypt with `cost`; runs off the main thread. Refusal 429 when too much of the asker waits, 503 when too much of all
    * does.
    */
-  passwordHash(password: string, cost: number, asker: Asker): Promise<string>;
+  passwordHash(password: string, cost: number, asker: Requester): Promise<string>;
   /**
    * `remoteAddress` is whose password it is said to be: no address may fill the queue for all others. Refusal 429
    * when too many of its checks wait, 503 when too many of all do. What `signal` gives up is not begun.

@@ -24,7 +24,7 @@ export function elementHead(tag: number, length: number): Bytes {
   return Uint8Array.of(tag, 0x80 | digits.length, ...digits);
 }
 
-export type Read = {
+export type ParsedElement = {
   readonly content: Bytes;
   /** The element with its tag and length. */
   readonly whole: Bytes;
@@ -32,7 +32,7 @@ export type Read = {
 };
 
 /** The element of type `tag` that `der` begins with, or undefined. */
-export function readElement(der: Bytes, tag: number): Read | undefined {
+export function readElement(der: Bytes, tag: number): ParsedElement | undefined {
   const first = der[1];
   if (der[0] !== tag || first === undefined) return undefined;
   const digits = first < 0x80 ? 0 : first & 0x7f;
@@ -44,7 +44,7 @@ export function readElement(der: Bytes, tag: number): Read | undefined {
   return { content: der.subarray(2 + digits, end), whole: der.subarray(0, end), after: der.subarray(end) };
 }
 
-export type Element = Pick<Read, 'content' | 'whole'> & { readonly tag: number };
+export type Element = Pick<ParsedElement, 'content' | 'whole'> & { readonly tag: number };
 
 /** Every element of `content`, one after the other; undefined when something else stands there. */
 export function elementsIn(content: Bytes): readonly Element[] | undefined {

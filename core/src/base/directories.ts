@@ -1,8 +1,8 @@
 /** LDAP directories. Core writes the filters and changes; the edge has the sockets and the encoding. */
 import type { Bytes } from './bytes.ts';
+import type { ConnectionOwner } from './connection-owner.ts';
 import type { FailureKind } from './databases.ts';
 import type { Signal } from './env.ts';
-import type { Keeper } from './keeper.ts';
 
 export type TlsVersion = 'tls10' | 'tls11' | 'tls12' | 'tls13';
 
@@ -65,7 +65,7 @@ export interface Directories {
     target: DirectoryTarget,
     signal: Signal,
     work: (session: DirectorySession) => Promise<T>,
-    keeper?: Keeper,
+    keeper?: ConnectionOwner,
   ): Promise<T>;
   /** Why a client certificate and its key are unusable; undefined when they are a pair. */
   keyPairProblem(certificate: string, key: string): Promise<string | undefined>;

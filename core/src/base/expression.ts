@@ -18,10 +18,10 @@ import { pointerPath, valueAt } from './json-pointer.ts';
 import { badRequest } from './refusal.ts';
 
 /** Is told of the work of a match, and throws to stop it. */
-export type Spend = (steps: number) => void;
+export type StepMeter = (steps: number) => void;
 
 /** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
-export type CompileRegex = (source: string, spend?: Spend) => (text: string) => boolean;
+export type CompileRegex = (source: string, spend?: StepMeter) => (text: string) => boolean;
 
 /** A Set in the document is one text with several spellings. */
 export type Predicate = ((document: unknown) => boolean) & {
@@ -39,7 +39,7 @@ export type Grammar = {
   readonly depthMax?: number;
   readonly charactersMax?: number;
   readonly comparisonsMax?: number;
-  readonly spend?: Spend;
+  readonly spend?: StepMeter;
 };
 
 /** Bounds the depth of the parser too, where the grammar does not. */
@@ -191,7 +191,7 @@ function spellingsOf(value: unknown): readonly string[] {
 }
 
 /** An item of a list, a key of an object, or a part of a text. */
-function contains(value: unknown, text: string, spend: Spend | undefined): boolean {
+function contains(value: unknown, text: string, spend: StepMeter | undefined): boolean {
   if (typeof value === 'string') spend?.(value.length);
   if (Array.isArray(value)) return value.some((item) => spellingsOf(item).includes(text));
   return spellingsOf(value).some((whole) => whole.includes(text)) || valueAt(value, [text]) !== undefined;

@@ -2,7 +2,7 @@
  * Documents as JSON, as JSON.stringify writes them, in steps: a list of 100,000 names, or a text of megabytes, is written
  * part by part.
  */
-import { type Bytes, joined, utf8 } from './bytes.ts';
+import { type Bytes, concatInSteps, utf8 } from './bytes.ts';
 import { type Steps, slicesOf } from './pace.ts';
 
 /** Letters of a part, about: less than a millisecond of work. */
@@ -13,7 +13,7 @@ const VALUE_LETTERS = 8;
 
 /** The text of `document`. */
 export function* jsonText(document: unknown): Steps<string> {
-  if (isLight(document)) return JSON.stringify(document);
+  if (isSmallJson(document)) return JSON.stringify(document);
   const parts: string[] = [];
   for (const part of partsOf(document)) {
     parts.push(part);
@@ -24,14 +24,14 @@ export function* jsonText(document: unknown): Steps<string> {
 
 /** The same as an answer's body, with the line end that Go's encoder writes. */
 export function* jsonBytes(document: unknown): Steps<Bytes> {
-  if (isLight(document)) return utf8(`${JSON.stringify(document)}\n`);
+  if (isSmallJson(document)) return utf8(`${JSON.stringify(document)}\n`);
   const parts: Bytes[] = [];
   for (const part of partsOf(document)) {
     parts.push(utf8(part));
     yield;
   }
   parts.push(utf8('\n'));
-  return yield* joined(parts);
+  return yield* concatInSteps(parts);
 }
 
 /** What JSON escapes in a text, and all beyond ASCII. */
@@ -43,7 +43,7 @@ export function quoted(text: string): string {
 }
 
 /** Whether a value has at most so many letters, about. By default: whether it is written in one part. */
-export function isLight(value: unknown, lettersMax: number = PART_LETTERS): boolean {
+export function isSmallJson(value: unknown, lettersMax: number = PART_LETTERS): boolean {
   return lettersLeft(value, lettersMax) >= 0;
 }
 
@@ -99,7 +99,7 @@ function* partsOfObject(members: Readonly<Record<string, unknown>>): Generator<s
   let seen = 0;
   for (const name of Object.keys(members)) {
     const value = members[name];
-    const light = isLight(value);
+    const light = isSmallJson(value);
     const text = light ? JSON.stringify(value) : '';
     // What is no JSON is left out.
     if (text === undefined) continue;

@@ -15,11 +15,11 @@ import { placeWithInvisible } from '@holdfast/api/invisible';
 import { NOTHING_PASSED, NotText, passedAfter, textOf, textsOf } from '@holdfast/api/text';
 import type { Bytes } from './bytes.ts';
 import {
-  DOCUMENT_MEMBERS_MAX,
+  DOCUMENT_FIELDS_MAX,
   ENTITY_IDS_MAX,
   JSON_DEPTH_MAX,
-  JSON_FREE_FORM_MEMBERS_MAX,
-  JSON_FREE_FORM_MEMBERS_OF_ONE_MAX,
+  JSON_FREE_FORM_CONTAINER_FIELDS_MAX,
+  JSON_FREE_FORM_FIELDS_MAX,
   JSON_FREE_FORM_STRING_MAX,
   JSON_KEYS_MAX,
   JSON_STRING_BYTES_MAX,
@@ -55,8 +55,8 @@ export const JSON_BODY_LIMITS: JsonLimits = {
 /** For bodies that hold what is the client's own: secret data, and what it has encrypted, in large batches. */
 export const JSON_FREE_FORM_LIMITS: JsonLimits = {
   ...JSON_BODY_LIMITS,
-  membersMax: JSON_FREE_FORM_MEMBERS_MAX,
-  membersOfOneMax: JSON_FREE_FORM_MEMBERS_OF_ONE_MAX,
+  membersMax: JSON_FREE_FORM_FIELDS_MAX,
+  membersOfOneMax: JSON_FREE_FORM_CONTAINER_FIELDS_MAX,
   stringMax: JSON_FREE_FORM_STRING_MAX,
   exactNumbers: true,
 };
@@ -64,8 +64,8 @@ export const JSON_FREE_FORM_LIMITS: JsonLimits = {
 /** For bodies that are kept as they are, and read at once later. */
 export const JSON_DOCUMENT_LIMITS: JsonLimits = {
   ...JSON_FREE_FORM_LIMITS,
-  membersMax: DOCUMENT_MEMBERS_MAX,
-  membersOfOneMax: DOCUMENT_MEMBERS_MAX,
+  membersMax: DOCUMENT_FIELDS_MAX,
+  membersOfOneMax: DOCUMENT_FIELDS_MAX,
 };
 
 /**
@@ -89,7 +89,7 @@ export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string
 }
 
 /** The first letters of a body: some ten thousand. Throws as `bodyText`. */
-export function bodyBegin(bytes: Bytes): string {
+export function bodyPrefix(bytes: Bytes): string {
   try {
     const [begin = ''] = textsOf(bytes);
     return begin;
@@ -149,7 +149,7 @@ export function exactNumber(value: bigint): object {
 }
 
 /** Undefined for a text that is no JSON. */
-export function jsonIn(given: string): unknown {
+export function tryParseJson(given: string): unknown {
   try {
     return JSON.parse(given);
   } catch {

@@ -6,10 +6,10 @@ import { JSON_BODY_LIMITS, type JsonLimits, parseJsonBody } from './json.ts';
 import type { KeyKind, SignatureScheme } from './keys.ts';
 import { Refusal } from './refusal.ts';
 
-type Way = { readonly scheme: SignatureScheme; readonly kind: KeyKind };
+type JwsAlgorithm = { readonly scheme: SignatureScheme; readonly kind: KeyKind };
 
-function ways(): ReadonlyMap<string, Way> {
-  const found = new Map<string, Way>([['EdDSA', { scheme: { kind: 'ed25519' }, kind: 'ed25519' }]]);
+function algorithmTable(): ReadonlyMap<string, JwsAlgorithm> {
+  const found = new Map<string, JwsAlgorithm>([['EdDSA', { scheme: { kind: 'ed25519' }, kind: 'ed25519' }]]);
   for (const [bits, curve] of [
     ['256', 'ecdsa-p256'],
     ['384', 'ecdsa-p384'],
@@ -23,7 +23,7 @@ function ways(): ReadonlyMap<string, Way> {
   return found;
 }
 
-export const WAYS = ways();
+export const JWS_ALGORITHMS = algorithmTable();
 
 export function jsonObject(
   encoded: string,

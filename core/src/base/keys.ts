@@ -8,7 +8,7 @@
  * the same object each time, and never change it. One from `ReadTx.parsed` ends when its entry changes, and at a seal.
  */
 import type { Bytes } from './bytes.ts';
-import type { Asker, DigestAlgorithm } from './crypto.ts';
+import type { DigestAlgorithm, Requester } from './crypto.ts';
 
 /** Keys that can be made. */
 export type KeyType = 'rsa-2048' | 'rsa-3072' | 'rsa-4096' | 'rsa-8192' | Exclude<KeyKind, 'rsa'>;
@@ -41,7 +41,7 @@ export type PublicKeySource = Bytes | { readonly publicKey?: string };
 
 export type Sign = (scheme: SignatureScheme, message: Bytes) => Promise<Bytes>;
 
-export type CertificateFacts = {
+export type CertificateKeyInfo = {
   /** Undefined for a key of a kind that nobody here uses. */
   readonly publicKey: Key | undefined;
   /** It may sign other certificates. */
@@ -98,9 +98,9 @@ export type RsaPadding = { readonly hash: HashAlgorithm; readonly label?: Bytes 
 
 export interface Keys {
   /** A new private key, PKCS#8 DER. */
-  generate(type: KeyType, asker: Asker): Promise<Bytes>;
+  generate(type: KeyType, asker: Requester): Promise<Bytes>;
   /** The same with its public half, once in a request. P-256 and Ed25519 wait for no thread. */
-  generatePair(type: KeyType, asker: Asker): Promise<KeyPair>;
+  generatePair(type: KeyType, asker: Requester): Promise<KeyPair>;
 
   /**
    * Reads DER, or PEM text of any form, also a certificate's; line ends and spaces do not matter. Undefined when it is no
@@ -109,7 +109,7 @@ export interface Keys {
   read(source: Bytes | string): Key | undefined;
   readJwk(jwk: Jwk): Key | undefined;
   /** What an X.509 certificate (DER) says of its subject; undefined when it is none. */
-  readCertificate(der: Bytes): CertificateFacts | undefined;
+  readCertificate(der: Bytes): CertificateKeyInfo | undefined;
   /** PEM text of a DER key, with a line end at its end. Throws Error for a form that the key does not have. */
   toPem(der: Bytes, form: PemForm): string;
   /** A public DER key gives public members only. */

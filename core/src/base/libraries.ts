@@ -10,7 +10,7 @@ type Extensions = readonly (readonly [id: string, { readonly critical: boolean; 
 /** The name of a certificate in OCSP: SHA-1 of its issuer's name and key, and its serial number as an INTEGER in DER. */
 export type CertificateId = { readonly nameHash: Bytes; readonly keyHash: Bytes; readonly serial: Bytes };
 
-export type OcspVerdict = {
+export type OcspStatus = {
   readonly status: 'good' | 'revoked' | 'unknown';
   /** When the responder knew it, ms since 1970. */
   readonly thisUpdate: number;
@@ -19,14 +19,14 @@ export type OcspVerdict = {
 };
 
 /** Its signature is not yet checked. */
-export type OcspAnswer = {
+export type OcspResponse = {
   readonly message: Bytes;
   readonly algorithm: Bytes;
   readonly signature: Bytes;
   /** Each is encoded anew, and comes with the bytes that its issuer signed. */
   readonly certificates: readonly { readonly der: Bytes; readonly message: Bytes }[];
   /** Undefined for an answer about other certificates. */
-  readonly verdict: OcspVerdict | undefined;
+  readonly verdict: OcspStatus | undefined;
   /** Some entry says "revoked" of this serial number, however it names the issuer. */
   readonly revokesSerial: boolean;
 };
@@ -50,17 +50,17 @@ export type PathRules = {
 };
 
 /** `depth` is the place of the certificate in the path. */
-export type PathVerdict = { readonly check: PathCheck; readonly depth: number; readonly reason: string };
+export type PathFailure = { readonly check: PathCheck; readonly depth: number; readonly reason: string };
 
 export type Libraries = {
   /** Undefined when exactly this path is valid (RFC 5280, section 6). It is DER, from the leaf to the trust anchor. */
-  validatePath(path: readonly Bytes[], rules: PathRules): Promise<PathVerdict | undefined>;
+  validatePath(path: readonly Bytes[], rules: PathRules): Promise<PathFailure | undefined>;
   encodeProfile(profile: Profile): Promise<Extensions>;
   /** The signed part of a CSR. Subject and key are DER. */
   encodeRequestInfo(subject: Bytes, publicKey: Bytes, extensions: Extensions): Promise<Bytes>;
   encodeOcspRequest(id: CertificateId): Promise<Bytes>;
   /** A text says why `der` is no answer. */
-  decodeOcspResponse(der: Bytes, id: CertificateId): Promise<OcspAnswer | string>;
+  decodeOcspResponse(der: Bytes, id: CertificateId): Promise<OcspResponse | string>;
   /** Undefined for anything but gzip of at most `bytesMax` bytes. */
   gunzip(packed: Bytes, bytesMax: number): Promise<Bytes | undefined>;
   /** The rows of a QR code, with 1 for a dark module. */

@@ -42,15 +42,15 @@ export const HCL_DEPTH_MAX = 64;
  * Most members and elements of a JSON body that is the client's own, such as a batch to encrypt, and of one object or list
  * in it. Vault takes 10,000 in one; a member costs some 100 bytes of memory and 0.2 µs.
  */
-export const JSON_FREE_FORM_MEMBERS_MAX = 250_000;
-export const JSON_FREE_FORM_MEMBERS_OF_ONE_MAX = 25_000;
+export const JSON_FREE_FORM_FIELDS_MAX = 250_000;
+export const JSON_FREE_FORM_CONTAINER_FIELDS_MAX = 25_000;
 /**
  * Longest string in such a body, UTF-16 units: what it holds is read out of base64 in one go, which takes some 10 ms.
  * The ciphertext of 3 MiB fits.
  */
 export const JSON_FREE_FORM_STRING_MAX: number = 4 * 1024 * 1024 + 1024;
 /** Most members and elements of a stored document: V8 lists the names of an object at once, in some 5 ms. */
-export const DOCUMENT_MEMBERS_MAX = 15_000;
+export const DOCUMENT_FIELDS_MAX = 15_000;
 /** Longest TTL or period, ms: the largest whole seconds of Go's time.Duration (about 292 years). */
 export const DURATION_MS_MAX = 9_223_372_036_000;
 /** Longest token or JWT a client may present, bytes (batch tokens and JWTs carry their content). */
@@ -102,7 +102,7 @@ export const FETCH_KEYS_MAX = 4096;
 /** Subtries of at most this many entries are fetched whole when the secondary has nothing there. */
 export const FETCH_RANGE_ENTRIES_MAX = 4096;
 /** Most questions of one sync that wait for their answers at the same time. */
-export const SYNC_QUESTIONS_MAX = 4;
+export const SYNC_REQUESTS_MAX = 4;
 /** Rounds of comparison after which a sync that does not converge stops (R16). */
 export const SYNC_ROUNDS_MAX = 8;
 /** Bytes and records of log that a primary keeps for live secondaries before it lets one fall behind (R19). */
@@ -153,7 +153,7 @@ export const RECENT_WRITES_MAX = 32_768;
 /** Newest log records kept in memory for followers that are close behind, bytes. */
 export const LOG_TAIL_BYTES_MAX: number = 8 * 1024 * 1024;
 /** The same on a disk of one's own, where no node ever puts lost records back from memory. */
-export const LOG_TAIL_ALONE_BYTES_MAX: number = 1024 * 1024;
+export const LOG_TAIL_SINGLE_NODE_BYTES_MAX: number = 1024 * 1024;
 /** Rows deleted in one commit when old data is cleared away. */
 export const SWEEP_ROWS_MAX = 1024;
 /** Entries that one `fetch` of the ledger reads at the same time. */
@@ -196,7 +196,7 @@ export const PASSWORD_CHARSET_MAX = 2000;
 /** Most paths in one question for capabilities. */
 export const CAPABILITY_PATHS_MAX = 1000;
 /** The same where one transaction revokes many. */
-export const REVOCATION_OF_MANY_ROWS_MAX = 8;
+export const REVOCATION_BULK_ROWS_MAX = 8;
 /** Most leases that revoke-prefix ends in one transaction; each touches at most about 20 rows. */
 export const REVOCATION_LEASES_INLINE_MAX = 100;
 /** Most revocations of prefixes that may be under way at a time: every token lookup reads their list. */
@@ -241,10 +241,10 @@ export const LEASE_TRY_MS_MAX = 250;
 /** How often a node says that it lives, and looks what the active one has changed about the cluster, ms. */
 export const NODE_ECHO_MS = 1000;
 /** How often a node looks whether its database is there, ms. */
-export const REACH_LOOK_MS = 500;
+export const STORAGE_CHECK_MS = 500;
 /** For how long a node that was told to step down leaves the lease to others, ms. */
 export const STEP_DOWN_MS = 2000;
 /** Longest wait of a request for an active node, ms: a takeover takes 2 s. */
-export const ELSEWHERE_MS_MAX = 5000;
+export const ACTIVE_NODE_WAIT_MS_MAX = 5000;
 /** What a node remembers of its last writes below own/, bytes. */
 export const OWN_MEMORY_BYTES_MAX: number = 1024 * 1024;

@@ -8,8 +8,8 @@ export type Namespace = {
 };
 
 /** Of a new ID. A namespace from OpenBao keeps its six, because its tokens and lease IDs end in them. */
-export const NAMESPACE_ID_LETTERS = 5;
-const ID_LETTERS_MAX = 6;
+export const NAMESPACE_ID_LENGTH = 5;
+const ID_LENGTH_MAX = 6;
 
 /** The types of the mounts that every namespace has. */
 export const BUILTIN_TYPES = ['system', 'identity', 'token', 'cubbyhole'] as const;
@@ -56,7 +56,7 @@ export function withNamespaceSuffix(value: string, namespace: Namespace | undefi
 
 /** The ID that `withNamespaceSuffix` has added. */
 export function namespaceSuffixOf(value: string): string | undefined {
-  if (!value.includes('.', value.length - ID_LETTERS_MAX - 1)) return undefined;
+  if (!value.includes('.', value.length - ID_LENGTH_MAX - 1)) return undefined;
   const id = value.slice(value.lastIndexOf('.') + 1);
   return isNamespaceId(id) ? id : undefined;
 }
@@ -68,7 +68,7 @@ export function builtinUuidPrefix(type: BuiltinType): string {
 
 /** Derived from the ID, so that a storage key names its namespace. No letter is a zero byte, so no two IDs share one. */
 export function builtinUuid(type: BuiltinType, id: string): string {
-  return builtinUuidPrefix(type) + toHex(utf8(id)).padStart(2 * ID_LETTERS_MAX, '0');
+  return builtinUuidPrefix(type) + toHex(utf8(id)).padStart(2 * ID_LENGTH_MAX, '0');
 }
 
 /** The inverse of `builtinUuid`. */

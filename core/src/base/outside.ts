@@ -1,15 +1,15 @@
 /** What stands beyond this cluster: issuers of tokens, reviewers of tokens, and the like. */
 import type { Aws } from './aws.ts';
 import type { Bytes } from './bytes.ts';
+import type { ConnectionOwner } from './connection-owner.ts';
 import type { Databases } from './databases.ts';
 import type { Directories } from './directories.ts';
 import type { Signal } from './env.ts';
-import type { Keeper } from './keeper.ts';
 import type { Plugins } from './plugins.ts';
 
-export type HttpQuestion = {
+export type OutboundRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** `https://` or `http://`. Its `user:password@` is sent as basic authentication: show it with `shownUrl`. */
+  /** `https://` or `http://`. Its `user:password@` is sent as basic authentication: show it with `redactedUrl`. */
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
@@ -29,7 +29,7 @@ export type HttpQuestion = {
   readonly replyBytesMax?: number;
 };
 
-export type StreamQuestion = Pick<HttpQuestion, 'method' | 'url' | 'headers' | 'body'> & {
+export type StreamRequest = Pick<OutboundRequest, 'method' | 'url' | 'headers' | 'body'> & {
   /** PEM, except for the name that the server's certificate must have. */
   readonly tls: { readonly [name in 'ca' | 'cert' | 'key' | 'serverName']: string | undefined } & {
     readonly skipVerify: boolean;
@@ -67,7 +67,7 @@ export type ClaimedHost = {
 };
 
 /** The looks that ACME challenges need. Each throws Error with a reason that the client may see. */
-export interface Validation {
+export interface AcmeValidation {
   /** The body of a 200 from port 80, after redirects. */
   page(claimed: ClaimedHost, path: string, signal: Signal): Promise<string>;
   /** The TXT records of the name. */
@@ -93,7 +93,7 @@ export interface Outside {
   /** Absent in a world without AWS. */
   readonly aws?: Aws;
   /** Absent in a world without a network. */
-  readonly validation?: Validation;
+  readonly validation?: AcmeValidation;
   /** Absent where this vault may touch no database, as in a copy for a drill. */
   readonly databases?: Databases;
   /** Absent in a world without LDAP. */
@@ -105,19 +105,19 @@ export interface Outside {
    * Asks a server. Redirects are followed. Throws Error with a reason that may be shown, without headers and
    * bodies, when there is no answer, when it is too long, or when the signal is aborted. A Fault other than an Outage is final.
    */
-  http(question: HttpQuestion, signal: Signal, keeper?: Keeper): Promise<HttpReply>;
+  http(question: OutboundRequest, signal: Signal, keeper?: ConnectionOwner): Promise<HttpReply>;
   /**
    * One request whose answer may have any size. It follows no redirect. The connection lasts until the body is read, or the signal
    * is aborted. Throws Fault with a reason that may be shown, as does the body. Absent in a world without a network.
    */
-  stream?(question: StreamQuestion, signal: Signal): Promise<StreamReply>;
+  stream?(question: StreamRequest, signal: Signal): Promise<StreamReply>;
 }
 
 /** No key set, discovery document or token review comes near it. */
 export const HTTP_REPLY_BYTES_MAX = 1024 * 1024;
 
 /** `url` for errors and logs, without its `user:password@`. A malformed one loses all up to its last "@". */
-export function shownUrl(url: string): string {
+export function redactedUrl(url: string): string {
   const begin = /^\s*[a-z]+:\/\//i.exec(url)?.[0] ?? '';
   const rest = url.slice(begin.length);
   const isBare = !rest.includes('@') || /^[^/?#@:]*[/?#]/.test(rest);

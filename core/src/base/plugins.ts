@@ -258,7 +258,7 @@ export interface PluginStorage {
   list(prefix: string, page?: { readonly after: string; readonly limit: number }): Promise<readonly string[]>;
 }
 
-export type PluginMountFacts = {
+export type PluginMountInfo = {
   readonly defaultLeaseTtlMs: number;
   readonly maxLeaseTtlMs: number;
   readonly isLocal: boolean;
@@ -272,7 +272,7 @@ export type PluginMountFacts = {
  */
 export interface PluginHost {
   readonly storage: PluginStorage;
-  mount(): Promise<PluginMountFacts>;
+  mount(): Promise<PluginMountInfo>;
   /** The SDK asks in every request. */
   replicationState(): Promise<number>;
   cluster(): Promise<{ readonly id: string; readonly name: string }>;

@@ -16,18 +16,24 @@ test('a tenant gets half of what the others leave, however many mounts and names
   const taken = Array.from({ length: 50 }, (_, n) =>
     fill(shares, inside(`a/${'x/'.repeat(n % 8)}`, `m${n}`)),
   ).flat();
-  assert.deepEqual([taken.length, shares.room(['b/']), shares.room(inside('a/new/', 'm'))], [500, 250, 0]);
+  assert.deepEqual(
+    [taken.length, shares.available(['b/']), shares.available(inside('a/new/', 'm'))],
+    [500, 250, 0],
+  );
   for (const release of taken) release();
-  assert.deepEqual([shares.held(), shares.room(['a/']), shares.largest()], [0, 500, []]);
+  assert.deepEqual([shares.held(), shares.available(['a/']), shares.largest()], [0, 500, []]);
 });
 
 test('a mount at its limit leaves room in its namespace', () => {
   const shares = new Shares(1000);
-  assert.deepEqual([fill(shares, inside('a/', 'db')).length, shares.room(inside('a/', 'kv'))], [450, 45]);
+  assert.deepEqual(
+    [fill(shares, inside('a/', 'db')).length, shares.available(inside('a/', 'kv'))],
+    [450, 45],
+  );
 });
 
 test('a thousand clients of one role may wait at once, also in a nested namespace', () => {
-  assert.ok(new Shares(CALLS_MAX).room(inside('admin/team/', 'mount', 'endpoint', 'path')) >= 1000);
+  assert.ok(new Shares(CALLS_MAX).available(inside('admin/team/', 'mount', 'endpoint', 'path')) >= 1000);
 });
 
 test('one item may be larger than the share, and then the tenant gets no other', () => {

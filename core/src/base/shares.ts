@@ -35,7 +35,7 @@ export class OverShare extends Refusal {
 
 const HALF = 1 / 2;
 /** Below a tenant. A half at each level would leave little to a mount in a nested namespace. */
-export const MOST = 0.9;
+export const NESTED_FRACTION = 0.9;
 /** Deeper namespaces count as their ancestor at this level. */
 const LEVELS_MAX = 4;
 
@@ -53,9 +53,10 @@ export function ownerOfPath(path: string): Owner {
 }
 
 /** How much more an owner may take of `free`, when its levels hold `held`. */
-export function roomOf(free: number, held: readonly number[], tenantFraction = HALF): number {
+export function availableShare(free: number, held: readonly number[], tenantFraction = HALF): number {
   return held.reduce(
-    (room, own, level) => Math.max(0, Math.ceil((room + own) * (level === 0 ? tenantFraction : MOST)) - own),
+    (room, own, level) =>
+      Math.max(0, Math.ceil((room + own) * (level === 0 ? tenantFraction : NESTED_FRACTION)) - own),
     free,
   );
 }
@@ -78,13 +79,13 @@ export class Shares {
     return (owner && this.#levels(owner).at(-1)) ?? this.#all.held;
   }
 
-  room(owner: Owner, capacity = this.#capacity): number {
-    return roomOf(capacity - this.#all.held, this.#levels(owner), this.#tenantFraction);
+  available(owner: Owner, capacity = this.#capacity): number {
+    return availableShare(capacity - this.#all.held, this.#levels(owner), this.#tenantFraction);
   }
 
   /** Undefined beyond the share. An owner's only item may be larger than its room, or it could never be served. */
   take(owner: Owner, amount = 1): Release | undefined {
-    const room = this.room(owner);
+    const room = this.available(owner);
     return amount <= room || (room > 0 && this.held(owner) === 0) ? this.add(owner, amount) : undefined;
   }
 

@@ -3,7 +3,7 @@ import type { Env } from './env.ts';
 import { Refusal } from './refusal.ts';
 
 /** Refusal 403 in a copy, unless the copy created `what` itself. Without a time it may be the original's. */
-export function mustSpendHere({ copiedAt }: Env, what: string, creationTime = 0): void {
+export function refuseSingleUseInCopy({ copiedAt }: Env, what: string, creationTime = 0): void {
   if (copiedAt === undefined || creationTime >= copiedAt) return;
   throw new Refusal(
     403,

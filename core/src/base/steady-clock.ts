@@ -66,11 +66,11 @@ export function nowFor(clock: Clock, begun: number): number {
 }
 
 /** Whether the time of a past event lies so far ahead that a clock was wrong, then or now. Nothing may wait for such a time. */
-export function isAhead(time: number, now: number): boolean {
+export function isFarFuture(time: number, now: number): boolean {
   return time > now + SKEW_MS_MAX;
 }
 
 /** Whether something that was last done at `time` is due again. When its age is unknown, it is. */
 export function hasElapsed(time: number, periodMs: number, now: number): boolean {
-  return now >= time + periodMs || isAhead(time, now);
+  return now >= time + periodMs || isFarFuture(time, now);
 }

@@ -8,7 +8,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';
 import type { Outside } from '../base/outside.ts';
-import { isPunctual, PAUSE_MS } from '../base/punctual.ts';
+import { PAUSE_MS, wakesOnTime } from '../base/pause-detection.ts';
 import { Fault } from '../base/refusal.ts';
 import { createScope, type Scope, withDeadline } from '../base/scope.ts';
 import {
@@ -89,7 +89,7 @@ export class SelfTests {
         // After a hand-over, the cause must be reproduced before an operator repairs it.
         if (ALL_CAUSES.some((cause) => fitness.isDistrusted(cause))) this.#startTests();
         for (let ms = TICK_MS; ; ms += TICK_MS) {
-          if (await isPunctual(core.env, TICK_MS, signal)) this.#watchDisk();
+          if (await wakesOnTime(core.env, TICK_MS, signal)) this.#watchDisk();
           // A gauge that is not set again expires.
           if (ms % ROUTINE_MS === 0) fitness.publish();
           this.#startTests();

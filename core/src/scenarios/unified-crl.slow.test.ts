@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { outboxKey } from '../backends/engines/pki/unified.ts';
 import { toBase64 } from '../base/bytes.ts';
 import { readCertificate } from '../base/x509/certificate.ts';
-import { certificateId, readVerdict } from '../base/x509/ocsp.ts';
+import { certificateId, readOcspStatus } from '../base/x509/ocsp.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { mountPrefix } from '../model/mounts/mount.ts';
 import { mountAt } from '../model/mounts/table.ts';
@@ -46,7 +46,7 @@ async function ocsp(site: Site, path: string, origin: Site, serial: string): Pro
   const { body: der } = await site.vault.handle(
     testRequest({ id: 'ocsp', operation: 'update', path: `pki/${path}`, body: { req } }),
   );
-  const verdict = await readVerdict(env, der, subject, env.clock.now());
+  const verdict = await readOcspStatus(env, der, subject, env.clock.now());
   return typeof verdict === 'string' ? verdict : verdict.status;
 }
 

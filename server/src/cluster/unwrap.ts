@@ -9,7 +9,7 @@ import { STATUS_CODES } from 'node:http';
 import { join } from 'node:path';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import type { Log } from '@holdfast/core/base/env';
-import { Outage, Unreached } from '@holdfast/core/base/outage';
+import { Outage, Unreachable } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { type UnwrapAtPrimary, UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
@@ -38,7 +38,7 @@ export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
     const answer = await withRetries(() =>
       callApi(url, call, { method: 'PUT', path: 'sys/wrapping/unwrap', token: call.token }).catch(
         (error: unknown) => {
-          if (error instanceof Outage && !(error instanceof Unreached)) lost = error;
+          if (error instanceof Outage && !(error instanceof Unreachable)) lost = error;
           throw error;
         },
       ),

@@ -10,7 +10,7 @@ import { didYouMean } from '@holdfast/api/suggest';
 import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
-import { type Block, blocks, plain } from '@holdfast/core/base/hcl/blocks';
+import { type Block, blocks, toPlainJson } from '@holdfast/core/base/hcl/blocks';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { parseDuration } from '@holdfast/core/base/time';
 import { type Findings, type Place, type Placed, placeOf } from './place.ts';
@@ -181,7 +181,7 @@ export class BlockReader {
   plain(name: string): unknown {
     this.#known.set(folded(name), name);
     const item = this.#items(name).at(-1);
-    return item && plain(item.value);
+    return item && toPlainJson(item.value);
   }
 
   /** The blocks called `name`; mistakes in their shape are reported and give none. */

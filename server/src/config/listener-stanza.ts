@@ -2,10 +2,10 @@
 import { BlockList } from 'node:net';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
-import { type Block, member, plain } from '@holdfast/core/base/hcl/blocks';
+import { type Block, lastItemNamed, toPlainJson } from '@holdfast/core/base/hcl/blocks';
 import {
   JSON_DEPTH_MAX,
-  JSON_FREE_FORM_MEMBERS_MAX,
+  JSON_FREE_FORM_FIELDS_MAX,
   JSON_FREE_FORM_STRING_MAX,
   REQUEST_BODY_BYTES_MAX,
   TOKEN_TEXT_BYTES_MAX,
@@ -69,8 +69,8 @@ export type RequestLimits = { readonly [name in (typeof REQUEST_LIMITS)[number]]
 const BUILT_IN_LIMITS: RequestLimits = {
   max_json_depth: JSON_DEPTH_MAX,
   max_json_string_value_length: JSON_FREE_FORM_STRING_MAX,
-  max_json_object_entry_count: JSON_FREE_FORM_MEMBERS_MAX,
-  max_json_array_element_count: JSON_FREE_FORM_MEMBERS_MAX,
+  max_json_object_entry_count: JSON_FREE_FORM_FIELDS_MAX,
+  max_json_array_element_count: JSON_FREE_FORM_FIELDS_MAX,
   max_token_header_size: TOKEN_TEXT_BYTES_MAX,
 };
 
@@ -170,7 +170,7 @@ export function readListener(
 
 /** The setting `type` goes over the label, and both may be written in capitals. */
 function listenerType(block: ListenerBlock, findings: Findings): string {
-  const given = member(block.body, 'type')?.value;
+  const given = lastItemNamed(block.body, 'type')?.value;
   const written = given?.kind === 'string' ? given.value : (block.labels[0] ?? '');
   const type = written.toLowerCase();
   if (type !== written) findings.warning(block.place, `listener type "${written}" is read as "${type}"`);
@@ -178,7 +178,7 @@ function listenerType(block: ListenerBlock, findings: Findings): string {
 }
 
 function rawOf(block: ListenerBlock): Readonly<Record<string, unknown>> {
-  const value = plain(block.body);
+  const value = toPlainJson(block.body);
   return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 

@@ -14,10 +14,10 @@ import { KeyObject } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { CipherTask } from '@holdfast/core/base/ciphers';
-import type { Asker } from '@holdfast/core/base/crypto';
+import type { Requester } from '@holdfast/core/base/crypto';
+import { RoundRobinQueue } from '@holdfast/core/base/fair-queue';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
-import { MOST, OverShare, type Owner, type Release, Shares } from '@holdfast/core/base/shares';
-import { Turns } from '@holdfast/core/base/turns';
+import { NESTED_FRACTION, OverShare, type Owner, type Release, Shares } from '@holdfast/core/base/shares';
 import { heapLimitsOf } from '../threads/heap-limits.ts';
 import { type CipherOperations, cipherOperations } from './cipher-operations.ts';
 import { digestSignatures } from './digest-signatures.ts';
@@ -83,9 +83,9 @@ type Thread = { readonly worker: Worker; job: Job | undefined; idle: NodeJS.Time
 const threads = new Set<Thread>();
 /** Jobs that run on libuv's threads. They count towards THREADS_MAX. */
 let pooled = 0;
-const short = new Turns<Job>();
-const generations = new Turns<Job>();
-const waitingBytes = new Shares(WAITING_BYTES_MAX, MOST);
+const short = new RoundRobinQueue<Job>();
+const generations = new RoundRobinQueue<Job>();
+const waitingBytes = new Shares(WAITING_BYTES_MAX, NESTED_FRACTION);
 
 /**
  * Runs one operation on a thread. Refusal 429 when too much of the asker, or with this key, waits, 503 when its tenant has
@@ -94,7 +94,7 @@ const waitingBytes = new Shares(WAITING_BYTES_MAX, MOST);
 export function onThread<Name extends keyof Operations>(
   name: Name,
   input: Parameters<Operations[Name]>,
-  asker?: Asker,
+  asker?: Requester,
   owner: Owner = [],
 ): Promise<ReturnType<Operations[Name]>> {
   const [queue, limits] = isLong(name, input)
@@ -107,7 +107,7 @@ export function onThread<Name extends keyof Operations>(
     const whose = name === 'generate' ? 'new keys of this mount' : 'operations with this key';
     return Promise.reject(new OverShare('key_threads', 429, `too many ${whose} are waiting; try again`));
   }
-  const releaseBytes = limits.all.room(turn) > 0 && waitingBytes.take(turn, bytes);
+  const releaseBytes = limits.all.available(turn) > 0 && waitingBytes.take(turn, bytes);
   if (!releaseBytes) {
     return Promise.reject(
       new OverShare('key_threads', 503, 'too many operations with keys are waiting; try again'),

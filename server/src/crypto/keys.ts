@@ -3,8 +3,8 @@
 import type { KeyObject } from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
 import { type Bytes, EMPTY, fromBase64 } from '@holdfast/core/base/bytes';
-import type { Asker } from '@holdfast/core/base/crypto';
-import type { CertificateFacts, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
+import type { Requester } from '@holdfast/core/base/crypto';
+import type { CertificateKeyInfo, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { withCrtExponents } from './crt-exponents.ts';
 import type { GivenKey, KeyOperations } from './key-operations.ts';
@@ -19,7 +19,7 @@ const crypto = process.getBuiltinModule('node:crypto');
 type Run = <Name extends keyof KeyOperations>(
   name: Name,
   input: Parameters<KeyOperations[Name]>,
-  asker?: Asker,
+  asker?: Requester,
 ) => Promise<ReturnType<KeyOperations[Name]>>;
 
 /** Keys of a server: nothing long happens on the main thread. */
@@ -46,7 +46,7 @@ const inPlace: Run = async (name, input) => {
 const TOO_LONG = 'the input is too long for this key, or is not the hash that it should be';
 
 /** Work with one key waits in one turn. */
-type Parsed = { readonly key: GivenKey; readonly asker: Asker };
+type Parsed = { readonly key: GivenKey; readonly asker: Requester };
 
 /** Parses each source once. The map is weak, so a key is reachable only through the object that already holds its DER. */
 function parser<Field extends string>(
@@ -139,7 +139,7 @@ function readJwk(jwk: Jwk): Key | undefined {
     : opened(() => crypto.createPrivateKey({ key: { ...withCrtExponents(jwk) }, format: 'jwk' }));
 }
 
-function readCertificate(der: Bytes): CertificateFacts | undefined {
+function readCertificate(der: Bytes): CertificateKeyInfo | undefined {
   try {
     const certificate = new crypto.X509Certificate(der);
     return { publicKey: opened(() => certificate.publicKey), isAuthority: certificate.ca };

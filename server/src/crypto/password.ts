@@ -4,17 +4,17 @@
  * the creation of many users holds up no login, nor the other way round.
  */
 
-import type { Asker } from '@holdfast/core/base/crypto';
+import type { Requester } from '@holdfast/core/base/crypto';
 import type { Signal } from '@holdfast/core/base/env';
+import { RoundRobinQueue } from '@holdfast/core/base/fair-queue';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { OverShare, type Owner } from '@holdfast/core/base/shares';
-import { Turns } from '@holdfast/core/base/turns';
 
 /** Computations at once; libuv has four threads and disk writes need some. */
 const RUNNING_MAX = 2;
 
 type Queue = {
-  readonly waiting: Turns<() => void>;
+  readonly waiting: RoundRobinQueue<() => void>;
   /** A tenant gets half. At about 60 ms each its last one waits eight seconds, and longer while others wait too. */
   readonly lengthMax: number;
   readonly ownMax: number;
@@ -23,7 +23,7 @@ type Queue = {
 };
 
 const CHECKS: Queue = {
-  waiting: new Turns(),
+  waiting: new RoundRobinQueue(),
   lengthMax: 512,
   /** More people than this who log in at once from behind one proxy need X-Forwarded-For. */
   ownMax: 32,
@@ -32,7 +32,7 @@ const CHECKS: Queue = {
 };
 
 const HASHES: Queue = {
-  waiting: new Turns(),
+  waiting: new RoundRobinQueue(),
   lengthMax: 512,
   /** A script that creates all users of a team at once stays below. */
   ownMax: 128,
@@ -52,7 +52,7 @@ let turnOf = CHECKS;
 export function passwordHash(
   password: string,
   cost: number,
-  { turn, signal }: Asker,
+  { turn, signal }: Requester,
   owner: Owner = [],
 ): Promise<string> {
   return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), [...owner, turn], signal);
@@ -97,7 +97,8 @@ function next(): (() => void) | undefined {
 function place({ waiting, ...limits }: Queue, who: Owner, signal: Signal | undefined): Promise<void> {
   if (waiting.lengthOf(who) >= limits.ownMax)
     throw new OverShare('password_threads', 429, limits.isFullOfOwn);
-  if (!waiting.hasRoomFor(who, limits.lengthMax)) throw new OverShare('password_threads', 503, limits.isFull);
+  if (!waiting.hasCapacityFor(who, limits.lengthMax))
+    throw new OverShare('password_threads', 503, limits.isFull);
   return new Promise((resolve, reject) => {
     waiting.add(who, resolve, signal, () => reject(new Refusal(503, 'the request was cancelled')));
   });

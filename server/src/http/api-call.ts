@@ -1,7 +1,7 @@
 /** A request of the API, from its body to its answer by this node or the active one. */
 
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
-import { EMPTY, joined } from '@holdfast/core/base/bytes';
+import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
@@ -110,7 +110,7 @@ export function createApiCalls(deps: {
       const way = { ...call.way, client: call.client, believed: call.client.forwarded, ...certificates };
       const origin = writeOrigin({ method, way, rules });
       // The other node may answer before it has all of the body, and this one releases a large body then.
-      const sent = isHeld ? await body() : held && (await runPaced(joined([held]), pace));
+      const sent = isHeld ? await body() : held && (await runPaced(concatInSteps([held]), pace));
       return {
         request,
         response,

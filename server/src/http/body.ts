@@ -2,7 +2,7 @@
 import { isObject } from '@holdfast/api/values';
 import { concat, toBase64 } from '@holdfast/core/base/bytes';
 import {
-  bodyBegin,
+  bodyPrefix,
   bodyText,
   JSON_BODY_LIMITS,
   JSON_DOCUMENT_LIMITS,
@@ -205,7 +205,7 @@ export function* parseBody(
   }
   if (mediaType(contentType) === 'application/x-www-form-urlencoded') {
     // What curl calls a form unless it is told otherwise.
-    if (!isDocument(bodyBegin(bytes))) {
+    if (!isDocument(bodyPrefix(bytes))) {
       if (bytes.length > HTTP_FORM_BYTES_MAX) throw bodyTooLarge();
       return parseForm(bodyText(bytes));
     }

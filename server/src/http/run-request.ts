@@ -1,7 +1,7 @@
 /** Where a request of the API runs: on this node when it is the one that answers it, else on the active one. */
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ELSEWHERE_MS_MAX } from '@holdfast/core/base/limits';
+import { ACTIVE_NODE_WAIT_MS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Elsewhere, HttpAnswer, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing } from './forward.ts';
@@ -36,7 +36,7 @@ export async function runRequest(options: {
   readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
 }): Promise<HttpAnswer | Relayed> {
   const { handler, forwarder, head } = options;
-  const lookMsMax = ELSEWHERE_MS_MAX * forwarder.multiplier;
+  const lookMsMax = ACTIVE_NODE_WAIT_MS_MAX * forwarder.multiplier;
   let until = performance.now() + lookMsMax;
   let refused = false;
   let declined = false;

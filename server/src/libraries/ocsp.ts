@@ -1,7 +1,7 @@
 /** The client's side of OCSP (RFC 6960), by the schemas of `@peculiar/asn1-ocsp`. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { INTEGER, readElement } from '@holdfast/core/base/der';
-import type { CertificateId, OcspAnswer, OcspVerdict } from '@holdfast/core/base/libraries';
+import type { CertificateId, OcspResponse, OcspStatus } from '@holdfast/core/base/libraries';
 import * as ocsp from '@peculiar/asn1-ocsp';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import { AlgorithmIdentifier } from '@peculiar/asn1-x509';
@@ -22,7 +22,7 @@ export function encodeOcspRequest(id: CertificateId): Bytes {
   return derOf(new ocsp.OCSPRequest({ tbsRequest: new ocsp.TBSRequest({ requestList }) }));
 }
 
-export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspAnswer | string {
+export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspResponse | string {
   try {
     const { responseStatus: status, responseBytes } = AsnConvert.parse(der, ocsp.OCSPResponse);
     if (status !== 0) return `the responder says "${REFUSALS[status] ?? status}"`;
@@ -34,7 +34,7 @@ export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspAnswer | 
   }
 }
 
-function answerOf(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspAnswer {
+function answerOf(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspResponse {
   const asked = certIdOf(id);
   const { responses } = basic.tbsResponseData;
   const single = responses.find(({ certID }) => textOf(certID) === textOf(asked));
@@ -55,7 +55,7 @@ function answerOf(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspAnswer 
   };
 }
 
-function verdictOf({ certStatus, thisUpdate, nextUpdate }: ocsp.SingleResponse): OcspVerdict {
+function verdictOf({ certStatus, thisUpdate, nextUpdate }: ocsp.SingleResponse): OcspStatus {
   return {
     status: certStatus.revoked ? 'revoked' : certStatus.good === null ? 'good' : 'unknown',
     thisUpdate: thisUpdate.getTime(),

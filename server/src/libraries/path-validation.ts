@@ -3,7 +3,7 @@
  * for this one. Constants are those of `openssl/x509_vfy.h`.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
-import type { PathCheck, PathRules, PathVerdict } from '@holdfast/core/base/libraries';
+import type { PathCheck, PathFailure, PathRules } from '@holdfast/core/base/libraries';
 import koffi from 'koffi';
 
 const FLAG_POLICY_CHECK = 0x80;
@@ -25,7 +25,7 @@ const CHECKS: { readonly [check in Exclude<PathCheck, 'other'>]: readonly number
   'name-constraints': [47, 48, 49, 51, 52, 53],
 };
 
-const NO_PATH: PathVerdict = { check: 'issuer', depth: 0, reason: 'the certificates form no path' };
+const NO_PATH: PathFailure = { check: 'issuer', depth: 0, reason: 'the certificates form no path' };
 
 type Pointer = bigint;
 
@@ -67,7 +67,7 @@ const openssl = {
 /** Releases an object of OpenSSL when the validation ends. */
 type Own = (pointer: Pointer | null, free: (pointer: Pointer) => unknown) => Pointer;
 
-export function validatePath(path: readonly Bytes[], rules: PathRules): PathVerdict | undefined {
+export function validatePath(path: readonly Bytes[], rules: PathRules): PathFailure | undefined {
   const releases: (() => unknown)[] = [];
   const own: Own = (pointer, free) => {
     if (!pointer) throw new Error('OpenSSL is out of memory');
@@ -91,7 +91,7 @@ export function validatePath(path: readonly Bytes[], rules: PathRules): PathVerd
   }
 }
 
-function verdictOn(certificates: readonly Pointer[], rules: PathRules, own: Own): PathVerdict | undefined {
+function verdictOn(certificates: readonly Pointer[], rules: PathRules, own: Own): PathFailure | undefined {
   const stackOf = (items: readonly Pointer[]) => {
     const stack = own(openssl.newStack(), openssl.freeStack);
     for (const item of items) succeed(openssl.push(stack, item));

@@ -1,7 +1,7 @@
 /** The libraries of a server, which load and run on a thread. */
 
+import { FairQueue } from '@holdfast/core/base/fair-queue';
 import type { Owner } from '@holdfast/core/base/shares';
-import { FairQueue } from '@holdfast/core/base/turns';
 import { Thread } from '../threads/thread.ts';
 import type { directLibraries } from './direct.ts';
 

@@ -3,9 +3,9 @@
 import type { Agent, IncomingMessage } from 'node:http';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
+import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import type { Signal } from '@holdfast/core/base/env';
-import type { Keeper } from '@holdfast/core/base/keeper';
-import type { HttpReply, StreamQuestion, StreamReply } from '@holdfast/core/base/outside';
+import type { HttpReply, StreamReply, StreamRequest } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { release } from '../release.ts';
 import { checkedAddresses, hostOf } from './addresses.ts';
@@ -35,10 +35,10 @@ export type Exchange = {
   /** A unix socket to dial in place of the URL's host. */
   readonly socketPath?: string | undefined;
   /** Keeps the TLS context. If the request is repeatable and its address is checked, it also keeps the connection. */
-  readonly keeper?: Keeper | undefined;
+  readonly keeper?: ConnectionOwner | undefined;
   /** It does no harm if it arrives twice. */
   readonly isRepeatable?: boolean | undefined;
-  readonly connection?: StreamQuestion['connection'];
+  readonly connection?: StreamRequest['connection'];
 };
 
 const CONNECTION_HEADERS = /^(?:connection|expect|transfer-encoding|upgrade)$/i;

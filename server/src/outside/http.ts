@@ -3,12 +3,12 @@
  * Bounded in time by its caller, in size here. Errors name a server by its host alone. Knows the pod it runs in.
  */
 import { promisify } from 'node:util';
+import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import type { Signal } from '@holdfast/core/base/env';
-import type { Keeper } from '@holdfast/core/base/keeper';
 import {
   HTTP_REPLY_BYTES_MAX,
-  type HttpQuestion,
   type HttpReply,
+  type OutboundRequest,
   type Outside,
 } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -70,12 +70,17 @@ function parseUrl(text: string, base?: URL): URL {
   throw new Fault(`the address is not a URL like https://host/path${hint}`);
 }
 
-function withoutHeader(question: HttpQuestion, name: string): HttpQuestion {
+function withoutHeader(question: OutboundRequest, name: string): OutboundRequest {
   const { [name]: _dropped, ...headers } = question.headers ?? {};
   return { ...question, headers };
 }
 
-async function ask(url: URL, question: HttpQuestion, signal: Signal, keeper?: Keeper): Promise<HttpReply> {
+async function ask(
+  url: URL,
+  question: OutboundRequest,
+  signal: Signal,
+  keeper?: ConnectionOwner,
+): Promise<HttpReply> {
   const { method, isRepeatable, replyBytesMax = HTTP_REPLY_BYTES_MAX } = question;
   const authorization = basicAuthOf(url);
   const headers = {

@@ -10,8 +10,8 @@ import { hash } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { isPassingStatus } from '@holdfast/api/retry';
+import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import type { Signal } from '@holdfast/core/base/env';
-import type { Keeper } from '@holdfast/core/base/keeper';
 import { SharedCache } from '@holdfast/core/base/shared-cache';
 import { Shares } from '@holdfast/core/base/shares';
 import { descriptorLimit } from '../process/descriptors.ts';
@@ -60,7 +60,7 @@ export function agentUntil(until: Signal): Agent | undefined {
 /** As `tlsOptions`. Without a keeper, nothing is kept. */
 export async function keptTlsOptions(
   trust: Trust | undefined,
-  keeper: Keeper | undefined,
+  keeper: ConnectionOwner | undefined,
 ): Promise<TlsOptions> {
   if (keeper === undefined) return tlsOptions(trust);
   const { contexts } = keptBy(keeper);
@@ -79,7 +79,7 @@ export async function keptTlsOptions(
  */
 export function overKeptConnection(
   { url, tls, proxy, socketPath }: Route,
-  keeper: Keeper,
+  keeper: ConnectionOwner,
   send: (agent: Agent) => ClientRequest,
 ): Promise<IncomingMessage> {
   const route = hash('sha256', JSON.stringify([keeper.owner, url.origin, tls, proxy, socketPath]));
@@ -138,12 +138,12 @@ export function overKeptConnection(
 class Connection {
   readonly #agent = connectionPool();
   readonly #route: string;
-  readonly #keeper: Keeper;
+  readonly #keeper: ConnectionOwner;
   #endMs = performance.now() + AGE_MS_MAX;
   /** Set while it is idle. */
   #leaveIdle: (() => void) | undefined;
 
-  constructor(route: string, keeper: Keeper) {
+  constructor(route: string, keeper: ConnectionOwner) {
     this.#route = route;
     this.#keeper = keeper;
     this.#agent.on('free', (socket: Socket) => this.#keep(socket));
@@ -191,7 +191,7 @@ class Connection {
   }
 }
 
-function keptBy({ until }: Keeper): Kept {
+function keptBy({ until }: ConnectionOwner): Kept {
   const known = keptUntil.get(until);
   if (known !== undefined) return known;
   const kept: Kept = { idle: new Map(), contexts: new SharedCache(CONTEXTS_BYTES_MAX) };

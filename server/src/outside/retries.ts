@@ -1,7 +1,7 @@
 /** Retries of the HTTP requests that the server makes for itself. Core repeats those of mounts, and the SDK those to AWS. */
 import { backoffMs, isPassingStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Signal } from '@holdfast/core/base/env';
-import { Outage, Unreached } from '@holdfast/core/base/outage';
+import { Outage, Unreachable } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
@@ -42,5 +42,5 @@ export async function withRetries<Reply extends Pick<HttpReply, 'status' | 'head
 /** The kind of Fault that core needs to choose a status, for the error of a connection. */
 export function connectionFault(message: string, cause: unknown): Fault {
   if (!isPassingError(cause)) return new Fault(message, cause);
-  return cause instanceof DialError ? new Unreached(message, cause) : new Outage(message, cause);
+  return cause instanceof DialError ? new Unreachable(message, cause) : new Outage(message, cause);
 }

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { addressBytes, inRanges } from '@holdfast/core/base/cidr';
 import type { Signal } from '@holdfast/core/base/env';
-import type { ClaimedHost, Validation } from '@holdfast/core/base/outside';
+import type { AcmeValidation, ClaimedHost } from '@holdfast/core/base/outside';
 import { Fault } from '@holdfast/core/base/refusal';
 import { checkAddress } from './addresses.ts';
 import { dialTls, type Resolve, systemAddresses } from './dial.ts';
@@ -26,7 +26,7 @@ const PROTOCOL = 'acme-tls/1';
 /** The host has no trusted certificate yet: that is why it asks. */
 const UNVERIFIED = { skipVerify: true };
 
-export const validation: Validation = {
+export const validation: AcmeValidation = {
   page: (claimed, path, signal) => bounded(signal, (ended) => page(claimed, path, ended)),
   records: ({ host, resolver }, signal) =>
     bounded(signal, async (ended) =>

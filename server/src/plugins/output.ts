@@ -1,7 +1,7 @@
 /** What a plugin prints, as lines of the server's log. Each limit but the first counts for one process and one second. */
 import type { Readable } from 'node:stream';
 import type { Clock, Log, LogLevel } from '@holdfast/core/base/env';
-import { jsonIn } from '@holdfast/core/base/json';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { type LogEntry, parseLogLevel } from '../process/log-line.ts';
 
 const LINE_BYTES_MAX = 8192;
@@ -96,7 +96,7 @@ function windowUntil(end: number) {
 function entryOf(text: string, plainLevel: LogLevel): Pick<LogEntry, 'level' | 'message' | 'fields'> {
   const named = /^\{"@level":"(\w+)"|^[\d\s/:.TZ+-]{0,40}\[([A-Z]+)\]/.exec(text);
   const json: Record<string, unknown> = Object(
-    /^\{\s*"/.test(text) && text.endsWith('}') ? jsonIn(text) : undefined,
+    /^\{\s*"/.test(text) && text.endsWith('}') ? tryParseJson(text) : undefined,
   );
   const { '@message': message, '@level': given = named?.[1] ?? named?.[2] } = json;
   const level = (typeof given === 'string' && parseLogLevel(given)) || plainLevel;

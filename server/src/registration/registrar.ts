@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '@holdfast/core/base/env';
 import { type Tracker, trackerOf } from '@holdfast/core/base/jobs';
-import { Outage, pauseMs, retried } from '@holdfast/core/base/outage';
+import { Outage, retryDelayMs, withRetries } from '@holdfast/core/base/outage';
 import { createScope } from '@holdfast/core/base/scope';
 import { isPassingError } from '../outside/dial.ts';
 import type { Registry, ServiceState } from './registry.ts';
@@ -89,7 +89,7 @@ export class Registrar {
       this.#record({
         kind: 'failed',
         reason: messageOf(error),
-        retryAt: at + pauseMs({ env: this.#world, signal }, 0, RETRY_MS),
+        retryAt: at + retryDelayMs({ env: this.#world, signal }, 0, RETRY_MS),
       });
     }
   }
@@ -124,7 +124,7 @@ export class Registrar {
     const registry = this.#registry;
     const mayPass = (error: unknown) => error instanceof Outage || isPassingError(error);
     const withdraw = () => registry.withdraw(signal);
-    await retried({ env: this.#world, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
+    await withRetries({ env: this.#world, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
       (error: unknown) => {
         this.#world.log.write('warn', 'could not deregister', {
           entry: registry.entry,

@@ -1,9 +1,9 @@
 /** Calls to IAM that the AWS secrets engine and the AWS auth method share. */
 import {
-  type AwsAnswer,
   AwsFailure,
   type AwsKeys,
   type AwsParameters,
+  type AwsResponse,
   hasAwsCode,
   isAwsOutage,
 } from '../../base/aws.ts';
@@ -72,7 +72,7 @@ export function awsStatus(failure: AwsFailure): number {
   return isAwsOutage(failure) ? OUTAGE_STATUS : 400;
 }
 
-export function keysIn(answer: AwsAnswer, field: 'AccessKey' | 'Credentials'): AwsKeys {
+export function keysIn(answer: AwsResponse, field: 'AccessKey' | 'Credentials'): AwsKeys {
   const [accessKeyId = '', secretAccessKey = '', sessionToken] = [
     'AccessKeyId',
     'SecretAccessKey',

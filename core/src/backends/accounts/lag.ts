@@ -1,6 +1,6 @@
 /** AWS and replicated directories are eventually consistent: for a while they may deny that something new exists. */
 import type { Env } from '../../base/env.ts';
-import { retried, type Waiter } from '../../base/outage.ts';
+import { type RetryContext, withRetries } from '../../base/outage.ts';
 import { hasElapsed } from '../../base/steady-clock.ts';
 
 /** It ends before a lease whose revocation keeps failing is listed as irrevocable. */
@@ -15,9 +15,9 @@ export function mayLag({ clock }: Pick<Env, 'clock'>, time = 0): boolean {
 
 /** Repeats `attempt` for as long as a request can wait for the other system to catch up. */
 export function despiteLag<T>(
-  waiter: Waiter,
+  waiter: RetryContext,
   isLag: (failure: unknown) => boolean,
   attempt: () => Promise<T>,
 ): Promise<T> {
-  return retried(waiter, RETRIES_MAX, isLag, attempt);
+  return withRetries(waiter, RETRIES_MAX, isLag, attempt);
 }

@@ -3,7 +3,7 @@
 import type { Slot } from '../../base/memory.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import type { ExternalContext } from '../../model/logical/external-call.ts';
 
 export type Schedule = {
@@ -66,7 +66,7 @@ export async function nextRotation(
 ): Promise<number | undefined> {
   const now = at.env.clock.now();
   // After a wrong clock the age of the password is unknown. A period is then over, and a schedule keeps to its dates.
-  const past = (time: number) => (isAhead(time, now) ? now - (periodMs || STATIC_WINDOW_MS_MIN) : time);
+  const past = (time: number) => (isFarFuture(time, now) ? now - (periodMs || STATIC_WINDOW_MS_MIN) : time);
   if (cron === '') return periodMs === 0 ? undefined : past(last) + periodMs;
   return nextDate(at, cron, Math.max(past(last), past(since), windowMs === 0 ? 0 : now - windowMs));
 }

@@ -8,7 +8,7 @@ import { backoffMs } from '@holdfast/api/retry';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { StepBack } from '../../base/env.ts';
 import type { Slot } from '../../base/memory.ts';
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import type { BackendJob } from '../../model/logical/backend.ts';
 import { type ExternalContext, writesMount } from '../../model/logical/external-call.ts';
 import type { JobContext } from '../../model/logical/instance.ts';
@@ -95,7 +95,7 @@ async function claimDue(
   const isStale = await world.read(async (view) => {
     const agenda = agendaOf(view, isWritable);
     const { time = 0 } = (await getJson<Plan>(agenda, LAST_CLAIM)) ?? {};
-    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isAhead(time, world.env.clock.now());
+    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isFarFuture(time, world.env.clock.now());
   });
   if (isStale || planned.after !== step) await planEverything(world, duties, isWritable, occasion);
   planned.after = step;

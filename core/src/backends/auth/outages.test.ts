@@ -1,7 +1,7 @@
 /** Every login that asks an HTTP service, against one that lags, throttles, hangs and fails. cert.test.ts has OCSP. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { textAt } from '../../base/parsed.ts';
 import { Fault } from '../../base/refusal.ts';
 import { FakeAws } from '../../base/testing/aws.ts';
@@ -15,7 +15,7 @@ import { testApiServer } from './kubernetes/testing/api-server.ts';
 
 type World = Awaited<ReturnType<typeof worldWith>>;
 type Service = {
-  readonly answer: (question: HttpQuestion) => Promise<HttpReply>;
+  readonly answer: (question: OutboundRequest) => Promise<HttpReply>;
   readonly writes: Readonly<Record<string, Json>>;
   /** A login that needs the service. */
   readonly next: () => Promise<Json>;
@@ -81,7 +81,7 @@ const SERVICES: Readonly<Record<string, (world: World) => Promise<Service>>> = {
 for (const [type, make] of Object.entries(SERVICES)) {
   test(`${type}: a login outlasts a passing failure, gets 500 in an outage, and works right after it`, async () => {
     let troubles: Trouble[] = [];
-    const http = async (question: HttpQuestion): Promise<HttpReply> =>
+    const http = async (question: OutboundRequest): Promise<HttpReply> =>
       (await troubles.shift()?.()) ?? inNoTime(service).answer(question);
     const world = await worldWith(`auth/${type}`, { http, aws: new FakeAws({ now: () => 0 }) });
     const { env } = world;

@@ -1,5 +1,5 @@
 /** Names as text in filters (RFC 4515) and distinguished names (RFC 4514). */
-import { concat, fromHex, textIn, utf8 } from '../../base/bytes.ts';
+import { concat, fromHex, tryText, utf8 } from '../../base/bytes.ts';
 
 /** One `type=value` of a DN, without escapes. `end` is its end in the text of the DN. */
 export type NamePart = { readonly type: string; readonly value: string; readonly end: number };
@@ -68,7 +68,7 @@ function unescaped(value: string): string | undefined {
   while (pieces.at(-1) === ' ') pieces.pop();
   const bytesOf = (piece: string) =>
     piece.startsWith('\\') ? (fromHex(piece.slice(1)) ?? utf8(piece.slice(1))) : utf8(piece);
-  return textIn(concat(...pieces.map(bytesOf)));
+  return tryText(concat(...pieces.map(bytesOf)));
 }
 
 function hexEscape(character: string): string {

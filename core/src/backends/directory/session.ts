@@ -1,6 +1,6 @@
 /** Sessions with the directory of a mount, and its searches. */
 
-import { textIn } from '../../base/bytes.ts';
+import { tryText } from '../../base/bytes.ts';
 import {
   DirectoryFailure,
   type DirectorySession,
@@ -10,7 +10,7 @@ import {
   RESULT,
   type Search,
 } from '../../base/directories.ts';
-import { retried } from '../../base/outage.ts';
+import { withRetries } from '../../base/outage.ts';
 import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { failure } from '../accounts/failure.ts';
 import { type Settings, targetOf } from './connection.ts';
@@ -72,7 +72,7 @@ function patient(
   session: DirectorySession,
   progress: { effects: number },
 ): DirectorySession {
-  const sent = <T>(operation: () => Promise<T>) => retried(world, BUSY_RETRIES_MAX, isBusy, operation);
+  const sent = <T>(operation: () => Promise<T>) => withRetries(world, BUSY_RETRIES_MAX, isBusy, operation);
   return {
     ...session,
     async bind(name, password) {
@@ -114,7 +114,7 @@ export async function find(
 }
 
 export function textsOf(entry: Entry, attribute: string): readonly string[] {
-  return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => textIn(value) ?? []);
+  return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => tryText(value) ?? []);
 }
 
 /** Active Directory sends a long list in parts, from `memberOf;range=0-1499` to one that ends with `-*`. */

@@ -5,7 +5,7 @@ import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { exactNumberText, readJsonExact } from '../../base/json.ts';
 import { jsonText } from '../../base/json-text.ts';
-import { DOCUMENT_MEMBERS_MAX, ENTRY_BYTES_MAX } from '../../base/limits.ts';
+import { DOCUMENT_FIELDS_MAX, ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { paceOf, runPaced, type Steps } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -23,7 +23,7 @@ export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> 
 
 function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
   const { members, letters } = yield* measured(document);
-  if (members > DOCUMENT_MEMBERS_MAX) throw new Refusal(413, 'JSON body has too many fields');
+  if (members > DOCUMENT_FIELDS_MAX) throw new Refusal(413, 'JSON body has too many fields');
   // Writing down megabytes, only to see that they are too many, would be wasted.
   if (letters > bytesMax) throw tooLarge(letters, bytesMax);
   const bytes = utf8(yield* jsonText(document));
@@ -40,7 +40,7 @@ function* measured(document: Json | null): Steps<{ readonly members: number; rea
   let members = 0;
   let letters = 0;
   const waiting: unknown[] = [document];
-  for (let seen = 1; waiting.length > 0 && members <= DOCUMENT_MEMBERS_MAX; seen++) {
+  for (let seen = 1; waiting.length > 0 && members <= DOCUMENT_FIELDS_MAX; seen++) {
     if (seen % STEP_MEMBERS === 0) yield;
     const value = waiting.pop();
     const text = typeof value === 'string' ? value : exactNumberText(value);

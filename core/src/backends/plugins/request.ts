@@ -2,7 +2,7 @@
 import { type Bytes, fromBase64, toBase64, toHex, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { PluginRequest } from '../../base/plugins.ts';
-import { strangerAmong } from '../../base/x509/appended.ts';
+import { findUnrelatedCertificate } from '../../base/x509/appended.ts';
 import { readCertificate } from '../../base/x509/certificate.ts';
 import type { Context } from '../../model/logical/context.ts';
 import type { ForwardedClient } from '../../model/logical/forwarded.ts';
@@ -70,7 +70,7 @@ async function certificatesOf(
   if (shown === undefined || appendedCertificates.length === 0) return shown;
   const read = [0, ...appendedCertificates].map((at) => shown[at] && readCertificate(shown[at]));
   if (!read.every((one) => one !== undefined)) return [];
-  return (await strangerAmong(env, read.slice(1), read.slice(0, 1))) === undefined ? shown : [];
+  return (await findUnrelatedCertificate(env, read.slice(1), read.slice(0, 1))) === undefined ? shown : [];
 }
 
 function operationOf({ request, creates }: Call): string {

@@ -2,9 +2,9 @@
 import { type DrillCheck, signedText } from '@holdfast/api/drill';
 import { pastedText, withoutMark } from '@holdfast/api/text';
 import { isObject } from '@holdfast/api/values';
-import { EMPTY, textIn, utf8 } from '../../base/bytes.ts';
+import { EMPTY, tryText, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { jsonIn } from '../../base/json.ts';
+import { tryParseJson } from '../../base/json.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -85,7 +85,7 @@ export async function* runChecks(
   for (const check of order.checks) {
     const begun = env.clock.monotonic();
     const { status, body } = await ask(questionOf(check, pastedText(check.token ?? token)));
-    const document = jsonIn(textIn(body) ?? '');
+    const document = tryParseJson(tryText(body) ?? '');
     const granted = valueAt(document, 'auth.client_token');
     if (typeof granted === 'string' && granted !== '') token = granted;
     const fault = faultOf(check, status, document);
@@ -149,7 +149,7 @@ function listOf<T>(
   required: readonly string[],
 ): readonly T[] | undefined {
   if (given === undefined || given === null || given === '') return undefined;
-  const list = typeof given === 'string' ? jsonIn(withoutMark(given)) : given;
+  const list = typeof given === 'string' ? tryParseJson(withoutMark(given)) : given;
   if (!Array.isArray(list) || list.length > CHECKS_MAX || !list.every(isObject)) {
     throw badRequest(`${noun}s must be a JSON list of at most ${CHECKS_MAX} objects`);
   }

@@ -6,7 +6,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { type Pace, paceOf, UNPACED } from '../../base/pace.ts';
 import { partial } from '../../base/partial.ts';
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../../storage/archive/archive.ts';
 import { readMessages, type StateRead } from '../../storage/archive/read.ts';
 import type { Write } from '../../storage/engine/engine.ts';
@@ -94,7 +94,7 @@ export class Intake {
           const { epoch, index, time, previousHash, ops } = decodeRecord(bytes);
           mustFollow(previousHash);
           last = hash;
-          isPast ||= (time > moment && !isAhead(time, storedAt)) || isEnd(ops);
+          isPast ||= (time > moment && !isFarFuture(time, storedAt)) || isEnd(ops);
           if (isPast) continue;
           postdated.push(ops);
           if (time > moment) continue;

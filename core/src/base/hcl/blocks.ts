@@ -63,13 +63,13 @@ export function onlyKeys(object: HclObject, known: ReadonlySet<string>, where: s
 }
 
 /** The members `name` that have no labels, in their order. */
-export function members(object: HclObject, name: string): readonly HclItem[] {
+export function itemsNamed(object: HclObject, name: string): readonly HclItem[] {
   return object.items.filter((item) => item.keys.length === 1 && item.keys[0]?.text === name);
 }
 
 /** The last of them, which counts where there can be one only. */
-export function member(object: HclObject, name: string): HclItem | undefined {
-  return members(object, name).at(-1);
+export function lastItemNamed(object: HclObject, name: string): HclItem | undefined {
+  return itemsNamed(object, name).at(-1);
 }
 
 const STEP_ITEMS = 256;
@@ -91,7 +91,7 @@ export function* repeatedKey(value: HclValue): Steps<HclItem['keys'][number] | u
 }
 
 /** A value as plain JSON; objects have no prototype. Labels become nested objects. */
-export function plain(value: HclValue): unknown {
+export function toPlainJson(value: HclValue): unknown {
   switch (value.kind) {
     case 'object': {
       const out: Record<string, unknown> = Object.create(null);
@@ -100,13 +100,13 @@ export function plain(value: HclValue): unknown {
         if (key !== undefined)
           out[key.text] = labels.reduceRight<unknown>(
             (inner, label) => ({ [label.text]: inner }),
-            plain(item.value),
+            toPlainJson(item.value),
           );
       }
       return out;
     }
     case 'list':
-      return value.items.map(plain);
+      return value.items.map(toPlainJson);
     default:
       return value.value;
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HCL_CHARACTERS_MAX, HCL_DEPTH_MAX } from '../limits.ts';
 import { runSync } from '../pace.ts';
 import { HclError } from './ast.ts';
-import { blocks, hclErrorText, member, onlyKeys, plain, repeatedKey } from './blocks.ts';
+import { blocks, hclErrorText, lastItemNamed, onlyKeys, repeatedKey, toPlainJson } from './blocks.ts';
 import { parseHcl } from './parse.ts';
 
 function fails(source: string, where: string, message: RegExp): void {
@@ -18,7 +18,7 @@ function fails(source: string, where: string, message: RegExp): void {
   );
 }
 
-const value = (source: string) => plain(parseHcl(source));
+const value = (source: string) => toPlainJson(parseHcl(source));
 
 test('values of every kind are read', () => {
   const source = `
@@ -140,7 +140,7 @@ test('JSON gives the same tree of blocks', () => {
     '\n {"path": [{"a/*": {"capabilities": ["read"]}}, {"b": {"capabilities": []}}]} ',
   ];
   const shape = (tree: typeof hcl) =>
-    blocks(tree, 'path', 1).map((b) => [b.labels, { ...(plain(b.body) as object) }]);
+    blocks(tree, 'path', 1).map((b) => [b.labels, { ...(toPlainJson(b.body) as object) }]);
   for (const form of forms) assert.deepEqual(shape(parseHcl(form)), shape(hcl));
   assert.equal(shape(hcl).length, 2);
 });
@@ -169,7 +169,7 @@ test('JSON sources: escapes, numbers, null members, and mistakes with their plac
 test('a key that is assigned twice gives both items, and is found', () => {
   for (const source of ['b {}\nb {}\na = 1\na = 2', '{"b":[{},{}],\n"c":0,"a":1,\n"a":2}']) {
     const tree = parseHcl(source);
-    assert.equal((plain(tree) as { a: number }).a, 2);
+    assert.equal((toPlainJson(tree) as { a: number }).a, 2);
     const found = runSync(repeatedKey(tree));
     assert.deepEqual([found?.text, found?.position.line], ['a', source.startsWith('{') ? 3 : 4]);
   }
@@ -192,7 +192,7 @@ test('blocks refuses other shapes, onlyKeys names the stranger, member finds the
   assert.throws(() => blocks(parseHcl('path "a" "b" {}'), 'path', 1), /must be a block/);
   assert.throws(() => blocks(parseHcl('path = 1'), 'path', 1), /must be a block/);
   assert.throws(() => onlyKeys(parseHcl('a = 1\nb = 2'), new Set(['a']), ''), /invalid key "b"/);
-  assert.equal(member(parseHcl('a {}\na { x = 1 }'), 'a')?.value.position.line, 2);
+  assert.equal(lastItemNamed(parseHcl('a {}\na { x = 1 }'), 'a')?.value.position.line, 2);
   assert.equal(hclErrorText(new HclError('no', { line: 3, column: 7 })), 'At 3:7: no');
 });
 

@@ -2,12 +2,12 @@
 import {
   type AmbientAws,
   type Aws,
-  type AwsAnswer,
   type AwsCall,
   AwsFailure,
   type AwsFailureKind,
   type AwsKeys,
   type AwsParameters,
+  type AwsResponse,
   type AwsRetries,
 } from '../aws.ts';
 import type { Clock } from '../env.ts';
@@ -29,7 +29,7 @@ export type FakeUser = {
 };
 
 /** `caller` is the ARN of whoever signed the call. */
-type Action = (parameters: AwsParameters, caller: string) => AwsAnswer;
+type Action = (parameters: AwsParameters, caller: string) => AwsResponse;
 
 export class FakeAws implements Aws {
   ambient?: AmbientAws;
@@ -76,7 +76,7 @@ export class FakeAws implements Aws {
     return async ({ kind }) => kind !== 'refused' && kind !== 'denied' && left-- > 0;
   };
 
-  async call(call: AwsCall): Promise<AwsAnswer> {
+  async call(call: AwsCall): Promise<AwsResponse> {
     this.calls.push(call);
     const fault = await this.intercept(call);
     if (fault !== undefined && fault !== 'lost') throw new AwsFailure(fault, `the call was ${fault}`);
@@ -233,12 +233,12 @@ function tagsIn(given: AwsParameters): (readonly [string, string])[] {
   return itemsAt(given, 'Tags').map((tag) => [textAt(tag, 'Key'), textAt(tag, 'Value')]);
 }
 
-function attachedPolicies(arns: Iterable<string>): AwsAnswer {
+function attachedPolicies(arns: Iterable<string>): AwsResponse {
   return { AttachedPolicies: { member: [...arns].map((PolicyArn) => ({ PolicyArn })) } };
 }
 
 /** The empty answer of a change whose subject was there. */
-function done(wasThere: unknown): AwsAnswer {
+function done(wasThere: unknown): AwsResponse {
   return wasThere ? {} : refuse('NoSuchEntity');
 }
 

@@ -11,14 +11,14 @@ import { equalConstantTime } from '../bytes.ts';
 import type { Env } from '../env.ts';
 import type { Certificate } from './certificate.ts';
 import type { Chain } from './chain.ts';
-import { isUsualKey } from './key-facts.ts';
-import { isSignedAnyhowBy } from './signature.ts';
+import { isStandardKey } from './key-info.ts';
+import { isSignedByAllowingSha1 } from './signature.ts';
 
 /**
  * The first of `appended` that could be another client's. The caller answers for every certificate of `chain` and `named`.
  * At most one signature is verified for each key that has really signed, and one that fails.
  */
-export async function strangerAmong(
+export async function findUnrelatedCertificate(
   env: Pick<Env, 'crypto'>,
   appended: readonly Certificate[],
   chain: Chain,
@@ -29,8 +29,8 @@ export async function strangerAmong(
   for (const one of appended) {
     if (known.some(({ publicKey }) => equalConstantTime(publicKey, one.publicKey))) continue;
     const mayHaveSigned =
-      top !== undefined && equalConstantTime(one.subject, top.issuer) && isUsualKey(one.publicKey);
-    if (!mayHaveSigned || !(await isSignedAnyhowBy(env, top, one.publicKey))) return one;
+      top !== undefined && equalConstantTime(one.subject, top.issuer) && isStandardKey(one.publicKey);
+    if (!mayHaveSigned || !(await isSignedByAllowingSha1(env, top, one.publicKey))) return one;
     known.push(one);
   }
   return undefined;

@@ -9,11 +9,11 @@ import {
   Malformed,
   objectId,
   partsOf,
+  readInteger,
   sequenceOf,
   stringOf,
   time,
   wellFormed,
-  wholeNumber,
 } from './values.ts';
 
 export type Extension = { readonly critical: boolean; readonly value: Bytes };
@@ -90,7 +90,7 @@ function certificateOf(der: Bytes): Certificate {
     message: body.whole,
     algorithm: algorithm.whole,
     signature: bits(signature),
-    serial: wholeNumber(serial.content),
+    serial: readInteger(serial.content),
     issuer: issuer.whole,
     subject: subject.whole,
     subjectNames: subjectOf(subject.whole),
@@ -99,7 +99,7 @@ function certificateOf(der: Bytes): Certificate {
     publicKey: publicKey.whole,
     keyBits: bits(sequenceOf(publicKey.whole)[1]),
     extensions,
-    ...factsOf(extensions),
+    ...decodeExtensions(extensions),
   };
 }
 
@@ -120,7 +120,7 @@ export function extensionsOf(wrapped: Element | undefined): ReadonlyMap<string, 
 }
 
 /** Throws Malformed. */
-export function factsOf(extensions: ReadonlyMap<string, Extension>) {
+export function decodeExtensions(extensions: ReadonlyMap<string, Extension>) {
   const value = (id: string) => extensions.get(id)?.value;
   const partsIn = (id: string) => (extensions.has(id) ? sequenceOf(value(id)) : undefined);
   const basic = partsIn(BASIC_CONSTRAINTS) ?? [];
@@ -131,7 +131,7 @@ export function factsOf(extensions: ReadonlyMap<string, Extension>) {
   const constraints = partsIn(NAME_CONSTRAINTS) ?? [];
   return {
     isAuthority,
-    pathLengthMax: isAuthority && length ? Number(wholeNumber(length.content)) : undefined,
+    pathLengthMax: isAuthority && length ? Number(readInteger(length.content)) : undefined,
     // Bit 5, counted from the left (RFC 5280, 4.2.1.3).
     signsCertificates: usage === undefined || ((bits(partsOf(usage)[0])[0] ?? 0) & 0x04) !== 0,
     signsLists: usage === undefined || ((bits(partsOf(usage)[0])[0] ?? 0) & 0x02) !== 0,

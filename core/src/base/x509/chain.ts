@@ -5,7 +5,7 @@
 import { equalConstantTime, toBase64 } from '../bytes.ts';
 import { EXTENDED_KEY_USAGES } from '../certificate-profile.ts';
 import type { Env } from '../env.ts';
-import type { PathRules, PathVerdict } from '../libraries.ts';
+import type { PathFailure, PathRules } from '../libraries.ts';
 import type { Cache } from '../recently-used.ts';
 import type { Certificate } from './certificate.ts';
 import { excludedName } from './exclusions.ts';
@@ -14,9 +14,12 @@ import { excludedName } from './exclusions.ts';
 export type Chain = readonly Certificate[];
 
 /** `others` are not trusted, and may come in any order. */
-export type Pool = { readonly others: readonly Certificate[]; readonly trusted: readonly Certificate[] };
+export type CertificatePool = {
+  readonly others: readonly Certificate[];
+  readonly trusted: readonly Certificate[];
+};
 
-export type Found = {
+export type ChainResult = {
   readonly chains: readonly Chain[];
   /** Why there is none although the CA is known. */
   readonly wrong?: string;
@@ -25,7 +28,7 @@ export type Found = {
 /** When OpenSSL found the path of a client valid, in ms since 1970, by the hashes of its certificates. Weighed in bytes. */
 export type ValidPaths = Cache<number>;
 
-type Validate = (path: Chain) => Promise<PathVerdict | undefined>;
+type Validate = (path: Chain) => Promise<PathFailure | undefined>;
 
 /** Memory of an entry of ValidPaths beside its key. */
 const ENTRY_BYTES = 600;
@@ -39,16 +42,16 @@ const COMPARISONS_MAX = 20_000;
 
 const NOT_AUTHORIZED = 'a root or intermediate certificate is not authorized to sign for this name';
 
-export function isSame(a: Certificate, b: Certificate): boolean {
+export function isSameCertificate(a: Certificate, b: Certificate): boolean {
   return a === b || (a.serial === b.serial && equalConstantTime(a.der, b.der));
 }
 
 export function chainsFrom(
   { libraries }: Pick<Env, 'libraries'>,
   leaf: Certificate,
-  pool: Pool,
+  pool: CertificatePool,
   rules: PathRules,
-): Promise<Found> {
+): Promise<ChainResult> {
   return validChains(leaf, pool, rules, (path) => libraries.validatePath(encoded(path), rules));
 }
 
@@ -58,10 +61,10 @@ function encoded(path: Chain): readonly Uint8Array[] {
 
 async function validChains(
   leaf: Certificate,
-  pool: Pool,
+  pool: CertificatePool,
   rules: PathRules,
   validate: Validate,
-): Promise<Found> {
+): Promise<ChainResult> {
   const chains: Chain[] = [];
   let wrong: string | undefined;
   for (const path of candidatePaths(leaf, pool)) {
@@ -75,8 +78,8 @@ async function validChains(
 }
 
 /** Shortest first. */
-function candidatePaths(leaf: Certificate, { others, trusted }: Pool): readonly Chain[] {
-  if (trusted.some((one) => isSame(one, leaf))) return [[leaf]];
+function candidatePaths(leaf: Certificate, { others, trusted }: CertificatePool): readonly Chain[] {
+  if (trusted.some((one) => isSameCertificate(one, leaf))) return [[leaf]];
   const paths: Chain[] = [];
   const open: Chain[] = [[leaf]];
   for (const below of open) {
@@ -84,15 +87,16 @@ function candidatePaths(leaf: Certificate, { others, trusted }: Pool): readonly 
     if (paths.length >= PATHS_MAX || below.length + 1 >= CHAIN_LENGTH_MAX) break;
     for (const above of issuersAmong(others, below)) {
       const isTop =
-        trusted.some((one) => isSame(one, above)) && equalConstantTime(above.subject, above.issuer);
-      const isLoop = below.slice(1).some((one) => isSameHolder(one, above));
+        trusted.some((one) => isSameCertificate(one, above)) &&
+        equalConstantTime(above.subject, above.issuer);
+      const isLoop = below.slice(1).some((one) => hasSameSubjectAndKey(one, above));
       if (!isTop && !isLoop && open.length < LINKS_MAX) open.push([...below, above]);
     }
   }
   return paths.slice(0, PATHS_MAX);
 }
 
-export function isSameHolder(a: Certificate, b: Certificate): boolean {
+export function hasSameSubjectAndKey(a: Certificate, b: Certificate): boolean {
   return equalConstantTime(a.subject, b.subject) && equalConstantTime(a.publicKey, b.publicKey);
 }
 
@@ -105,7 +109,7 @@ function issuersAmong(candidates: readonly Certificate[], below: Chain): readonl
       authorityKeyId.length > 0 && one.subjectKeyId.length > 0
         ? equalConstantTime(one.subjectKeyId, authorityKeyId)
         : equalConstantTime(one.subject, issuer);
-    if (isNamed && one.isAuthority && ![...below, ...found].some((known) => isSame(known, one)))
+    if (isNamed && one.isAuthority && ![...below, ...found].some((known) => isSameCertificate(known, one)))
       found.push(one);
   }
   return found;
@@ -127,7 +131,7 @@ function exclusionMistake(path: Chain, { skipped }: PathRules): string | undefin
 }
 
 /** In Go's words where it has some: clients of Vault look for them. */
-function explained({ check, depth, reason }: PathVerdict, path: Chain, { time = 0 }: PathRules): string {
+function explained({ check, depth, reason }: PathFailure, path: Chain, { time = 0 }: PathRules): string {
   const { notBefore, notAfter, subjectNames, alternativeNames } = path[depth] ?? (path[0] as Certificate);
   const shown = (ms: number) => `${new Date(ms).toISOString().slice(0, 19)}Z`;
   switch (check) {
@@ -163,9 +167,9 @@ export function allowsClients({ extendedKeyUsages: usages }: Certificate): boole
 export async function clientChains(
   { libraries, clock, crypto }: Pick<Env, 'libraries' | 'clock' | 'crypto'>,
   leaf: Certificate,
-  pool: Pool,
+  pool: CertificatePool,
   valid?: ValidPaths,
-): Promise<Found> {
+): Promise<ChainResult> {
   const time = clock.now();
   const rules = { time, skipped: [], isOfClient: true };
   const found = await validChains(leaf, pool, rules, async (path) => {

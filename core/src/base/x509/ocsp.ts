@@ -8,15 +8,15 @@
 import { type Bytes, toHex } from '../bytes.ts';
 import { EXTENDED_KEY_USAGES } from '../certificate-profile.ts';
 import type { Env } from '../env.ts';
-import type { CertificateId, OcspAnswer, OcspVerdict } from '../libraries.ts';
+import type { CertificateId, OcspResponse, OcspStatus } from '../libraries.ts';
 import { type Certificate, readCertificate } from './certificate.ts';
 import { isSignedBy } from './signature.ts';
 import { writeInteger } from './write-values.ts';
 
-export type Verdict = OcspVerdict;
+export type RevocationStatus = OcspStatus;
 
 /** An answer that may be negative, and cannot be relied on. */
-export type Doubt = { readonly status: 'doubtful'; readonly reason: string };
+export type DoubtfulStatus = { readonly status: 'doubtful'; readonly reason: string };
 
 type Subject = { readonly certificate: Certificate; readonly issuer: Certificate };
 
@@ -36,12 +36,12 @@ export function certificateId(
 }
 
 /** What an OCSPResponse (DER) says, or why it says nothing. */
-export async function readVerdict(
+export async function readOcspStatus(
   env: Pick<Env, 'crypto' | 'libraries'>,
   der: Bytes,
   subject: Subject,
   now: number,
-): Promise<Verdict | Doubt | string> {
+): Promise<RevocationStatus | DoubtfulStatus | string> {
   const answer = await env.libraries.decodeOcspResponse(der, certificateId(env, subject));
   if (typeof answer === 'string') {
     return isSuccessful(der) ? { status: 'doubtful', reason: 'the OCSP response cannot be read' } : answer;
@@ -59,10 +59,10 @@ function isSuccessful(der: Bytes): boolean {
 
 async function reliableVerdict(
   env: Pick<Env, 'crypto'>,
-  answer: OcspAnswer,
+  answer: OcspResponse,
   issuer: Certificate,
   now: number,
-): Promise<Verdict | string> {
+): Promise<RevocationStatus | string> {
   if (!(await isAnswered(env, answer, issuer, now))) {
     return 'the response is not signed by the issuer of the certificate, or is signed with SHA-1';
   }
@@ -74,7 +74,7 @@ async function reliableVerdict(
 
 async function isAnswered(
   env: Pick<Env, 'crypto'>,
-  signed: OcspAnswer,
+  signed: OcspResponse,
   issuer: Certificate,
   now: number,
 ): Promise<boolean> {

@@ -7,11 +7,11 @@ import type { HashAlgorithm } from '../keys.ts';
 import { type Certificate, type Extension, extensionsOf } from './certificate.ts';
 import { type Signer, signedParts } from './sign.ts';
 import { HASHES } from './signature.ts';
-import { context, Malformed, objectId, partsOf, sequenceOf, wellFormed, wholeNumber } from './values.ts';
-import { sequence, writeExtensions, writeLongTime, writeObjectId } from './write-values.ts';
+import { context, Malformed, objectId, partsOf, readInteger, sequenceOf, wellFormed } from './values.ts';
+import { sequence, writeExtensions, writeGeneralizedTime, writeObjectId } from './write-values.ts';
 
 /** A CertID. */
-export type StatusQuestion = {
+export type StatusQuery = {
   readonly der: Bytes;
   readonly hash: HashAlgorithm;
   readonly nameHash: Bytes;
@@ -20,7 +20,7 @@ export type StatusQuestion = {
 };
 
 export type StatusRequest = {
-  readonly questions: readonly StatusQuestion[];
+  readonly questions: readonly StatusQuery[];
   readonly nonce: Extension | undefined;
 };
 
@@ -46,19 +46,19 @@ export function readStatusRequest(der: Bytes): StatusRequest | undefined {
   });
 }
 
-function questionIn({ whole }: Element): StatusQuestion {
+function questionIn({ whole }: Element): StatusQuery {
   const der = sequenceOf(whole)[0]?.whole ?? EMPTY;
   const [algorithm, name, key, serial, more] = sequenceOf(der);
   const id = objectId(sequenceOf(algorithm?.whole)[0]);
   const hash = id === SHA1 ? 'sha1' : HASHES.get(id);
   if (!hash || !name || !key || serial?.tag !== INTEGER || more)
     throw new Malformed('no id of a certificate');
-  return { der, hash, nameHash: name.content, keyHash: key.content, serial: wholeNumber(serial.content) };
+  return { der, hash, nameHash: name.content, keyHash: key.content, serial: readInteger(serial.content) };
 }
 
-export function isAskedOf(
+export function matchesIssuer(
   { crypto }: Pick<Env, 'crypto'>,
-  { hash, nameHash, keyHash }: StatusQuestion,
+  { hash, nameHash, keyHash }: StatusQuery,
   issuer: Certificate,
 ): boolean {
   return (
@@ -73,7 +73,7 @@ export function statusResponse(outcome: keyof typeof OUTCOMES, content: Bytes = 
 
 function writeStatus(status: Status): Bytes {
   return typeof status === 'number'
-    ? element(context(1), writeLongTime(status))
+    ? element(context(1), writeGeneralizedTime(status))
     : element(status === 'good' ? 0x80 : 0x82);
 }
 
@@ -85,14 +85,14 @@ export async function signStatuses(
   now: number,
   lifetimeMs: number,
 ): Promise<Bytes> {
-  const next = lifetimeMs > 0 ? element(context(0), writeLongTime(now + lifetimeMs)) : EMPTY;
+  const next = lifetimeMs > 0 ? element(context(0), writeGeneralizedTime(now + lifetimeMs)) : EMPTY;
   const answers = request.questions.map(({ der }, at) =>
-    sequence(der, writeStatus(statuses[at] ?? 'unknown'), writeLongTime(now), next),
+    sequence(der, writeStatus(statuses[at] ?? 'unknown'), writeGeneralizedTime(now), next),
   );
   const echo = request.nonce ? element(context(1), writeExtensions([[NONCE, request.nonce]])) : EMPTY;
   const body = sequence(
     element(context(1), signer.certificate.subject),
-    writeLongTime(now),
+    writeGeneralizedTime(now),
     sequence(...answers),
     echo,
   );

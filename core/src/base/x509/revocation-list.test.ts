@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eachSerial, groupOf, type RevocationList, readRevocationList } from './revocation-list.ts';
 import { certify, type Holder, longRevocationList, revocationList } from './testing/authority.ts';
-import { wholeNumber } from './values.ts';
+import { readInteger } from './values.ts';
 
 const read = (der: Uint8Array) => readRevocationList(der, async () => undefined);
 
@@ -12,7 +12,7 @@ function numbersOf(list: RevocationList | undefined): readonly bigint[] {
   const numbers: bigint[] = [];
   for (const [group, serials] of list.serials) {
     for (const serial of eachSerial(serials)) {
-      const number = wholeNumber(serial);
+      const number = readInteger(serial);
       assert.equal(groupOf(number), group);
       numbers.push(number);
     }

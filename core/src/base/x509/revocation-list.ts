@@ -38,7 +38,7 @@ export async function readRevocationList(der: Bytes, pace: Pace): Promise<Revoca
 }
 
 /** The serial numbers of all, until the first of them is out of date. */
-export async function joinedLists(lists: readonly RevocationList[], pace: Pace): Promise<RevocationList> {
+export async function mergeCrls(lists: readonly RevocationList[], pace: Pace): Promise<RevocationList> {
   const serials = new Map<string, Bytes>();
   let nextUpdate: number | undefined;
   for (const list of lists) {

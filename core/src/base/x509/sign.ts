@@ -6,7 +6,7 @@ import { BIT_STRING, element, OCTET_STRING } from '../der.ts';
 import type { Entropy } from '../env.ts';
 import type { Sign } from '../keys.ts';
 import { ALTERNATIVE_NAMES, AUTHORITY_KEY_ID, type Certificate, SUBJECT_KEY_ID } from './certificate.ts';
-import { keyIdOf } from './key-facts.ts';
+import { keyIdOf } from './key-info.ts';
 import type { Encoder } from './profile.ts';
 import type { Algorithm } from './signature.ts';
 import { context } from './values.ts';
@@ -17,7 +17,7 @@ export type Signature = { readonly sign: Sign; readonly algorithm: Algorithm };
 export type Signer = Signature & { readonly certificate: Pick<Certificate, 'subject' | 'subjectKeyId'> };
 
 /** The holder of a key, as a certificate or a request describes it. */
-export type Holder = {
+export type CertificateSubject = {
   /** From `writeSubject`. */
   readonly subject: Bytes;
   /** From `writeNames`. */
@@ -26,7 +26,7 @@ export type Holder = {
   readonly profile: Profile;
 };
 
-export type Draft = Holder & {
+export type CertificateTemplate = CertificateSubject & {
   readonly serial: bigint;
   /** ms since 1970. */
   readonly notBefore: number;
@@ -41,9 +41,13 @@ export function newSerial(entropy: Entropy): bigint {
 }
 
 /** DER. */
-export async function signCertificate(env: Encoder, signer: Signer, draft: Draft): Promise<Bytes> {
+export async function signCertificate(
+  env: Encoder,
+  signer: Signer,
+  draft: CertificateTemplate,
+): Promise<Bytes> {
   const extensions = writeExtensions([
-    ...(await holderExtensions(env, draft)),
+    ...(await subjectExtensions(env, draft)),
     ...subjectKeyExtension(keyIdOf(env, draft.publicKey)),
     ...(draft.extensions ?? []),
     ...authorityKeyExtension(signer),
@@ -61,9 +65,9 @@ export async function signCertificate(env: Encoder, signer: Signer, draft: Draft
   return sequence(...(await signedParts(signer, body)));
 }
 
-export async function holderExtensions(
+export async function subjectExtensions(
   { libraries }: Pick<Encoder, 'libraries'>,
-  { profile, names, subject }: Holder,
+  { profile, names, subject }: CertificateSubject,
 ): Promise<Extensions> {
   const shared = await libraries.encodeProfile(profile);
   // RFC 5280, 4.2.1.6.

@@ -5,7 +5,7 @@ import { element } from '../der.ts';
 import type { Env } from '../env.ts';
 import type { SignatureScheme } from '../keys.ts';
 import type { Signed } from './certificate.ts';
-import type { KeyFacts } from './key-facts.ts';
+import type { PublicKeyInfo } from './key-info.ts';
 import { context, Malformed, objectId, sequenceOf, wellFormed } from './values.ts';
 import { NULL, sequence, writeInteger, writeObjectId } from './write-values.ts';
 
@@ -60,7 +60,7 @@ const SHA1_SCHEMES: Readonly<Record<string, SignatureScheme>> = {
 };
 
 /** Also with SHA-1. For signatures that grant nothing: those of requests, and those among the issuers of an operator. */
-export async function isSignedAnyhowBy(
+export async function isSignedByAllowingSha1(
   env: Pick<Env, 'crypto'>,
   signed: Signed,
   publicKey: Bytes,
@@ -81,7 +81,7 @@ export type Algorithm = {
 const MGF1 = '1.2.840.113549.1.1.8';
 
 /** The algorithm of a key. Only RSA has a choice: a curve goes with the hash of its own strength (RFC 5480, section 4). */
-export function algorithmFor(key: KeyFacts, hashBits = 0, isPss = false): Algorithm {
+export function algorithmFor(key: PublicKeyInfo, hashBits = 0, isPss = false): Algorithm {
   if (key.type === 'ed25519') return algorithmNamed('Ed25519') as Algorithm;
   const name =
     key.type === 'ec'

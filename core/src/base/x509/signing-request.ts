@@ -3,9 +3,15 @@
 import { type Bytes, EMPTY } from '../bytes.ts';
 import { INTEGER } from '../der.ts';
 import type { Env } from '../env.ts';
-import { ALTERNATIVE_NAMES, type Certificate, extensionsOf, factsOf, type Signed } from './certificate.ts';
+import {
+  ALTERNATIVE_NAMES,
+  type Certificate,
+  decodeExtensions,
+  extensionsOf,
+  type Signed,
+} from './certificate.ts';
 import { type OtherName, otherNamesOf, subjectOf } from './names.ts';
-import { type Holder, holderExtensions, type Signature, signedParts } from './sign.ts';
+import { type CertificateSubject, type Signature, signedParts, subjectExtensions } from './sign.ts';
 import { bits, objectId, partsOf, sequenceOf, wellFormed } from './values.ts';
 import { sequence } from './write-values.ts';
 
@@ -37,7 +43,7 @@ export function readSigningRequest(der: Bytes): SigningRequest | undefined {
     const extensions = extensionsOf(asked?.[1]);
     const names = sequenceOf(extensions.get(ALTERNATIVE_NAMES)?.value ?? sequence());
     // Reads them all: a certificate with the copy of a damaged one could not be read for its revocation.
-    const { alternativeNames, isAuthority, pathLengthMax } = factsOf(extensions);
+    const { alternativeNames, isAuthority, pathLengthMax } = decodeExtensions(extensions);
     return {
       message: body.whole,
       algorithm: algorithm.whole,
@@ -57,12 +63,12 @@ export function readSigningRequest(der: Bytes): SigningRequest | undefined {
 export async function writeSigningRequest(
   env: Pick<Env, 'libraries'>,
   signature: Signature,
-  holder: Holder,
+  holder: CertificateSubject,
 ): Promise<Bytes> {
   const body = await env.libraries.encodeRequestInfo(
     holder.subject,
     holder.publicKey,
-    await holderExtensions(env, holder),
+    await subjectExtensions(env, holder),
   );
   return sequence(...(await signedParts(signature, body)));
 }

@@ -1,5 +1,5 @@
 /** Values that stand in certificates, revocation lists and answers of OCSP (X.680, X.690): texts, times, object ids. */
-import { type Bytes, textIn, toHex } from '../bytes.ts';
+import { type Bytes, toHex, tryText } from '../bytes.ts';
 import { type Element, elementsIn, readElement, SEQUENCE } from '../der.ts';
 
 /** What is no certificate, or none that anybody here could judge. Readers of whole documents turn it into undefined. */
@@ -99,7 +99,7 @@ export function stringOf({ tag, content }: Element): string | undefined {
     ]);
     return units.map(([high = 0, low = 0]) => String.fromCharCode(high * 256 + low)).join('');
   }
-  return tag === UTF8_STRING ? textIn(content) : undefined;
+  return tag === UTF8_STRING ? tryText(content) : undefined;
 }
 
 /** A byte a character. */
@@ -108,7 +108,7 @@ export function latin(bytes: Bytes): string {
 }
 
 /** A whole number of any length, from the content of an INTEGER. */
-export function wholeNumber(content: Bytes): bigint {
+export function readInteger(content: Bytes): bigint {
   if (content.length === 0) return 0n;
   const value = BigInt(`0x${toHex(content)}`);
   return (content[0] ?? 0) < 0x80 ? value : value - (1n << BigInt(8 * content.length));

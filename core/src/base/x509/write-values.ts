@@ -59,10 +59,12 @@ function digitsOf(ms: number): string {
 /** Years from 1950 to 2049 have two digits (RFC 5280, 4.1.2.5). */
 export function writeTime(ms: number): Bytes {
   const digits = digitsOf(ms);
-  return digits >= '1950' && digits < '2050' ? element(UTC_TIME, utf8(digits.slice(2))) : writeLongTime(ms);
+  return digits >= '1950' && digits < '2050'
+    ? element(UTC_TIME, utf8(digits.slice(2)))
+    : writeGeneralizedTime(ms);
 }
 
-export function writeLongTime(ms: number): Bytes {
+export function writeGeneralizedTime(ms: number): Bytes {
   return element(GENERALIZED_TIME, utf8(digitsOf(ms)));
 }
 

@@ -4,7 +4,7 @@
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../../base/env.ts';
-import { LEASE_MS, LEASE_TRY_MS_MAX, REACH_LOOK_MS } from '../../base/limits.ts';
+import { LEASE_MS, LEASE_TRY_MS_MAX, STORAGE_CHECK_MS } from '../../base/limits.ts';
 import { PendingCalls } from '../../base/pending-calls.ts';
 import { orAborted } from '../../base/scope.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
@@ -101,7 +101,7 @@ export class DatabaseMonitor {
   async watch(signal: Signal): Promise<void> {
     for (;;) {
       await orAborted(this.#probe(), signal);
-      await this.#env.timers.sleep(REACH_LOOK_MS, signal);
+      await this.#env.timers.sleep(STORAGE_CHECK_MS, signal);
     }
   }
 

@@ -1,6 +1,6 @@
 /** Finds where a request goes that this node may not serve. While no node is active, the request waits a bounded time. */
 import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
-import { ELSEWHERE_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
+import { ACTIVE_NODE_WAIT_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
 import { NotServing } from '../../base/refusal.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import type { Elsewhere, RequestHead } from '../../requests/kernel/answer.ts';
@@ -26,7 +26,7 @@ export async function findDestination(
     membership.otherLeader()?.clusterAddress === sentTo.to.clusterAddress
   )
     return sentTo;
-  const deadline = env.clock.monotonic() + ELSEWHERE_MS_MAX * (parts.consensus?.multiplier ?? 1);
+  const deadline = env.clock.monotonic() + ACTIVE_NODE_WAIT_MS_MAX * (parts.consensus?.multiplier ?? 1);
   for (;;) {
     const instance = current();
     const { core } = instance.vault;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ELSEWHERE_MS_MAX, LEASE_MS, LEASE_TRY_MS_MAX, STEP_DOWN_MS } from '../../base/limits.ts';
+import { ACTIVE_NODE_WAIT_MS_MAX, LEASE_MS, LEASE_TRY_MS_MAX, STEP_DOWN_MS } from '../../base/limits.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { errorsOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
@@ -207,7 +207,7 @@ test('performance_multiplier lengthens the wait of a request for a quorum, and t
   const b = await restartWithoutQuorum(raft, before);
   await raft.submitKeys(b);
   const waiting = raft.call(b, 'read', 'sys/mounts');
-  await raft.pass(2 * ELSEWHERE_MS_MAX);
+  await raft.pass(2 * ACTIVE_NODE_WAIT_MS_MAX);
   raft.machine('b').hasQuorum = true;
   assert.equal((await raft.settle(waiting)).status, 200);
   await raft.pass(LEASE_MS);

@@ -1,6 +1,6 @@
 /** Wires a node with Raft storage, and gives each request to the vault of its current state. `lifecycle.ts` has the states. */
 import type { Env } from '../../base/env.ts';
-import { ELSEWHERE_MS_MAX } from '../../base/limits.ts';
+import { ACTIVE_NODE_WAIT_MS_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
 import type { Request } from '../../model/logical/request.ts';
@@ -115,7 +115,7 @@ async function findDestination(life: Lifecycle, head: RequestHead): Promise<Else
   const { state } = life;
   if (state.kind === 'connecting' && state.keys.rootKey !== undefined) {
     if (state.local.vault.routeHead(head) === 'about-node') return undefined;
-    if (!(await life.until(() => life.state !== state, ELSEWHERE_MS_MAX * state.member.multiplier)))
+    if (!(await life.until(() => life.state !== state, ACTIVE_NODE_WAIT_MS_MAX * state.member.multiplier)))
       throw new Refusal(503, state.local.vault.core.ha.database.problem);
   }
   return life.vault.elsewhere?.(head);

@@ -1,6 +1,6 @@
 /** What a seal of Vault or OpenBao has encrypted: the message `BlobInfo` of their library go-kms-wrapping. */
 import { decode } from '@holdfast/api/protobuf';
-import { type Bytes, concat, EMPTY, textIn, wipe } from '../../base/bytes.ts';
+import { type Bytes, concat, EMPTY, tryText, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { type ForeignCiphertext, type KeyWrapper, SealError } from '../../storage/seal/key-wrapper.ts';
 import { unwrapForeign } from '../../storage/seal/seal-calls.ts';
@@ -21,7 +21,7 @@ const MULTI_SEAL = { blobs: [2, () => BLOB, 'repeated'] } as const;
 export function blobOf(key: string, value: Bytes = EMPTY): Blob {
   try {
     const [blob, second] =
-      textIn(value.subarray(0, MULTI_SEAL_MARK.length)) === MULTI_SEAL_MARK
+      tryText(value.subarray(0, MULTI_SEAL_MARK.length)) === MULTI_SEAL_MARK
         ? decode(MULTI_SEAL, value.subarray(MULTI_SEAL_MARK.length + 4)).blobs
         : [decode(BLOB, value)];
     if (second !== undefined) throw ofEnterprise(key, 'is encrypted by several seals');

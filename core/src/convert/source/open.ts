@@ -2,7 +2,7 @@
  * Opens a received snapshot with its unseal key or its auto seal. The barrier authenticates each entry alone. The sealed checksums
  * also show that none was removed or replaced by an older one, so they are verified before anything is read.
  */
-import { type Bytes, textIn } from '../../base/bytes.ts';
+import { type Bytes, tryText } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
@@ -72,7 +72,9 @@ export async function openSource(env: Env, snapshot: SourceSnapshot, keys: Sourc
 
 /** Vault writes the two lists of checksums separately, each in a random order. */
 function hasSameLines(unsealed: Bytes | undefined, sums: Bytes): boolean {
-  const [one, other] = [unsealed, sums].map((bytes) => bytes && textIn(bytes)?.split('\n').sort().join('\n'));
+  const [one, other] = [unsealed, sums].map(
+    (bytes) => bytes && tryText(bytes)?.split('\n').sort().join('\n'),
+  );
   return one !== undefined && one === other;
 }
 

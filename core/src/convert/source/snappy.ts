@@ -1,6 +1,6 @@
 /** Reads Snappy's framing format and the blocks in it (framing_format.txt and format_description.txt of google/snappy). */
 import { BinaryReader, MalformedBinary } from '../../base/binary.ts';
-import { type Bytes, joined, textIn } from '../../base/bytes.ts';
+import { type Bytes, concatInSteps, tryText } from '../../base/bytes.ts';
 import { crcOf } from '../../base/crc.ts';
 import type { Steps } from '../../base/pace.ts';
 
@@ -22,7 +22,7 @@ export function* unsnappy(stream: Bytes, bytesMax: number): Steps<Bytes | undefi
     while (input.left > 0) {
       const type = input.uint8();
       const chunk = input.view(littleEndian(input, 3));
-      if (type === CHUNK.identifier) check(textIn(chunk) === 'sNaPpY');
+      if (type === CHUNK.identifier) check(tryText(chunk) === 'sNaPpY');
       if (type >= CHUNK.firstSkippable) continue;
       const block = blockOf(type, new BinaryReader(chunk));
       bytes += block.length;
@@ -34,7 +34,7 @@ export function* unsnappy(stream: Bytes, bytesMax: number): Steps<Bytes | undefi
     if (error instanceof MalformedBinary) return undefined;
     throw error;
   }
-  return yield* joined(blocks);
+  return yield* concatInSteps(blocks);
 }
 
 function blockOf(type: number, chunk: BinaryReader): Bytes {

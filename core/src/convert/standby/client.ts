@@ -6,9 +6,9 @@
  */
 
 import { isObject, messageOf } from '@holdfast/api/values';
-import { type Bytes, concat, textIn } from '../../base/bytes.ts';
+import { type Bytes, concat, tryText } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
-import { jsonIn } from '../../base/json.ts';
+import { tryParseJson } from '../../base/json.ts';
 import { HTTP_REPLY_BYTES_MAX, type Outside, type StreamReply } from '../../base/outside.ts';
 import { createScope, orAborted, withDeadline } from '../../base/scope.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -255,7 +255,7 @@ async function answerOf({ status, body }: StreamReply): Promise<Answer> {
     if (bytes.length + chunk.length > HTTP_REPLY_BYTES_MAX) return { status, body: {} };
     bytes = concat(bytes, chunk);
   }
-  const parsed = jsonIn(textIn(bytes) ?? '');
+  const parsed = tryParseJson(tryText(bytes) ?? '');
   return { status, body: isObject(parsed) ? parsed : {} };
 }
 

@@ -17,7 +17,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Env, Log, LogLevel } from '../../base/env.ts';
 import type { CompileRegex } from '../../base/expression.ts';
 import { uuid } from '../../base/ids.ts';
-import { isLight } from '../../base/json-text.ts';
+import { isSmallJson } from '../../base/json-text.ts';
 import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS, AUDIT_TOKENS_BYTES_MAX } from '../../base/limits.ts';
 import { paceOf, runPaced, runSync, type Steps } from '../../base/pace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
@@ -135,7 +135,7 @@ function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: 
 }
 
 function isSmall({ response }: AuditRecord, data: readonly unknown[]): boolean {
-  return response?.raw === undefined && isLight(data, SMALL_LETTERS_MAX);
+  return response?.raw === undefined && isSmallJson(data, SMALL_LETTERS_MAX);
 }
 
 class Broker implements AuditBroker {

@@ -4,7 +4,7 @@
  */
 
 import { isObject } from '@holdfast/api/values';
-import { textIn } from '../../base/bytes.ts';
+import { tryText } from '../../base/bytes.ts';
 import { isUuid } from '../../base/ids.ts';
 import { jsonText, quoted } from '../../base/json-text.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
@@ -348,7 +348,7 @@ function responseData(response: Response | undefined, envelope: Members): Member
 const RAW_BODY_BYTES_MAX: number = 1024 * 1024;
 
 function asText(bytes: Uint8Array): string {
-  return (bytes.length > RAW_BODY_BYTES_MAX ? undefined : textIn(bytes)) ?? `${bytes.length} bytes`;
+  return (bytes.length > RAW_BODY_BYTES_MAX ? undefined : tryText(bytes)) ?? `${bytes.length} bytes`;
 }
 
 /** Counts in place of the names of a LIST answer: they may be many, and names may tell much. */

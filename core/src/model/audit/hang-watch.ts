@@ -1,6 +1,6 @@
 /** Notices an audit device that hangs: calls to it wait, and none succeeds. A slow or overloaded one still completes some. */
 import type { Env } from '../../base/env.ts';
-import { isPunctual } from '../../base/punctual.ts';
+import { wakesOnTime } from '../../base/pause-detection.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 
@@ -86,7 +86,7 @@ export class HangWatch {
     this.#looking = scope;
     this.#quietLooks = Math.max(this.#quietLooks, 0);
     while (!scope.signal.aborted) {
-      if ((await isPunctual(this.#env, LOOK_MS, scope.signal)) && this.#pending > 0) this.#quietLooks += 1;
+      if ((await wakesOnTime(this.#env, LOOK_MS, scope.signal)) && this.#pending > 0) this.#quietLooks += 1;
       if (this.isHung) this.#giveUp();
       this.release();
     }

@@ -1,7 +1,7 @@
 /** The options `filter`, `fallback` and `exclude`: which lines a device gets, and which fields it leaves out of them. */
 
 import { type CompileRegex, type Predicate, parseExpression } from '../../base/expression.ts';
-import { jsonIn, readJsonExact } from '../../base/json.ts';
+import { readJsonExact, tryParseJson } from '../../base/json.ts';
 import { pointerPath, valueAt } from '../../base/json-pointer.ts';
 import { jsonText } from '../../base/json-text.ts';
 import type { Steps } from '../../base/pace.ts';
@@ -129,6 +129,6 @@ function parseExclusions(text: string, regex: CompileRegex | undefined): readonl
 
 /** Vault also takes the JSON escaped once more. */
 function unescapedJson(text: string): unknown {
-  const value = jsonIn(text);
-  return typeof value === 'string' ? jsonIn(value) : value;
+  const value = tryParseJson(text);
+  return typeof value === 'string' ? tryParseJson(value) : value;
 }

@@ -1,6 +1,6 @@
 /** Ending leases before their time. A token ends in the transaction; a secret is due at once, for the expiry job. */
 
-import { REVOCATION_OF_MANY_ROWS_MAX } from '../../base/limits.ts';
+import { REVOCATION_BULK_ROWS_MAX } from '../../base/limits.ts';
 import { withoutErrorList } from '../../base/refusal.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import { scanOnce } from '../../storage/barrier/listing.ts';
@@ -22,7 +22,7 @@ export async function revokeLease(tx: Tx, deps: TokenDeps, id: string, force = f
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row === undefined) return undefined;
   if (row.kind === 'auth') {
-    return (await revokeTree(tx, deps, row.tokenId, REVOCATION_OF_MANY_ROWS_MAX)) ? 'ended' : undefined;
+    return (await revokeTree(tx, deps, row.tokenId, REVOCATION_BULK_ROWS_MAX)) ? 'ended' : undefined;
   }
   if (row.unconfirmed) {
     putSecretLease(tx, { ...row, tokenId: '', cancelled: true }, row);

@@ -1,6 +1,6 @@
 /** Deletes the rows of expired and revoked tokens, many in one transaction. The tokens are invalid already. */
 
-import { REVOCATION_OF_MANY_ROWS_MAX, REVOCATION_ROWS_MAX } from '../../base/limits.ts';
+import { REVOCATION_BULK_ROWS_MAX, REVOCATION_ROWS_MAX } from '../../base/limits.ts';
 import { namespaceLabel } from '../../base/namespace.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
@@ -27,7 +27,7 @@ type Revoked = { readonly id: string; readonly note: RevokedToken };
 export async function endTokens(tx: Tx, deps: TokenDeps, due: readonly DueLease[]): Promise<number> {
   const found = await Promise.all(due.map((lease) => dueToken(tx, lease)));
   const tokens = found.filter((token) => token !== undefined);
-  await Promise.all(tokens.map((token) => revokeEntry(tx, deps, token, REVOCATION_OF_MANY_ROWS_MAX)));
+  await Promise.all(tokens.map((token) => revokeEntry(tx, deps, token, REVOCATION_BULK_ROWS_MAX)));
   tx.afterCommit(() => {
     for (const { namespace } of tokens)
       deps.env.metrics.increment('vault.expire.lease_expiration', 1, {

@@ -1,14 +1,14 @@
 /** How a mount calls AWS: with whose keys, in which region, and what may be repeated. */
 import {
   type AmbientAws,
-  type AwsAnswer,
   type AwsCall,
   AwsFailure,
   type AwsKeys,
   type AwsParameters,
+  type AwsResponse,
   type AwsService,
   awsFailedAs,
-  changesNothing,
+  isReadOnlyAction,
 } from '../../base/aws.ts';
 import { orAborted } from '../../base/scope.ts';
 import type { ExternalContext } from './external-call.ts';
@@ -33,7 +33,7 @@ export type AwsClient = (
   action: string,
   parameters?: AwsParameters,
   prepare?: () => Promise<void>,
-) => Promise<AwsAnswer>;
+) => Promise<AwsResponse>;
 
 type Caller = Pick<ExternalContext, 'env' | 'outside' | 'signal' | 'instance'>;
 
@@ -50,7 +50,7 @@ export function awsClient(world: Caller, access: AwsAccess): AwsClient {
       return callOnce(world, access, { action, parameters, isRetry });
     };
     const mayRepeat = ({ kind }: AwsFailure) => {
-      mayHaveChanged ||= kind === 'lost' && !changesNothing({ service, action });
+      mayHaveChanged ||= kind === 'lost' && !isReadOnlyAction({ service, action });
       return !mayHaveChanged || prepare !== undefined || !action.startsWith('Create');
     };
     return withAwsRetries(world, retriesMax, attempt, mayRepeat).catch((failure: unknown) => {
@@ -85,7 +85,7 @@ async function callOnce(
   world: Caller,
   access: AwsAccess,
   call: Pick<AwsCall, 'action' | 'parameters' | 'isRetry'>,
-): Promise<AwsAnswer> {
+): Promise<AwsResponse> {
   const { outside, signal } = world;
   const { service, endpoint } = access;
   if (outside.aws === undefined) throw new AwsFailure('refused', 'this server has no connection to AWS');

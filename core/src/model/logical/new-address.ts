@@ -3,7 +3,7 @@
  * Vault, but never silent: the response and the server's log name the address.
  */
 import type { Env } from '../../base/env.ts';
-import { shownUrl } from '../../base/outside.ts';
+import { redactedUrl } from '../../base/outside.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { Context } from './context.ts';
 
@@ -45,7 +45,7 @@ export function newAddressWarnings({ secrets, before, after }: AddressChange): r
 /** Of HTTP endpoints, where https is the default. An empty one stands for the service's own, and is left out. */
 export function httpDestinations(urls: readonly string[], ca = ''): readonly Destination[] {
   return urls.filter(Boolean).map((url) => ({
-    shown: shownUrl(url.trim()),
+    shown: redactedUrl(url.trim()),
     address: url.trim().replace(/\/+$/, '').toLowerCase(),
     tls: /^\s*http:/i.test(url) ? 'optional' : 'verified',
     trust: [ca],

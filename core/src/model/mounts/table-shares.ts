@@ -6,7 +6,7 @@
  */
 
 import { utf8 } from '../../base/bytes.ts';
-import { OverShare, ownerOf, roomOf } from '../../base/shares.ts';
+import { availableShare, OverShare, ownerOf } from '../../base/shares.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { MountEntry } from './mount.ts';
 import type { MountItem } from './orders.ts';
@@ -67,7 +67,7 @@ export async function changeWeights(
     const held = key.startsWith(prefix) ? Number(key.slice(prefix.length)) : 0;
     levels.push(held);
     if (change === 0) continue;
-    if (change > roomOf(freeBytes - ROOT_RESERVE_BYTES, levels))
+    if (change > availableShare(freeBytes - ROOT_RESERVE_BYTES, levels))
       throw new OverShare(
         'mount_table',
         413,

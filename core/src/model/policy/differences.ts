@@ -4,7 +4,7 @@
  */
 import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics';
 import { HclError } from '../../base/hcl/ast.ts';
-import { eachBlock, plain } from '../../base/hcl/blocks.ts';
+import { eachBlock, toPlainJson } from '../../base/hcl/blocks.ts';
 import { hclTree } from '../../base/hcl/parse.ts';
 import type { Steps } from '../../base/pace.ts';
 
@@ -42,7 +42,7 @@ export function* policyOutline(text: string): Steps<Outline> {
         for (const field of body.items) {
           const key = field.keys[0]?.text ?? '';
           keys.add(key);
-          if (CAPABILITY_KEYS.includes(key) && [plain(field.value)].flat().includes('deny'))
+          if (CAPABILITY_KEYS.includes(key) && [toPlainJson(field.value)].flat().includes('deny'))
             denied.push(...labels);
         }
         yield;

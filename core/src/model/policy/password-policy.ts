@@ -2,7 +2,7 @@
 
 import type { Entropy } from '../../base/env.ts';
 import { HclError, type HclObject } from '../../base/hcl/ast.ts';
-import { type Block, blocks, hclErrorText, member, onlyKeys } from '../../base/hcl/blocks.ts';
+import { type Block, blocks, hclErrorText, lastItemNamed, onlyKeys } from '../../base/hcl/blocks.ts';
 import { parseHcl } from '../../base/hcl/parse.ts';
 import {
   PASSWORD_CHARSET_MAX,
@@ -76,7 +76,7 @@ export function generatePassword(entropy: Entropy, policy: PasswordPolicy): stri
 function charsetRule(block: Block): PasswordPolicy['rules'][number] {
   if (block.labels[0] !== 'charset') throw new HclError(`unknown rule "${block.labels[0]}"`, block.position);
   onlyKeys(block.body, new Set(['charset', 'min-chars']), '');
-  const charset = member(block.body, 'charset')?.value;
+  const charset = lastItemNamed(block.body, 'charset')?.value;
   if (charset?.kind !== 'string' || charset.value === '')
     throw new HclError('no charset specified', block.position);
   const letters = [...new Set(charset.value)];
@@ -88,7 +88,7 @@ function charsetRule(block: Block): PasswordPolicy['rules'][number] {
 }
 
 function integer(object: HclObject, name: string, absent?: number): number {
-  const value = member(object, name)?.value;
+  const value = lastItemNamed(object, name)?.value;
   if (value === undefined && absent !== undefined) return absent;
   if (value?.kind !== 'number' || !Number.isSafeInteger(value.value) || value.value < 0) {
     throw new HclError(`"${name}" must be a whole number`, value?.position ?? object.position);

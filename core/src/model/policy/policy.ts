@@ -5,11 +5,11 @@ import { HclError, type HclObject, type HclValue } from '../../base/hcl/ast.ts';
 import {
   eachBlock,
   hclErrorText,
-  member,
-  members,
+  itemsNamed,
+  lastItemNamed,
   onlyKeys,
-  plain,
   repeatedKey,
+  toPlainJson,
 } from '../../base/hcl/blocks.ts';
 import { hclTree } from '../../base/hcl/parse.ts';
 import { runSync, type Steps } from '../../base/pace.ts';
@@ -190,7 +190,7 @@ function isNewSyntax({ keys, value }: HclObject['items'][number]): boolean {
 }
 
 function expirationOf(body: HclObject): number {
-  const value = member(body, 'expiration')?.value;
+  const value = lastItemNamed(body, 'expiration')?.value;
   if (value === undefined) return Infinity;
   const time =
     value.kind === 'string' || value.kind === 'number' ? parseExpiration(String(value.value)) : undefined;
@@ -205,7 +205,7 @@ function permissionsOf(body: HclObject): Permissions {
     if (capability === undefined) throw new PolicyError(`invalid capability "${name}"`);
     capabilities.add(capability);
   }
-  const legacy = member(body, 'policy')?.value;
+  const legacy = lastItemNamed(body, 'policy')?.value;
   if (legacy !== undefined && !(legacy.kind === 'string' && legacy.value === '')) {
     const granted = legacy.kind === 'string' ? LEGACY.get(legacy.value) : undefined;
     if (granted === undefined)
@@ -218,7 +218,7 @@ function permissionsOf(body: HclObject): Permissions {
     deniedParameters: parameters(body, 'denied_parameters'),
     requiredParameters: texts(body, 'required_parameters'),
     // Released versions have stored policies with any value here. What is no string grants nothing.
-    eventTypes: members(body, 'subscribe_event_types')
+    eventTypes: itemsNamed(body, 'subscribe_event_types')
       .flatMap(({ value }) => listed(value))
       .flatMap((item) => (item.kind === 'string' ? item.value : [])),
     minWrappingTtlMs: duration(body, 'min_wrapping_ttl'),
@@ -241,7 +241,7 @@ function sharedPermissionsOf(body: HclObject, earlier: Map<string, Permissions>)
 }
 
 function texts(body: HclObject, name: string): string[] {
-  return members(body, name)
+  return itemsNamed(body, name)
     .flatMap(({ value }) => listed(value))
     .map((item) => {
       if (item.kind !== 'string') throw new PolicyError(`"${name}" must be a list of strings`);
@@ -255,7 +255,7 @@ function listed(value: HclValue): readonly HclValue[] {
 }
 
 function parameters(body: HclObject, name: string): ParameterValues | undefined {
-  const found = members(body, name);
+  const found = itemsNamed(body, name);
   if (found.length === 0) return undefined;
   const values = new Map<string, readonly unknown[]>();
   for (const object of found.flatMap(({ value }) => listed(value))) {
@@ -263,14 +263,14 @@ function parameters(body: HclObject, name: string): ParameterValues | undefined 
     for (const item of object.items) {
       if (item.keys.length !== 1) throw new PolicyError(`"${name}" must be a map of lists`);
       const parameter = (item.keys[0]?.text ?? '').toLowerCase();
-      values.set(parameter, [...(values.get(parameter) ?? []), ...listed(item.value).map(plain)]);
+      values.set(parameter, [...(values.get(parameter) ?? []), ...listed(item.value).map(toPlainJson)]);
     }
   }
   return values;
 }
 
 function duration(body: HclObject, name: string): number {
-  const value = member(body, name)?.value;
+  const value = lastItemNamed(body, name)?.value;
   if (value === undefined) return 0;
   const ms = value.kind === 'string' || value.kind === 'number' ? parseDuration(value.value) : undefined;
   if (ms === undefined || ms < 0) throw new PolicyError(`error parsing ${name}`);

@@ -9,7 +9,7 @@
  */
 import { EMPTY } from '../../base/bytes.ts';
 import { namespacePath } from '../../base/namespace.ts';
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
@@ -54,7 +54,9 @@ export async function assumeRenewals(tx: Tx, failover: Failover, now: number): P
 /** Oldest first. One that was stored under a clock which was ahead would extend everything by that much. */
 export async function failoversAt(tx: ReadTx, now: number): Promise<readonly Failover[]> {
   const all = (await getFrozenJson<readonly Failover[]>(tx, FAILOVERS_KEY)) ?? [];
-  return all.filter(({ servedUntil }) => now < servedUntil + DURATION_MS_MAX && !isAhead(servedUntil, now));
+  return all.filter(
+    ({ servedUntil }) => now < servedUntil + DURATION_MS_MAX && !isFarFuture(servedUntil, now),
+  );
 }
 
 /** Undefined unless a failover extends the lifetime. */

@@ -3,7 +3,7 @@
  * configuration asks for that, because a token that had expired works again meanwhile (R26).
  */
 
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { lifetimeOfToken, tokenAsAssumed } from './assumed-renewal.ts';
@@ -51,7 +51,7 @@ export function endGrace(tx: Tx): void {
 /** The grace that runs at `time`. One that began under a clock which was ahead would last for that much longer. */
 export async function graceAt(tx: ReadTx, time: number, now: number = time): Promise<Grace | undefined> {
   const grace = await getFrozenJson<Grace>(tx, GRACE_KEY);
-  return grace !== undefined && time < grace.until && !isAhead(grace.to, now) ? grace : undefined;
+  return grace !== undefined && time < grace.until && !isFarFuture(grace.to, now) ? grace : undefined;
 }
 
 /** When the grace of a life ends; undefined when it has none any more. No renewal could have gone beyond `limit`. */

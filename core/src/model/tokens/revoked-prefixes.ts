@@ -34,7 +34,7 @@ export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<vo
   const others = (await revokedPrefixes(tx)).filter((one) => revocationName(one) !== revocationName(added));
   const shares = new Shares(REVOKED_PREFIXES_MAX);
   for (const { prefix } of others) shares.add(ownerOfPath(prefix));
-  if (shares.room(ownerOfPath(added.prefix)) === 0) {
+  if (shares.available(ownerOfPath(added.prefix)) === 0) {
     throw new OverShare(
       'prefix_revocations',
       503,

@@ -1,6 +1,6 @@
 /** Counting the uses of a token with `num_uses`. */
 
-import { mustSpendHere } from '../../base/single-use.ts';
+import { refuseSingleUseInCopy } from '../../base/single-use.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from './deps.ts';
@@ -19,7 +19,7 @@ export async function consumeUse(
   entry: TokenEntry,
 ): Promise<'ok' | 'last' | 'exhausted'> {
   if (entry.type === 'batch' || entry.numUses === 0) return 'ok';
-  mustSpendHere(deps.env, 'a token with limited uses', entry.creationTime);
+  refuseSingleUseInCopy(deps.env, 'a token with limited uses', entry.creationTime);
   const stored = await getJson<TokenEntry>(tx, tokenKey(entry.id));
   if (stored === undefined) return 'exhausted';
   if (stored.numUses > 1) {

@@ -5,9 +5,9 @@
  */
 
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, fromBase64, textIn, toBase64Url, utf8 } from '../../base/bytes.ts';
+import { type Bytes, fromBase64, toBase64Url, tryText, utf8 } from '../../base/bytes.ts';
 import type { P521Jwk } from '../../base/crypto.ts';
-import { jsonIn } from '../../base/json.ts';
+import { tryParseJson } from '../../base/json.ts';
 import { TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -145,7 +145,7 @@ function jsonPart(value: unknown): string {
 }
 
 function jsonObject(part: string): Readonly<Record<string, unknown>> | undefined {
-  const value = jsonIn(textIn(base64Url(part)) ?? '');
+  const value = tryParseJson(tryText(base64Url(part)) ?? '');
   return isObject(value) ? value : undefined;
 }
 

@@ -10,7 +10,7 @@ import { jsonText } from '../../base/json-text.ts';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
 import { paceOf, runPaced } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { mustSpendHere } from '../../base/single-use.ts';
+import { refuseSingleUseInCopy } from '../../base/single-use.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -149,7 +149,7 @@ async function findToken(tx: ReadTx, deps: TokenDeps, text: string): Promise<Tok
 }
 
 async function take(tx: Tx, deps: TokenDeps, entry: TokenEntry): Promise<string> {
-  mustSpendHere(deps.env, 'a wrapping token', entry.creationTime);
+  refuseSingleUseInCopy(deps.env, 'a wrapping token', entry.creationTime);
   const stored = await getJson<{ readonly response: string }>(tx, wrappedResponseKey(entry.id));
   if (stored === undefined) throw badRequest(INVALID);
   await revokeOrphan(tx, deps, entry.id);

@@ -5,7 +5,7 @@
 
 import { toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import type { PathsFilter } from '../../model/mounts/paths-filter.ts';
 import { SET_KEYRING_KEY } from '../../storage/barrier/barrier.ts';
 import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -187,7 +187,7 @@ export async function loadFormerFilter(tx: ReadTx, setId: string): Promise<Paths
 
 /** How old the shared data is at most, ms; undefined when that is unknown. */
 export function stalenessOf({ completeAt }: Progress, now: number): number | undefined {
-  return completeAt === undefined || isAhead(completeAt, now)
+  return completeAt === undefined || isFarFuture(completeAt, now)
     ? undefined
     : Math.max(0, Math.round(now - completeAt));
 }

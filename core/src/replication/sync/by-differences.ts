@@ -13,7 +13,7 @@
 import { assert } from '../../base/assert.ts';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
-import { FETCH_KEYS_MAX, SYNC_QUESTIONS_MAX, TRIE_NODES_MAX } from '../../base/limits.ts';
+import { FETCH_KEYS_MAX, SYNC_REQUESTS_MAX, TRIE_NODES_MAX } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { StoredWrite } from '../../storage/barrier/barrier.ts';
 import type { Entry, Key } from '../../storage/engine/engine.ts';
@@ -109,7 +109,7 @@ export class DifferenceCopy {
 
   async run(): Promise<void> {
     while (this.#work.length > 0 || this.#frontier.length > 0) {
-      const batch = this.#work.splice(0, SYNC_QUESTIONS_MAX);
+      const batch = this.#work.splice(0, SYNC_REQUESTS_MAX);
       await (batch.length > 0 ? Promise.all(batch.map((work) => this.#perform(work))) : this.#compareNext());
       await this.#throttle.wait();
     }

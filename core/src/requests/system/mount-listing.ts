@@ -4,7 +4,7 @@
  */
 
 import type { Endpoint } from '@holdfast/api';
-import { type Bytes, concat, joined, text, utf8 } from '../../base/bytes.ts';
+import { type Bytes, concat, concatInSteps, text, utf8 } from '../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { sameNamespace } from '../../base/namespace.ts';
 import { paceOf, runPaced } from '../../base/pace.ts';
@@ -93,7 +93,7 @@ async function largeAnswer({ listing, request }: Question, world: ExternalContex
   const beside = topLevel ? [...members, utf8(',')] : [];
   const parts = [utf8('{'), ...beside, utf8('"data":'), ...data, utf8(`,${restOfEnvelope(request)}}\n`)];
   return {
-    raw: { contentType: 'application/json', bytes: await runPaced(joined(parts), paceOf(world.env)) },
+    raw: { contentType: 'application/json', bytes: await runPaced(concatInSteps(parts), paceOf(world.env)) },
   };
 }
 

@@ -6,7 +6,7 @@
  */
 
 import type { Bytes } from '../../base/bytes.ts';
-import { isAhead } from '../../base/steady-clock.ts';
+import { isFarFuture } from '../../base/steady-clock.ts';
 import type { Key, Write } from '../engine/engine.ts';
 import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/wal/record.ts';
@@ -64,7 +64,7 @@ export class Replay implements StateSink {
       if (late !== -1 && !this.#isPostdated) break;
       const isEnd = this.#isEnd(ops);
       if (isEnd || time > this.#moment) {
-        this.#isPostdated = !isEnd && isAhead(time, this.#storedAt);
+        this.#isPostdated = !isEnd && isFarFuture(time, this.#storedAt);
         if (late === -1) late = at;
       } else if (late !== -1) {
         late = -1;

@@ -4,8 +4,8 @@
  * Every version ignores JSON fields that it does not know. So a document with a restriction that format 2 lacks is stored
  * behind the line `format 3`: an older version cannot parse it, and refuses the request instead of ignoring the restriction.
  */
-import { type Bytes, text, textIn, utf8 } from '../../base/bytes.ts';
-import { jsonIn } from '../../base/json.ts';
+import { type Bytes, text, tryText, utf8 } from '../../base/bytes.ts';
+import { tryParseJson } from '../../base/json.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx, Tx } from './store.ts';
 
@@ -60,7 +60,7 @@ export function parseJsonEntry<T>(bytes: Bytes): T {
 
 /** For inspecting an entry of any kind or format. Undefined when it is no JSON document. */
 export function documentIn(bytes: Bytes): unknown {
-  return jsonIn(textIn(bytes)?.replace(FORMAT_LINE, '') ?? '');
+  return tryParseJson(tryText(bytes)?.replace(FORMAT_LINE, '') ?? '');
 }
 
 /** The format that a program needs for an entry. An entry without the line needs no more than format 2. */

@@ -3,8 +3,8 @@
  * seal exactly while it stores this entry. The entry is not replicated, so each cluster of a replication set has its own seal.
  */
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, fromBase64, textIn, toBase64, utf8 } from '../../base/bytes.ts';
-import { jsonIn } from '../../base/json.ts';
+import { type Bytes, fromBase64, toBase64, tryText, utf8 } from '../../base/bytes.ts';
+import { tryParseJson } from '../../base/json.ts';
 import { Fault } from '../../base/refusal.ts';
 import type { WrappedKey } from './key-wrapper.ts';
 
@@ -34,7 +34,7 @@ export function decodeCopies(stored: Bytes): readonly WrappedCopy[] | undefined 
 }
 
 function parse(stored: Bytes): Readonly<Record<string, unknown>> {
-  const document = jsonIn(textIn(stored) ?? '');
+  const document = tryParseJson(tryText(stored) ?? '');
   return isObject(document) ? document : {};
 }
 

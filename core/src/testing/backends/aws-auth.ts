@@ -7,7 +7,7 @@ import { DIGESTS } from '../../backends/auth/aws/testing/signer.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import { utf8 } from '../../base/bytes.ts';
-import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { ACCOUNT_ID, FakeAws } from '../../base/testing/aws.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
@@ -68,8 +68,8 @@ export async function awsWorld() {
   const { env, barrier } = node;
   const { rootToken } = await node.open();
   const aws = new FakeAws(env.clock);
-  const sts = { asked: [] as HttpQuestion[], reply: sessionReply() };
-  const http = async (question: HttpQuestion) => {
+  const sts = { asked: [] as OutboundRequest[], reply: sessionReply() };
+  const http = async (question: OutboundRequest) => {
     sts.asked.push(question);
     return sts.reply;
   };

@@ -5,7 +5,7 @@ import { signer, testIssuer } from '../../backends/auth/jose/testing/issuer.ts';
 import { jwtRoutes } from '../../backends/auth/jwt/routes.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
-import type { HttpQuestion, HttpReply } from '../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { nobodyOutside } from '../../base/testing/outside.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
@@ -25,10 +25,10 @@ export async function jwtWorld() {
   const { env, barrier } = node;
   const issuer = await testIssuer(env.crypto, 'https://issuer.test', env.clock.now);
   /** Answers instead of the issuer while it is there. */
-  const other: { answer?: (question: HttpQuestion) => Promise<HttpReply> } = {};
+  const other: { answer?: (question: OutboundRequest) => Promise<HttpReply> } = {};
   const outside = {
     ...nobodyOutside,
-    http: (question: HttpQuestion) => (other.answer ?? issuer.answer)(question),
+    http: (question: OutboundRequest) => (other.answer ?? issuer.answer)(question),
   };
   const scope = createScope();
   const mounts = testMounts({ env, store: barrier, outside, role: scope.signal });

@@ -5,7 +5,7 @@ import { X509Certificate } from 'node:crypto';
 import type { OperationName } from '@holdfast/api';
 import { X509Crl } from '@peculiar/x509';
 import { pkiBackend } from '../../backends/engines/pki/backend.ts';
-import type { Validation } from '../../base/outside.ts';
+import type { AcmeValidation } from '../../base/outside.ts';
 import { nobodyOutside } from '../../base/testing/outside.ts';
 import { type Asked, systemNode } from '../../requests/system/testing/system-node.ts';
 
@@ -16,7 +16,7 @@ export const HOUR_MS = 3_600_000;
 export const EC = { key_type: 'ec' };
 export const WEB = { ...EC, allowed_domains: 'example.com', allow_subdomains: true, ttl: '24h' };
 
-export async function pkiWorld(validation?: Validation) {
+export async function pkiWorld(validation?: AcmeValidation) {
   const node = await systemNode({}, pkiBackend.routes, {
     outside: { ...nobodyOutside, ...(validation && { validation }) },
   });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { BackupEdge } from '../../backup/deps.ts';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
-import type { StreamQuestion, StreamReply } from '../../base/outside.ts';
+import type { StreamReply, StreamRequest } from '../../base/outside.ts';
 import { Fault } from '../../base/refusal.ts';
 import { memoryFile, TestVault } from '../../convert/source/testing/vault.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
@@ -65,7 +65,7 @@ export class SourceCluster {
     scratchFile: async () => this.#counted(await memoryFile()),
   };
 
-  readonly stream = async ({ url, headers, body, connection }: StreamQuestion): Promise<StreamReply> => {
+  readonly stream = async ({ url, headers, body, connection }: StreamRequest): Promise<StreamReply> => {
     const [address = '', path] = url.split('/v1/');
     const [node, token] = [this.#nodeAt(address, connection), headers?.['x-vault-token']];
     if (node === undefined) throw new Fault(`${address} is not responding`);

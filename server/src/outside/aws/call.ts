@@ -1,8 +1,8 @@
 /** One call of a mount to AWS. The endpoint is a client's choice, so its address is checked and no redirect is followed. */
 import { messageOf } from '@holdfast/api/values';
-import { type AwsAnswer, type AwsCall, AwsFailure, changesNothing } from '@holdfast/core/base/aws';
+import { type AwsCall, AwsFailure, type AwsResponse, isReadOnlyAction } from '@holdfast/core/base/aws';
+import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import type { Signal } from '@holdfast/core/base/env';
-import type { Keeper } from '@holdfast/core/base/keeper';
 import { HTTP_REPLY_BYTES_MAX, type HttpReply } from '@holdfast/core/base/outside';
 import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -17,14 +17,14 @@ import { kindOf } from './retries.ts';
 const FIRST_ATTEMPT_MS_MAX = 10_000;
 const RETRY_MS_MAX = 20_000;
 
-export async function callAws(call: AwsCall, signal: Signal, keeper?: Keeper): Promise<AwsAnswer> {
+export async function callAws(call: AwsCall, signal: Signal, keeper?: ConnectionOwner): Promise<AwsResponse> {
   const { service, action, parameters, keys } = call;
   const { url, region } = destinationOf(call);
   const body = formOf(service, action, parameters);
   const headers = await signedHeaders({ service, region, keys }, url, body);
   const question = { method: 'POST', url, headers, body, replyBytesMax: HTTP_REPLY_BYTES_MAX };
   const msMax = call.isRetry ? RETRY_MS_MAX : FIRST_ATTEMPT_MS_MAX;
-  const isRepeatable = changesNothing(call);
+  const isRepeatable = isReadOnlyAction(call);
   const reply = await exchange({ ...question, msMax, keeper, isRepeatable }, signal).catch(
     (error: unknown) => {
       throw new AwsFailure(wasNotSent(error) ? 'unreached' : 'lost', messageOf(error));
@@ -33,7 +33,7 @@ export async function callAws(call: AwsCall, signal: Signal, keeper?: Keeper): P
   return answerOf(call, url, reply);
 }
 
-function answerOf({ service, action }: AwsCall, url: URL, { status, headers, body }: HttpReply): AwsAnswer {
+function answerOf({ service, action }: AwsCall, url: URL, { status, headers, body }: HttpReply): AwsResponse {
   const document = xmlOf(body);
   const response = fieldOf(document, `${action}Response`);
   if (status === 200 && response !== undefined)

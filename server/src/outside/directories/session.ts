@@ -1,4 +1,6 @@
 /** Connects to the first URL of a directory that answers, and runs the operations of a session. */
+
+import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import {
   type Change,
   DirectoryFailure,
@@ -10,7 +12,6 @@ import {
   WHO_AM_I,
 } from '@holdfast/core/base/directories';
 import type { Signal } from '@holdfast/core/base/env';
-import type { Keeper } from '@holdfast/core/base/keeper';
 import { BindRequest, ExtendedRequest, ProtocolOperation } from 'ldapts';
 import { checkedAddresses, hostOf } from '../addresses.ts';
 import { textOf } from '../databases/driver.ts';
@@ -38,7 +39,7 @@ export async function runSession<T>(
   target: DirectoryTarget,
   signal: Signal,
   work: (session: DirectorySession) => Promise<T>,
-  keeper?: Keeper,
+  keeper?: ConnectionOwner,
 ): Promise<T> {
   const reasons: string[] = [];
   for (const url of target.urls) {
@@ -63,7 +64,7 @@ async function open(
   address: string,
   target: DirectoryTarget,
   signal: Signal,
-  keeper?: Keeper,
+  keeper?: ConnectionOwner,
 ): Promise<Link> {
   const url = new URL(address);
   const host = hostOf(url);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { signedLogin } from '@holdfast/api/aws-login';
 import { DIGESTS, DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer';
-import type { HttpQuestion } from '@holdfast/core/base/outside';
+import type { OutboundRequest } from '@holdfast/core/base/outside';
 import {
   arnOf,
   DOCUMENT,
@@ -57,7 +57,7 @@ function awsAccount(url: string) {
     },
   };
   const asked: string[] = [];
-  async function answer({ body, headers }: HttpQuestion) {
+  async function answer({ body, headers }: OutboundRequest) {
     const action = new URLSearchParams(body).get('Action') ?? '';
     asked.push(action);
     if (action !== 'GetCallerIdentity') return xmlReply(xml({ [`${action}Response`]: results[action] }));

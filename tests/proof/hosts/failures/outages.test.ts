@@ -4,7 +4,7 @@ import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer'
 import { ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
 import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
-import type { HttpQuestion, HttpReply } from '@holdfast/core/base/outside';
+import type { HttpReply, OutboundRequest } from '@holdfast/core/base/outside';
 import { certify, chainPem } from '@holdfast/core/base/x509/testing/authority';
 import {
   arnOf,
@@ -142,7 +142,7 @@ function lifeOfLease(mount: string, issue: string): readonly Step[] {
 }
 
 /** A stand-in of an HTTP service, behind a route. */
-async function standIn<T extends { answer(question: HttpQuestion): Promise<HttpReply> }>(
+async function standIn<T extends { answer(question: OutboundRequest): Promise<HttpReply> }>(
   t: Cleanup,
   make: (url: string) => T | Promise<T>,
   scheme?: 'http',
@@ -152,7 +152,7 @@ async function standIn<T extends { answer(question: HttpQuestion): Promise<HttpR
     async (url) => {
       const route = await routeTo(t, url);
       const service = await make(route.address);
-      const answer = (question: HttpQuestion) =>
+      const answer = (question: OutboundRequest) =>
         service.answer({ ...question, url: question.url.replace(url, route.address) });
       return { route, service, answer };
     },

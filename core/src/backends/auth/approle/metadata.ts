@@ -1,6 +1,6 @@
 /** The metadata of a secret id, in every form that Vault takes. */
-import { fromBase64Lines, textIn } from '../../../base/bytes.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { fromBase64Lines, tryText } from '../../../base/bytes.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
 
 /**
@@ -10,7 +10,7 @@ import { badRequest } from '../../../base/refusal.ts';
 export function parseMetadata(given: string): Readonly<Record<string, string>> {
   const trimmed = given.trim();
   if (trimmed === '') return {};
-  const input = textIn(fromBase64Lines(trimmed)) ?? trimmed;
+  const input = tryText(fromBase64Lines(trimmed)) ?? trimmed;
   const metadata = input.startsWith('{') ? objectOf(input) : pairsOf(input);
   for (const [name, value] of Object.entries(metadata)) {
     if (name !== '' && value === '') throw unparsable(`invalid value for key "${name}"`);
@@ -23,7 +23,7 @@ function unparsable(why: string): Error {
 }
 
 function objectOf(input: string): Readonly<Record<string, string>> {
-  const parsed = jsonIn(input);
+  const parsed = tryParseJson(input);
   if (parsed === undefined) throw unparsable('invalid JSON object');
   const entries = Object.entries(parsed as object).map(([name, value]) => [name, value ?? '']);
   if (entries.some(([, value]) => typeof value !== 'string')) {

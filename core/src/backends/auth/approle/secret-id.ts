@@ -13,7 +13,7 @@ import type { Migrated } from '../../../base/as-migrated.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { lowerUuid } from '../../../base/ids.ts';
-import { mustSpendHere } from '../../../base/single-use.ts';
+import { refuseSingleUseInCopy } from '../../../base/single-use.ts';
 import { nowFor } from '../../../base/steady-clock.ts';
 import type { Ended } from '../../../model/logical/ended.ts';
 import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../../model/logical/subject.ts';
@@ -139,7 +139,7 @@ export async function addSecretId(
 export function spendSecretId(ids: Tx, env: Env, role: Role, found: FoundSecretId): void {
   const { hash, secretId } = found;
   if (secretId.numUses === 0) return;
-  mustSpendHere(env, 'a secret ID with limited uses', secretId.creationTime);
+  refuseSingleUseInCopy(env, 'a secret ID with limited uses', secretId.creationTime);
   if (secretId.numUses === 1) {
     removeSecretId(ids, role, found);
     return;

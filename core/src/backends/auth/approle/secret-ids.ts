@@ -8,7 +8,7 @@ import {
   approleSecretIdDestroy,
   approleSecretIdLookup,
 } from '@holdfast/api/endpoints/approle';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { seconds, ZERO_TIME } from '../../../base/time.ts';
@@ -188,9 +188,9 @@ function exceeds(asked: number, limit: number): boolean {
 function shown(secretId: SecretId): Json {
   return {
     cidr_list: secretId.cidrList,
-    creation_time: shownTime(secretId, 'creationTime'),
-    expiration_time: shownTime(secretId, 'expirationTime') ?? ZERO_TIME,
-    last_updated_time: shownTime(secretId, 'lastUpdatedTime'),
+    creation_time: displayTime(secretId, 'creationTime'),
+    expiration_time: displayTime(secretId, 'expirationTime') ?? ZERO_TIME,
+    last_updated_time: displayTime(secretId, 'lastUpdatedTime'),
     metadata: secretId.metadata,
     secret_id_accessor: secretId.accessor,
     secret_id_num_uses: secretId.numUses,

@@ -5,7 +5,7 @@
 
 import { awsAuthAccessEntry, awsAuthAccessList } from '@holdfast/api/endpoints/aws-auth';
 import type { Migrated } from '../../../base/as-migrated.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { equalConstantTime, utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
@@ -64,9 +64,9 @@ export const accessListRoutes: readonly Route[] = [
           client_nonce: entry.nonce,
           disallow_reauthentication: entry.isSingleLogin,
           pending_time: entry.pendingTime,
-          creation_time: shownTime(entry, 'creationTime'),
-          last_updated_time: shownTime(entry, 'lastUpdatedTime'),
-          expiration_time: shownTime(entry, 'expirationTime'),
+          creation_time: displayTime(entry, 'creationTime'),
+          last_updated_time: displayTime(entry, 'lastUpdatedTime'),
+          expiration_time: displayTime(entry, 'expirationTime'),
         },
       };
     },

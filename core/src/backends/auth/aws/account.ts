@@ -6,7 +6,7 @@
 import { partitionNamed } from '@holdfast/api/aws-partitions';
 import { AwsFailure, type AwsKeys, type AwsService, isAwsOutage } from '../../../base/aws.ts';
 import { toHex, utf8 } from '../../../base/bytes.ts';
-import { Outage, statusAfter } from '../../../base/outage.ts';
+import { Outage, statusForFailure } from '../../../base/outage.ts';
 import { fieldOf, itemsAt, textAt } from '../../../base/parsed.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { type AwsClient, awsClient } from '../../../model/logical/aws-client.ts';
@@ -64,7 +64,7 @@ export function explained<T>(what: string, work: Promise<T>): Promise<T> {
   return work.catch((failure: unknown) => {
     if (!(failure instanceof AwsFailure || failure instanceof Fault)) throw failure;
     throw new Refusal(
-      failure instanceof AwsFailure ? awsStatus(failure) : statusAfter(failure),
+      failure instanceof AwsFailure ? awsStatus(failure) : statusForFailure(failure),
       `${what}: ${failure.message}`,
     );
   });

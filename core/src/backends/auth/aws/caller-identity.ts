@@ -5,8 +5,8 @@
 
 import { isPassingStatus } from '@holdfast/api/retry';
 import { AwsFailure } from '../../../base/aws.ts';
-import { Unreached } from '../../../base/outage.ts';
-import type { HttpQuestion, HttpReply } from '../../../base/outside.ts';
+import { Unreachable } from '../../../base/outage.ts';
+import type { HttpReply, OutboundRequest } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { latin } from '../../../base/x509/values.ts';
 import { withAwsRetries } from '../../../model/logical/aws-client.ts';
@@ -34,7 +34,7 @@ const RESPONSE = new RegExp(
 /** Throws Fault or AwsFailure with a reason that the client may see. */
 export async function callerIdentity(
   world: Asking,
-  question: HttpQuestion,
+  question: OutboundRequest,
   retriesMax: number,
 ): Promise<Principal> {
   const reply = await withAwsRetries(world, retriesMax, () => askSts(world, question));
@@ -51,10 +51,10 @@ export async function callerIdentity(
 }
 
 /** Keys that STS refuses are the caller's, so that is final. */
-async function askSts(world: Asking, question: HttpQuestion): Promise<HttpReply> {
+async function askSts(world: Asking, question: OutboundRequest): Promise<HttpReply> {
   const reply = await answerOnce(world, { ...question, replyBytesMax: REPLY_BYTES_MAX }).catch(
     (failure: unknown) => {
-      throw failure instanceof Unreached ? new AwsFailure('unreached', failure.message) : failure;
+      throw failure instanceof Unreachable ? new AwsFailure('unreached', failure.message) : failure;
     },
   );
   const { status, headers } = reply;

@@ -2,7 +2,7 @@
 
 import { awsAuthDeniedTag, awsAuthDenyList } from '@holdfast/api/endpoints/aws-auth';
 import type { Migrated } from '../../../base/as-migrated.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { fromBase64Lines, toBase64Url, utf8 } from '../../../base/bytes.ts';
 import { latin } from '../../../base/x509/values.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
@@ -41,8 +41,8 @@ export const denyListRoutes: readonly Route[] = [
       if (entry === undefined) return {};
       return {
         data: {
-          creation_time: shownTime(entry, 'creationTime'),
-          expiration_time: shownTime(entry, 'expirationTime'),
+          creation_time: displayTime(entry, 'creationTime'),
+          expiration_time: displayTime(entry, 'expirationTime'),
         },
       };
     },

@@ -1,5 +1,5 @@
 /** The IAM login: STS says who has signed a request, and the role says whether that principal may log in. */
-import type { HttpQuestion } from '../../../base/outside.ts';
+import type { OutboundRequest } from '../../../base/outside.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
@@ -20,7 +20,7 @@ export type IamQuestion = {
   readonly roleName: string;
   readonly remoteAddress: string;
   readonly config: ClientConfig;
-  readonly request: HttpQuestion;
+  readonly request: OutboundRequest;
 };
 
 /** What a token keeps for its renewals. */

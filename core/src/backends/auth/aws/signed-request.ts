@@ -8,7 +8,7 @@ import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { isObject } from '@holdfast/api/values';
 import { fromBase64Lines } from '../../../base/bytes.ts';
 import { JSON_BODY_LIMITS, parseJsonBody } from '../../../base/json.ts';
-import type { HttpQuestion } from '../../../base/outside.ts';
+import type { OutboundRequest } from '../../../base/outside.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { latin } from '../../../base/x509/values.ts';
 import { type ClientConfig, shownHeader } from './client-config.ts';
@@ -78,7 +78,7 @@ const AUTHORIZATION =
   /^AWS4-HMAC-SHA256 +Credential=([^\s,]+), *SignedHeaders=([^\s,]+), *Signature=[\da-f]{64}$/;
 
 /** The request to send to STS. Refusal 400 for anything but a plain GetCallerIdentity for this server. */
-export function stsQuestion(given: SignedFields, config: ClientConfig): HttpQuestion {
+export function stsQuestion(given: SignedFields, config: ClientConfig): OutboundRequest {
   const { method } = given;
   if (method !== 'GET' && method !== 'POST')
     throw badRequest("invalid iam_http_request_method; currently only 'GET' and 'POST' are supported");

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { concat, text, toBase64, utf8 } from '../../../base/bytes.ts';
 import { element } from '../../../base/der.ts';
-import type { HttpQuestion, HttpReply, Outside } from '../../../base/outside.ts';
+import type { HttpReply, OutboundRequest, Outside } from '../../../base/outside.ts';
 import { inNoTime, waitedFor } from '../../../base/testing/env.ts';
 import {
   certify,
@@ -61,7 +61,7 @@ const other = await certify('CN=other', { issuer: middle });
 const pinned = await certify('CN=pinned');
 
 async function certWorld(role: object = {}) {
-  const outside = new Map<string, (question: HttpQuestion) => Promise<HttpReply>>();
+  const outside = new Map<string, (question: OutboundRequest) => Promise<HttpReply>>();
   const reachable: Outside = {
     podFiles: async () => ({ caPem: undefined, token: undefined }),
     http: async (question) => {

@@ -8,19 +8,19 @@ import { BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, concat, fromBase64 } from '../../../base/bytes.ts';
 import { elementsIn, SEQUENCE } from '../../../base/der.ts';
 import { statusFault } from '../../../base/outage.ts';
-import { shownUrl } from '../../../base/outside.ts';
+import { redactedUrl } from '../../../base/outside.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
 import {
   eachSerial,
   groupOf,
-  joinedLists,
+  mergeCrls,
   type RevocationList,
   readRevocationList,
   type Serials,
 } from '../../../base/x509/revocation-list.ts';
-import { wholeNumber } from '../../../base/x509/values.ts';
+import { readInteger } from '../../../base/x509/values.ts';
 import { writeInteger } from '../../../base/x509/write-values.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 import { derive } from '../../../storage/barrier/derive.ts';
@@ -55,7 +55,7 @@ export async function serialsOf(view: ReadTx, name: string, max: number): Promis
   for (const group of (await getOrigin(view, name))?.groups ?? []) {
     for (const serial of eachSerial((await view.get(serialsKey(group, name))) ?? new Uint8Array(0))) {
       if (found.length === max) return found;
-      found.push(wholeNumber(serial).toString());
+      found.push(readInteger(serial).toString());
     }
   }
   return found;
@@ -165,7 +165,7 @@ export async function isListed(
     for await (const serials of serialsOfGroup(await instance.view(tx), group)) {
       for (const serial of eachSerial(serials)) {
         // Their last bytes tell most of them apart, which is much faster than making numbers.
-        if (Number(one & 0xffn) === serial.at(-1) && wholeNumber(serial) === one) return true;
+        if (Number(one & 0xffn) === serial.at(-1) && readInteger(serial) === one) return true;
       }
     }
   }
@@ -181,7 +181,7 @@ async function endingsIn(view: ReadTx, group: string): Promise<Int32Array> {
   const endings: number[] = [];
   for await (const serials of serialsOfGroup(view, group)) {
     for (const serial of eachSerial(serials)) {
-      // In two's complement, as `wholeNumber` reads it. The shifts drop all but the last four bytes.
+      // In two's complement, as `readInteger` reads it. The shifts drop all but the last four bytes.
       let ending = (serial[0] ?? 0) < 0x80 ? 0 : -1;
       for (const byte of serial) ending = (ending << 8) | byte;
       endings.push(ending);
@@ -199,7 +199,7 @@ export async function listIn(given: Bytes, pace: Pace): Promise<RevocationList |
     lists.push(list);
     await pace();
   }
-  return lists.length > 1 ? joinedLists(lists, pace) : lists[0];
+  return lists.length > 1 ? mergeCrls(lists, pace) : lists[0];
 }
 
 /** Undefined stands for a damaged one. Certificates beside the CRLs are passed over. */
@@ -251,8 +251,8 @@ export async function fetchedList(world: Asking, url: string): Promise<Revocatio
   const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
   const { status, body } = await answerOf(world, question, LIST_MS_MAX);
   if (status !== 200)
-    throw statusFault(status, `unexpected response code ${status} fetching CRL from ${shownUrl(url)}`);
+    throw statusFault(status, `unexpected response code ${status} fetching CRL from ${redactedUrl(url)}`);
   const list = await listIn(body, paceOf(world.env));
-  if (list === undefined) throw new Fault(`the CRL at ${shownUrl(url)} is missing or damaged`);
+  if (list === undefined) throw new Fault(`the CRL at ${redactedUrl(url)} is missing or damaged`);
   return list;
 }

@@ -3,12 +3,17 @@
 import { matchesAny } from '@holdfast/api/glob';
 import { equalConstantTime, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { statusAfter } from '../../../base/outage.ts';
+import { statusForFailure } from '../../../base/outage.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
-import { strangerAmong } from '../../../base/x509/appended.ts';
+import { findUnrelatedCertificate } from '../../../base/x509/appended.ts';
 import { type Certificate, extensionText, readCertificate } from '../../../base/x509/certificate.ts';
-import { type Chain, clientChains, isSame, type Pool } from '../../../base/x509/chain.ts';
-import { isSignedAnyhowBy } from '../../../base/x509/signature.ts';
+import {
+  type CertificatePool,
+  type Chain,
+  clientChains,
+  isSameCertificate,
+} from '../../../base/x509/chain.ts';
+import { isSignedByAllowingSha1 } from '../../../base/x509/signature.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { Config } from './config.ts';
 import { type Memory, rememberedCertificates } from './memory.ts';
@@ -66,7 +71,7 @@ export async function matchingRole(
   const isOfAuthority = ({ certificates: [first] }: (typeof read)[number]) => first?.isAuthority === true;
   const authorities = read.filter(isOfAuthority);
   const trusted = authorities.flatMap(({ certificates }) => certificates);
-  const validated = async (pool: Pool) => {
+  const validated = async (pool: CertificatePool) => {
     const { chains, wrong } = await clientChains(env, certificate, pool, memory.paths);
     if (wrong !== undefined) throw badRequest(`failed to verify client's certificate: x509: ${wrong}`);
     return chains;
@@ -80,8 +85,8 @@ export async function matchingRole(
   async function lets(role: Role, chain: Chain, named: readonly Certificate[]): Promise<boolean> {
     if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
     // What only another role trusts does not count: the self-signed certificate of that role's client is often a CA too.
-    const end = chain.findLastIndex((one) => named.some((trust) => isSame(trust, one)));
-    const stranger = await strangerAmong(env, appended, chain.slice(0, end + 1), named);
+    const end = chain.findLastIndex((one) => named.some((trust) => isSameCertificate(trust, one)));
+    const stranger = await findUnrelatedCertificate(env, appended, chain.slice(0, end + 1), named);
     if (stranger !== undefined) {
       reasons.add(ofAnotherClient(stranger));
       return false;
@@ -92,14 +97,14 @@ export async function matchingRole(
       const reason = judge.reasonOf(failure);
       if (reason === undefined) throw failure;
       reasons.add(reason);
-      status = statusAfter(failure, status);
+      status = statusForFailure(failure, status);
       return false;
     }
   }
 
   for (const { name, role, certificates } of isSound ? read : []) {
     const [pinned, ...rest] = certificates;
-    if (pinned === undefined || pinned.isAuthority || !isSame(pinned, certificate)) continue;
+    if (pinned === undefined || pinned.isAuthority || !isSameCertificate(pinned, certificate)) continue;
     // Its issuer is known when the role names it: that one signs what responders say.
     const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
     const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
@@ -107,7 +112,7 @@ export async function matchingRole(
   }
   for (const { name, role, certificates } of authorities) {
     for (const chain of chains) {
-      if (!chain.some((one) => certificates.some((trust) => isSame(trust, one)))) continue;
+      if (!chain.some((one) => certificates.some((trust) => isSameCertificate(trust, one)))) continue;
       if (await lets(role, chain, certificates)) return { name, role, chain };
     }
   }
@@ -134,7 +139,7 @@ async function issuerAmong(
 ): Promise<Chain> {
   for (const one of candidates) {
     const isNamed = equalConstantTime(one.subject, certificate.issuer);
-    if (isNamed && (await isSignedAnyhowBy(env, certificate, one.publicKey))) return [one];
+    if (isNamed && (await isSignedByAllowingSha1(env, certificate, one.publicKey))) return [one];
   }
   return [];
 }

@@ -2,7 +2,7 @@
 import type { Slot } from '../../../base/memory.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { ValidPaths } from '../../../base/x509/chain.ts';
-import type { Verdict } from '../../../base/x509/ocsp.ts';
+import type { RevocationStatus } from '../../../base/x509/ocsp.ts';
 import { type MountInstance, pooledCache } from '../../../model/logical/instance.ts';
 import type { Config } from './config.ts';
 import { certificatesIn } from './role.ts';
@@ -12,7 +12,7 @@ export type Memory = {
   readonly certificates: Map<string, readonly Certificate[]>;
   readonly paths: ValidPaths;
   /** Answers of OCSP responders by what was asked. */
-  readonly verdicts: Map<string, Verdict & { readonly askedAt: number }>;
+  readonly verdicts: Map<string, RevocationStatus & { readonly askedAt: number }>;
   /** Certificates that a responder called revoked, until one calls them good. */
   readonly revoked: Map<string, true>;
   /** When a server outside gave no answer, by its address; on the monotonic clock. */

@@ -1,7 +1,7 @@
 /** Revocation lists that came from an address are fetched again when they are out of date. Until then the old one goes on. */
 
 import type { Slot } from '../../../base/memory.ts';
-import { shownUrl } from '../../../base/outside.ts';
+import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import type { JobContext } from '../../../model/logical/instance.ts';
@@ -51,7 +51,7 @@ async function fetchNewer(job: JobContext, { name, url }: Outdated): Promise<voi
     if (now?.url !== url) return;
     // A cache or a restored server may publish an earlier list, which lacks the latest revocations.
     if ((list.nextUpdate ?? Number.POSITIVE_INFINITY) < (now.nextUpdate ?? 0)) {
-      throw new Fault(`${shownUrl(url)} has an older CRL than the stored one`);
+      throw new Fault(`${redactedUrl(url)} has an older CRL than the stored one`);
     }
     await putList(write, name, list, url);
   } catch (failure) {

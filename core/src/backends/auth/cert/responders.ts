@@ -9,12 +9,17 @@ import { certificatesPem } from '@holdfast/api/pem';
 import { isPassingStatus } from '@holdfast/api/retry';
 import { type Bytes, concat, toBase64, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { Outage, pauseMs } from '../../../base/outage.ts';
-import { shownUrl } from '../../../base/outside.ts';
+import { Outage, retryDelayMs } from '../../../base/outage.ts';
+import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { Chain } from '../../../base/x509/chain.ts';
-import { certificateId, type Doubt, readVerdict, type Verdict } from '../../../base/x509/ocsp.ts';
+import {
+  certificateId,
+  type DoubtfulStatus,
+  type RevocationStatus,
+  readOcspStatus,
+} from '../../../base/x509/ocsp.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { answerOnce } from '../jose/answer.ts';
 import { type Memory, OTHERS_MAX, remember } from './memory.ts';
@@ -37,7 +42,7 @@ const PROBE_MS_MAX = 1000;
 type Subject = { readonly certificate: Certificate; readonly issuer: Certificate };
 
 /** A text or an Outage says why there is no status. */
-type Answer = Verdict | Doubt | Outage | string;
+type Answer = RevocationStatus | DoubtfulStatus | Outage | string;
 
 function keyOf(env: Pick<Env, 'crypto'>, subject: Subject): string {
   return toHex(env.crypto.sha256(concat(...Object.values(certificateId(env, subject)))));
@@ -49,7 +54,7 @@ function knownVerdict(
   key: string,
   { ageMsMax }: OcspRules,
   { verdicts }: Memory,
-): Verdict | undefined {
+): RevocationStatus | undefined {
   const now = env.clock.now();
   const found = verdicts.get(key);
   if (found === undefined || (found.nextUpdate ?? 0) < now || Math.abs(now - found.askedAt) > VERDICT_MS_MAX)
@@ -125,7 +130,7 @@ async function answersFrom(
 }
 
 /** "unknown" says nothing. */
-function isFinal(answer: Answer | undefined): answer is Verdict | Doubt {
+function isFinal(answer: Answer | undefined): answer is RevocationStatus | DoubtfulStatus {
   return typeof answer === 'object' && !(answer instanceof Outage) && answer.status !== 'unknown';
 }
 
@@ -143,12 +148,12 @@ async function answerFrom(
     const answer = await askOnce(world, url, subject, rules, isProbe ? PROBE_MS_MAX : ANSWER_MS_MAX);
     if (!(answer instanceof Outage)) failures.delete(url);
     if (isFinal(answer)) return answer;
-    const pause = pauseMs(world, attempt, PAUSE_MS);
+    const pause = retryDelayMs(world, attempt, PAUSE_MS);
     if (isProbe || attempt >= rules.retriesMax || clock.monotonic() + pause - began > RESPONDER_MS_MAX) {
       if (answer instanceof Outage && !isProbe) remember(failures, url, clock.monotonic(), OTHERS_MAX);
       return typeof answer === 'string' || answer instanceof Outage
         ? answer
-        : `${shownUrl(url)} does not know the certificate`;
+        : `${redactedUrl(url)} does not know the certificate`;
     }
     await timers.sleep(pause, world.signal);
   }
@@ -178,9 +183,9 @@ async function askOnce(
     try {
       const { status, body } = await answerOnce(world, { ...way, caPem }, ms);
       const now = world.env.clock.now();
-      last = await readVerdict(world.env, body, subject, now);
+      last = await readOcspStatus(world.env, body, subject, now);
       const mayBeRevoked = isFinal(last) && last.status !== 'good';
-      if (status !== 200 && !mayBeRevoked) last = `status ${status} from ${shownUrl(url)}`;
+      if (status !== 200 && !mayBeRevoked) last = `status ${status} from ${redactedUrl(url)}`;
       if (typeof last === 'string' && (isPassingStatus(status) || asksForRetry(body)))
         last = new Outage(last);
       if (isFinal(last) && last.status === 'good' && ageMsMax > 0 && now - last.thisUpdate > ageMsMax) {

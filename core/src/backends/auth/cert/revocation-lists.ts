@@ -2,7 +2,7 @@
 
 import { certRevocationList, certRevocationLists } from '@holdfast/api/endpoints/cert';
 import { utf8 } from '../../../base/bytes.ts';
-import { statusAfterCheck } from '../../../base/outage.ts';
+import { statusForFailedCheck } from '../../../base/outage.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import type { RevocationList } from '../../../base/x509/revocation-list.ts';
@@ -78,7 +78,7 @@ async function published(world: ExternalContext, url: string): Promise<Revocatio
   try {
     return await fetchedList(world, url);
   } catch (failure) {
-    if (failure instanceof Fault) throw new Refusal(statusAfterCheck(failure), failure.message);
+    if (failure instanceof Fault) throw new Refusal(statusForFailedCheck(failure), failure.message);
     throw failure;
   }
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { utf8 } from '../../../base/bytes.ts';
-import type { HttpQuestion, HttpReply } from '../../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { waitedFor } from '../../../base/testing/env.ts';
 import { nobodyOutside } from '../../../base/testing/outside.ts';
@@ -23,7 +23,8 @@ async function githubWorld(config: object = {}) {
   const github = testGitHub(URL);
   /** Answers in GitHub's place, unless it returns undefined. */
   const link = { answer: async (_url: string): Promise<HttpReply | undefined> => undefined };
-  const http = async (question: HttpQuestion) => (await link.answer(question.url)) ?? github.answer(question);
+  const http = async (question: OutboundRequest) =>
+    (await link.answer(question.url)) ?? github.answer(question);
   const outside = { ...nobodyOutside, http };
   const mounts = testMounts({ env: node.env, store: node.barrier, outside, role: createScope().signal });
   Object.assign(node.core, { mounts });

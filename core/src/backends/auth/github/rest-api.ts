@@ -2,8 +2,8 @@
  * Calls to GitHub's REST API. Each throws Fault with a reason that may be shown. A list is complete or fails: a missing team
  * may be the one whose policy denies something.
  */
-import { type Bytes, textIn } from '../../../base/bytes.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { type Bytes, tryText } from '../../../base/bytes.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Asking, answerOf, membersOf } from '../jose/answer.ts';
 
@@ -73,7 +73,7 @@ async function get({ world, baseUrl, token }: Client, path: string) {
  * whole organization in each, and may have more fields than the parser of requests allows.
  */
 function documentIn(body: Bytes): unknown {
-  return body.length === 0 ? undefined : (jsonIn(textIn(body) ?? '') ?? null);
+  return body.length === 0 ? undefined : (tryParseJson(tryText(body) ?? '') ?? null);
 }
 
 function accountOf(item: unknown): Account {

@@ -4,8 +4,8 @@ import { isPassingStatus, retryAfterMs } from '@holdfast/api/retry';
 import { isObject } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
 import { JSON_BODY_LIMITS, type JsonLimits, parseJsonBody } from '../../../base/json.ts';
-import { Outage, pauseMs, statusFault, Unreached } from '../../../base/outage.ts';
-import { type HttpQuestion, type HttpReply, shownUrl } from '../../../base/outside.ts';
+import { Outage, retryDelayMs, statusFault, Unreachable } from '../../../base/outage.ts';
+import { type HttpReply, type OutboundRequest, redactedUrl } from '../../../base/outside.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
@@ -25,20 +25,20 @@ type Attempt = (signal: Signal) => Promise<HttpReply>;
  */
 export function answerOf(
   world: Asking,
-  question: HttpQuestion,
+  question: OutboundRequest,
   ms = ANSWER_MS_MAX,
   mayPass = ({ status }: HttpReply): boolean => isPassingStatus(status),
 ): Promise<HttpReply> {
   const attempt: Attempt = (signal) => asked(world, { ...question, isRepeatable: true }, signal);
   return despiteStatus(world, ms, mayPass, (signal) =>
     attempt(signal).catch((failure: unknown) =>
-      failure instanceof Unreached ? attempt(signal) : Promise.reject(failure),
+      failure instanceof Unreachable ? attempt(signal) : Promise.reject(failure),
     ),
   );
 }
 
 /** The same for a question that works only once. It is repeated only when the server has turned it away. */
-export function answerOfSingleUse(world: Asking, question: HttpQuestion): Promise<HttpReply> {
+export function answerOfSingleUse(world: Asking, question: OutboundRequest): Promise<HttpReply> {
   return despiteStatus(
     world,
     ANSWER_MS_MAX,
@@ -48,7 +48,7 @@ export function answerOfSingleUse(world: Asking, question: HttpQuestion): Promis
 }
 
 /** One attempt at a question that may be repeated, for callers whose retries are a setting. */
-export function answerOnce(world: Asking, question: HttpQuestion, ms = ANSWER_MS_MAX): Promise<HttpReply> {
+export function answerOnce(world: Asking, question: OutboundRequest, ms = ANSWER_MS_MAX): Promise<HttpReply> {
   return within(world, ms, (signal) => asked(world, { ...question, isRepeatable: true }, signal));
 }
 
@@ -65,7 +65,7 @@ function despiteStatus(
       const reply = await attempt(signal);
       if (retry === RETRIES_MAX || !isRetried(reply)) return reply;
       const waitMs = Math.max(
-        pauseMs(world, retry),
+        retryDelayMs(world, retry),
         retryAfterMs(reply.headers['retry-after'], clock.now()) ?? 0,
       );
       if (clock.monotonic() + waitMs >= end) return reply;
@@ -90,11 +90,11 @@ async function within(world: Asking, ms: number, work: Attempt): Promise<HttpRep
   }
 }
 
-async function asked({ outside }: Asking, question: HttpQuestion, signal: Signal): Promise<HttpReply> {
+async function asked({ outside }: Asking, question: OutboundRequest, signal: Signal): Promise<HttpReply> {
   const { caPem, ...others } = question;
   const reply = outside.http({ ...others, ...(caPem && { caPem }) }, signal).catch((failure: unknown) => {
     const isFinal = failure instanceof Refusal || (failure instanceof Fault && !(failure instanceof Outage));
-    throw isFinal ? failure : new Unreached(failure instanceof Error ? failure.message : 'no response');
+    throw isFinal ? failure : new Unreachable(failure instanceof Error ? failure.message : 'no response');
   });
   return orAborted(reply, signal);
 }
@@ -127,7 +127,8 @@ export function membersOf(value: unknown): Readonly<Record<string, unknown>> {
 /** The document at an address. Throws Fault with why there is none. */
 export async function documentAt(world: Asking, url: string, caPem: string, ms?: number): Promise<unknown> {
   const reply = await answerOf(world, { method: 'GET', url, caPem }, ms);
-  if (reply.status !== 200) throw statusFault(reply.status, `status ${reply.status} from ${shownUrl(url)}`);
+  if (reply.status !== 200)
+    throw statusFault(reply.status, `status ${reply.status} from ${redactedUrl(url)}`);
   return documentOf(reply);
 }
 

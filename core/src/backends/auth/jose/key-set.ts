@@ -1,7 +1,7 @@
 /** Keys that issuers publish as JSON Web Key Sets (RFC 7517). */
 
 import { Outage } from '../../../base/outage.ts';
-import { shownUrl } from '../../../base/outside.ts';
+import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Asking, membersOf, reasonOf } from './answer.ts';
 import { type Page, published } from './published.ts';
@@ -15,7 +15,7 @@ type Listed = { readonly keyId: string | undefined; key(): readonly PublicKey[] 
 
 const keySets = published((document, { url }, env): readonly Listed[] => {
   const { keys } = membersOf(document);
-  if (!Array.isArray(keys)) throw new Fault(`${shownUrl(url)} has no JSON Web Key Set`);
+  if (!Array.isArray(keys)) throw new Fault(`${redactedUrl(url)} has no JSON Web Key Set`);
   const signing = keys.map(membersOf).filter(({ kty, use }) => kty !== undefined && use !== 'enc');
   return signing.map((jwk) => {
     const keyId = typeof jwk['kid'] === 'string' && jwk['kid'] !== '' ? jwk['kid'] : undefined;

@@ -7,7 +7,7 @@
 import { type Bytes, fromBase64, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { exactNumberText, JSON_BODY_LIMITS } from '../../../base/json.ts';
-import { jsonObject, WAYS } from '../../../base/jws.ts';
+import { JWS_ALGORITHMS, jsonObject } from '../../../base/jws.ts';
 import type { KeyKind } from '../../../base/keys.ts';
 import { JSON_STRING_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -16,7 +16,7 @@ import { paceOf } from '../../../base/pace.ts';
 export const SIGNED_TOKEN_BYTES_MAX: number = JSON_STRING_BYTES_MAX;
 
 /** Names of the algorithms (RFC 7518, RFC 8037). */
-export const ALGORITHMS: ReadonlySet<string> = new Set(WAYS.keys());
+export const ALGORITHMS: ReadonlySet<string> = new Set(JWS_ALGORITHMS.keys());
 
 export type Claims = Readonly<Record<string, unknown>>;
 
@@ -77,7 +77,7 @@ export async function isSignedBy(
   token: SignedToken,
   keys: readonly PublicKey[],
 ): Promise<boolean> {
-  const way = WAYS.get(token.algorithm);
+  const way = JWS_ALGORITHMS.get(token.algorithm);
   if (way === undefined) return false;
   const pace = paceOf(env);
   for (const { keyId, kind, der } of keys) {

@@ -1,8 +1,8 @@
 /** auth/<mount>/config. A write asks the issuer once, so that a wrong address is noticed by who gave it. */
 
 import { jwtConfig } from '@holdfast/api/endpoints/jwt';
-import { statusAfterCheck } from '../../../base/outage.ts';
-import { shownUrl } from '../../../base/outside.ts';
+import { statusForFailedCheck } from '../../../base/outage.ts';
+import { redactedUrl } from '../../../base/outside.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
@@ -45,7 +45,7 @@ async function reach(config: Config, world: ExternalContext): Promise<void> {
   }
   await Promise.all(
     source.pages.map((page) =>
-      reached(`error checking jwks URL ${shownUrl(page.url)}`, () => checkKeySet(world, page)),
+      reached(`error checking jwks URL ${redactedUrl(page.url)}`, () => checkKeySet(world, page)),
     ),
   );
 }
@@ -55,7 +55,7 @@ async function reached(what: string, work: () => Promise<unknown>): Promise<void
     await work();
   } catch (failure) {
     const reason = reasonOf(failure);
-    throw reason === undefined ? failure : new Refusal(statusAfterCheck(failure), `${what}: ${reason}`);
+    throw reason === undefined ? failure : new Refusal(statusForFailedCheck(failure), `${what}: ${reason}`);
   }
 }
 

@@ -1,5 +1,5 @@
 /** What an issuer says of itself (OpenID Connect Discovery 1.0). */
-import { shownUrl } from '../../../base/outside.ts';
+import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type Asking, membersOf } from '../jose/answer.ts';
 import { baseUrl } from '../jose/base-url.ts';
@@ -26,11 +26,11 @@ const documents = published((document, { url, caPem }): Discovery => {
   // Another's document must not speak for this issuer. The `user:password@` of the URL is no part of its name.
   if (![asked, asked.replace(/^(\w+:\/\/)[^/?#]*@/, '$1')].includes(baseUrl(issuer))) {
     throw new Fault(
-      `issuer did not match the returned issuer, expected "${shownUrl(asked)}" got "${shownUrl(issuer)}"`,
+      `issuer did not match the returned issuer, expected "${redactedUrl(asked)}" got "${redactedUrl(issuer)}"`,
     );
   }
   if (text('jwks_uri') === '')
-    throw new Fault(`the discovery document of ${shownUrl(issuer)} has no jwks_uri`);
+    throw new Fault(`the discovery document of ${redactedUrl(issuer)} has no jwks_uri`);
   const proofs = members['token_endpoint_auth_methods_supported'];
   return {
     issuer,

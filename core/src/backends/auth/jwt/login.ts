@@ -8,7 +8,7 @@
 import { jwtLogin } from '@holdfast/api/endpoints/jwt';
 import { pastedText } from '@holdfast/api/text';
 import { sameJson } from '../../../base/json.ts';
-import { Outage, statusAfter } from '../../../base/outage.ts';
+import { Outage, statusForFailure } from '../../../base/outage.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
@@ -89,7 +89,7 @@ async function reach({ config, role, jwt, accessToken }: Question, world: Extern
     new Refusal(status, `error validating token: error verifying token signature: ${reason}`);
   if (typeof token === 'string') throw refusal(400, token);
   const wrong = await wrongSignature(world, config, token).catch((failure: unknown) => {
-    throw failure instanceof Fault ? refusal(statusAfter(failure), failure.message) : failure;
+    throw failure instanceof Fault ? refusal(statusForFailure(failure), failure.message) : failure;
   });
   if (wrong !== undefined) throw refusal(400, wrong);
   if (config.providerConfig['provider'] === undefined) return { config, token, fetched: {} };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
-import type { Keeper } from '../../../base/keeper.ts';
+import type { ConnectionOwner } from '../../../base/connection-owner.ts';
 import type { Outside, PodFiles } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
@@ -28,7 +28,7 @@ async function kubernetesWorld(config: object = {}, role: object = {}) {
   const api = testApiServer('https://10.0.0.1:6443');
   api.accounts.set('u1', { namespace: 'team-a', name: 'app' });
   const pod: { files: PodFiles } = { files: { caPem: undefined, token: undefined } };
-  const keepers: Keeper[] = [];
+  const keepers: ConnectionOwner[] = [];
   const outside: Outside = {
     http(question, _signal, keeper) {
       if (keeper && question.isRepeatable) keepers.push(keeper);

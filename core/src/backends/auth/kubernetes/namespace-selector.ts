@@ -1,6 +1,6 @@
 /** Label selectors of Kubernetes, as far as roles have them: `matchLabels`, in JSON or in YAML. */
 
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { membersOf } from '../jose/answer.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -39,7 +39,7 @@ export function selects(selector: string, labels: Readonly<Record<string, unknow
 }
 
 function jsonMembers(text: string): Readonly<Record<string, unknown>> | undefined {
-  const document = jsonIn(text);
+  const document = tryParseJson(text);
   return document === undefined ? undefined : membersOf(document);
 }
 

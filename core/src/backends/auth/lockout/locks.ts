@@ -7,7 +7,7 @@
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
-import { isAhead, nowFor } from '../../../base/steady-clock.ts';
+import { isFarFuture, nowFor } from '../../../base/steady-clock.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
@@ -65,7 +65,7 @@ export async function endLocks(store: Store, env: Env): Promise<number> {
       const lock = await getJson<Lock>(tx, key);
       // Locked out again meanwhile.
       if (lock !== undefined && lock.until <= now) tx.delete(key);
-      else if (lock?.since !== undefined && isAhead(lock.since, now)) {
+      else if (lock?.since !== undefined && isFarFuture(lock.since, now)) {
         const leftMs = lock.until - Math.max(lock.since, nowFor(env.clock, lock.since));
         putJson(tx, key, { ...lock, since: now, until: now + leftMs } satisfies Lock);
       }
@@ -82,7 +82,7 @@ async function sortedLocks(
   let locked = 0;
   for await (const { key, lock } of allLocks(tx, LOCKS)) {
     if (lock.until > now) locked += 1;
-    if (over.length < PAGE && (lock.until <= now || isAhead(lock.since ?? 0, now))) over.push(key);
+    if (over.length < PAGE && (lock.until <= now || isFarFuture(lock.since ?? 0, now))) over.push(key);
   }
   return { locked, over };
 }

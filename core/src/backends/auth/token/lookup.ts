@@ -1,7 +1,7 @@
 /** auth/token/lookup, lookup-self and lookup-accessor. */
 
 import { tokenLookup, tokenLookupAccessor, tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, relativeTo, sameNamespace } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -52,7 +52,7 @@ async function tokenJson(call: Context, stored: TokenEntry, text: string): Promi
   // Clients take a ttl of 0 for a token that never ends.
   const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
   const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;
-  const lastRenewal = shownTime(entry, 'lastRenewalTime');
+  const lastRenewal = displayTime(entry, 'lastRenewalTime');
   return {
     id: text,
     accessor: entry.accessor,
@@ -66,7 +66,7 @@ async function tokenJson(call: Context, stored: TokenEntry, text: string): Promi
     orphan: entry.parent === '',
     creation_time: Math.floor(entry.creationTime / 1000),
     creation_ttl: seconds(entry.creationTtlMs),
-    expire_time: shownTime(entry, 'expireTime') ?? null,
+    expire_time: displayTime(entry, 'expireTime') ?? null,
     ttl: end === undefined ? 0 : seconds(end - now),
     explicit_max_ttl: seconds(explicitMaxTtlMs),
     entity_id: entry.entityId,
@@ -81,7 +81,7 @@ async function tokenJson(call: Context, stored: TokenEntry, text: string): Promi
     // The root token of init alone has no lease.
     ...(entry.path !== 'auth/token/root' && {
       renewable: entry.renewable,
-      issue_time: shownTime(entry, 'creationTime'),
+      issue_time: displayTime(entry, 'creationTime'),
     }),
     ...(await identityPolicies(call, entry)),
   };

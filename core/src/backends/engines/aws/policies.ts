@@ -2,7 +2,7 @@
 
 import { isObject } from '@holdfast/api/values';
 import { AwsFailure, type AwsParameters } from '../../../base/aws.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { itemsAt, textAt } from '../../../base/parsed.ts';
 import type { AwsClient } from '../../../model/logical/aws-client.ts';
 import { listAll } from '../../accounts/aws-iam.ts';
@@ -13,7 +13,7 @@ const POLICY_VERSION = '2012-10-17';
 /** Without the white space that counts against AWS's limits, and otherwise as written. Undefined unless it is a JSON object. */
 export function compactPolicy(text: string): string | undefined {
   const document = text.replace(/^\uFEFF/, '');
-  if (!isObject(jsonIn(document))) return undefined;
+  if (!isObject(tryParseJson(document))) return undefined;
   return document.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1');
 }
 
@@ -40,7 +40,7 @@ export async function sessionPolicies(iam: AwsClient, role: Role): Promise<AwsPa
 /** A document that cannot be read fails the request: it may hold a Deny. */
 function combined(documents: readonly string[]): string {
   const Statement = documents.flatMap((document) => {
-    const statements = itemsAt(jsonIn(document), 'Statement');
+    const statements = itemsAt(tryParseJson(document), 'Statement');
     if (statements.length === 0) throw new AwsFailure('refused', 'a policy document has no Statement');
     return statements;
   });
@@ -50,7 +50,7 @@ function combined(documents: readonly string[]): string {
 /** IAM returns documents percent-encoded; compatible servers may not. */
 function decoded(document: string): string {
   try {
-    return jsonIn(document) === undefined ? decodeURIComponent(document) : document;
+    return tryParseJson(document) === undefined ? decodeURIComponent(document) : document;
   } catch {
     return '';
   }

@@ -1,7 +1,7 @@
 /** static-roles/{name} and static-creds/{name}. A role is stored before its first key is created, so the job can finish it. */
 
 import { awsStaticCreds, awsStaticRole, awsStaticRoles } from '@holdfast/api/endpoints/aws';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { AwsFailure } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
@@ -161,7 +161,7 @@ async function readCreds({ view, fields: { name } }: Context<typeof awsStaticCre
   if (key === undefined) throw failure(`the role has no access key yet: ${error ?? 'try again shortly'}`);
   const { accessKeyId: access_key, secretAccessKey: secret_key } = key.keys;
   return {
-    data: { access_key, expiration: shownTime(key, 'expireTime'), secret_key },
+    data: { access_key, expiration: displayTime(key, 'expireTime'), secret_key },
     warnings: error ? [`The rotation of this key is failing: ${error}`] : [],
   };
 }

@@ -6,7 +6,7 @@ import type { Env } from '../../../base/env.ts';
 import type { KeyType } from '../../../base/keys.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
-import { keyFactsOf, traditionalKey } from '../../../base/x509/key-facts.ts';
+import { publicKeyInfoOf, traditionalKey } from '../../../base/x509/key-info.ts';
 import { writeSubject } from '../../../base/x509/names.ts';
 import { pem, pemBlocks } from '../../../base/x509/pem.ts';
 import { newSerial, type Signer, signCertificate } from '../../../base/x509/sign.ts';
@@ -105,7 +105,7 @@ function signerOf({ crypto: { keys } }: Env, config: CertificateConfig): Signer 
   );
   const certificate =
     given.find(({ publicKey }) => key && equalConstantTime(publicKey, key.publicKey)) ?? given[0];
-  const facts = key && keyFactsOf(key.publicKey);
+  const facts = key && publicKeyInfoOf(key.publicKey);
   if (certificate === undefined) throw badRequest('ca_cert is not a PEM certificate');
   if (!certificate.isAuthority) throw badRequest('the given certificate is not marked for CA use');
   if (key?.privateKey === undefined || facts === undefined)

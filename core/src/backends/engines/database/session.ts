@@ -4,7 +4,7 @@ import { assert } from '../../../base/assert.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import { DatabaseFailure, type DatabaseTarget, failedAs } from '../../../base/databases.ts';
 import type { Env } from '../../../base/env.ts';
-import { retried } from '../../../base/outage.ts';
+import { withRetries } from '../../../base/outage.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { failure } from '../../accounts/failure.ts';
 import { type Connection, type Details, dialectOf, pluginOfConnection } from './connection.ts';
@@ -90,7 +90,7 @@ async function inDialect<T>(
       hasBegun = true;
       return work(usersOfDialect(dialect, { query, env, hashesPasswords }));
     });
-  return retried(world, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
+  return withRetries(world, RETRIES_MAX, (error) => !hasBegun && isPassing(error), attempt);
 }
 
 /** Rejects with the reason when the database does not let the user in. */

@@ -1,7 +1,7 @@
 /** static-creds/{name} and rotate-role/{name}. */
 
 import { databaseRotateRole, databaseStaticCreds } from '@holdfast/api/endpoints/database';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { assert } from '../../../base/assert.ts';
 import { DatabaseFailure } from '../../../base/databases.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -46,7 +46,7 @@ async function find({ view, fields, env, instance }: Call, unknown = `unknown ro
 function shown({ role, password, leftMs }: Found, warnings: readonly string[]): Response {
   return {
     data: {
-      last_vault_rotation: password.isRotated ? shownTime(password, 'time') : ZERO_TIME,
+      last_vault_rotation: password.isRotated ? displayTime(password, 'time') : ZERO_TIME,
       [isPrivateKey(password.current) ? 'rsa_private_key' : 'password']: password.current,
       ...shownSchedule(role),
       ttl: Math.max(0, Math.round(leftMs / 1000)),

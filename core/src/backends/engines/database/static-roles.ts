@@ -1,7 +1,7 @@
 /** static-roles/{name}. */
 
 import { databaseStaticRole, databaseStaticRoles } from '@holdfast/api/endpoints/database';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { failedAs } from '../../../base/databases.ts';
 import { base62 } from '../../../base/ids.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
@@ -205,7 +205,7 @@ async function read({ view, fields }: Call): Promise<Response> {
     data: {
       ...shownCredential(role.credential),
       db_name: role.connection,
-      ...(password?.isRotated && { last_vault_rotation: shownTime(password, 'time') }),
+      ...(password?.isRotated && { last_vault_rotation: displayTime(password, 'time') }),
       ...shownSchedule(role),
       rotation_statements: role.statements,
       skip_import_rotation: role.skipsImportRotation,

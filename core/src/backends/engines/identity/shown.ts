@@ -1,6 +1,6 @@
 /** Entities, aliases and groups as answers show them. */
 
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Pace } from '../../../base/pace.ts';
 import type { Alias } from '../../../model/identity/alias.ts';
@@ -53,10 +53,10 @@ export function mountOf(
 export function shownAlias(mounts: Mounts, alias: Alias, canonicalId: string): Json {
   return {
     canonical_id: canonicalId,
-    creation_time: shownTime(alias, 'creationTime'),
+    creation_time: displayTime(alias, 'creationTime'),
     custom_metadata: alias.customMetadata,
     id: alias.id,
-    last_update_time: shownTime(alias, 'lastUpdateTime'),
+    last_update_time: displayTime(alias, 'lastUpdateTime'),
     local: mounts.get(alias.mountAccessor)?.local ?? alias.local,
     merged_from_canonical_ids: orNull(alias.mergedFromCanonicalIds ?? []),
     metadata: orNull(alias.metadata),
@@ -77,13 +77,13 @@ export async function shownEntity(tx: ReadTx, entity: Entity, pace: Pace): Promi
   const mounts = await mountsOf(tx, entity.aliases);
   const data = {
     aliases: entity.aliases.map((alias) => shownAlias(mounts, alias, entity.id)),
-    creation_time: shownTime(entity, 'creationTime'),
+    creation_time: displayTime(entity, 'creationTime'),
     direct_group_ids: directIds,
     disabled: entity.disabled,
     group_ids: [...directIds, ...inheritedIds],
     id: entity.id,
     inherited_group_ids: inheritedIds,
-    last_update_time: shownTime(entity, 'lastUpdateTime'),
+    last_update_time: displayTime(entity, 'lastUpdateTime'),
     merged_entity_ids: orNull(entity.mergedEntityIds ?? []),
     metadata: entity.metadata,
     name: entity.name,
@@ -100,9 +100,9 @@ function withSurvey(data: Json, { isComplete }: Pick<Survey, 'isComplete'>): Res
 export function shownGroupAlias(mounts: Mounts, alias: GroupAlias, canonicalId: string): Json {
   return {
     canonical_id: canonicalId,
-    creation_time: shownTime(alias, 'creationTime'),
+    creation_time: displayTime(alias, 'creationTime'),
     id: alias.id,
-    last_update_time: shownTime(alias, 'lastUpdateTime'),
+    last_update_time: displayTime(alias, 'lastUpdateTime'),
     merged_from_canonical_ids: null,
     metadata: null,
     mount_accessor: alias.mountAccessor,
@@ -118,9 +118,9 @@ export async function shownGroup(tx: ReadTx, group: Group, pace: Pace): Promise<
       group.alias === undefined
         ? {}
         : shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id),
-    creation_time: shownTime(group, 'creationTime'),
+    creation_time: displayTime(group, 'creationTime'),
     id: group.id,
-    last_update_time: shownTime(group, 'lastUpdateTime'),
+    last_update_time: displayTime(group, 'lastUpdateTime'),
     member_entity_ids: orNull(await sortedIds(await allEntityIds(tx, group), pace)),
     member_group_ids: orNull(
       [...group.memberGroupIds, ...(await foreignMemberIds(tx, group, 'group'))].sort(),

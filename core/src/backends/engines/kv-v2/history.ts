@@ -2,7 +2,7 @@
  * The versions of one secret, as data: what a write, a deletion, an undeletion and a destruction make of them.
  * Nothing here reads or writes storage.
  */
-import { asMigrated, type Migrated, shownTime } from '../../../base/as-migrated.ts';
+import { asMigrated, displayTime, type Migrated } from '../../../base/as-migrated.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Settings } from './settings.ts';
 
@@ -149,8 +149,8 @@ export function versionJson(one: Version): Json {
   const createdBy = asMigrated(one, 'createdBy', one.createdTime);
   const deletedBy = asMigrated(one, 'deletedBy', one.deletionTime ?? 0);
   return {
-    created_time: shownTime(one, 'createdTime'),
-    deletion_time: shownTime(one, 'deletionTime') ?? '',
+    created_time: displayTime(one, 'createdTime'),
+    deletion_time: displayTime(one, 'deletionTime') ?? '',
     destroyed: one.destroyed,
     ...(createdBy !== undefined && { created_by: createdBy }),
     ...(deletedBy !== undefined && { deleted_by: deletedBy }),
@@ -160,9 +160,9 @@ export function versionJson(one: Version): Json {
 /** Metadata of one version as it stands beside its data. */
 export function versionMetadataJson(history: History, number: number, one: Version): Json {
   return {
-    created_time: shownTime(one, 'createdTime'),
+    created_time: displayTime(one, 'createdTime'),
     custom_metadata: customMetadataJson(history),
-    deletion_time: shownTime(one, 'deletionTime') ?? '',
+    deletion_time: displayTime(one, 'deletionTime') ?? '',
     destroyed: one.destroyed,
     version: number,
   };

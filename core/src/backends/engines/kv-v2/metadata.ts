@@ -1,7 +1,7 @@
 /** <mount>/metadata/<path>: settings and history of a secret, and LIST. */
 
 import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
-import { asMigrated, shownTime } from '../../../base/as-migrated.ts';
+import { asMigrated, displayTime } from '../../../base/as-migrated.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
@@ -46,7 +46,7 @@ export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, hist
     asMigrated(history, 'updatedTime', history.updatedTime) !== undefined;
   return {
     cas_required: history.casRequired,
-    created_time: shownTime(history, 'createdTime'),
+    created_time: displayTime(history, 'createdTime'),
     current_version: history.currentVersion,
     custom_metadata: customMetadataJson(history),
     delete_version_after: goDuration(history.deleteVersionAfterMs),
@@ -54,7 +54,7 @@ export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, hist
     max_versions: history.maxVersions,
     ...(!isFromVault && (await metadataCasJson(call, history))),
     oldest_version: history.oldestVersion,
-    updated_time: shownTime(history, 'updatedTime'),
+    updated_time: displayTime(history, 'updatedTime'),
     versions: Object.fromEntries(
       Object.entries(history.versions).map(([number, version]) => [number, versionJson(version)]),
     ),

@@ -1,7 +1,7 @@
 /** config and rotate-root. */
 
 import { ldapConfig, ldapRotateRoot } from '@holdfast/api/endpoints/ldap';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { PASSWORD_LENGTH_MAX, PASSWORD_LENGTH_MIN } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
@@ -94,7 +94,7 @@ async function read({ view }: Call): Promise<Response> {
       ...shown,
       ...(policy !== '' && { password_policy: policy }),
       ...(config.passwordLength ? { length: config.passwordLength } : {}),
-      ...(password.isRotated && { last_bind_password_rotation: shownTime(password, 'time') }),
+      ...(password.isRotated && { last_bind_password_rotation: displayTime(password, 'time') }),
       credential_type: config.usesPhrases ? 'phrase' : 'password',
       skip_static_role_import_rotation: config.skipsImportRotation,
     },

@@ -9,7 +9,7 @@ import type {
 import type { Profile, Subtrees } from '../../../base/certificate-profile.ts';
 import { isCidr, networkOf } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Holder, isEmptyName } from '../../../base/x509/sign.ts';
+import { type CertificateSubject, isEmptyName } from '../../../base/x509/sign.ts';
 import type { Authority } from './authority.ts';
 import type { Place } from './catalog.ts';
 import { checkFormat } from './encoding.ts';
@@ -98,7 +98,7 @@ function subtreesOf(fields: AuthorityCall['fields'], side: 'permitted' | 'exclud
 }
 
 export function authorityWarnings(
-  { subject, profile }: Holder,
+  { subject, profile }: CertificateSubject,
   made: 'generated' | 'signed',
 ): readonly string[] {
   return warningsOf(

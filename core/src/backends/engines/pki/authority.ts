@@ -3,7 +3,7 @@
 import type { SIGNATURE_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
-import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import type { Signer } from '../../../base/x509/sign.ts';
 import { algorithmFor, algorithmNamed } from '../../../base/x509/signature.ts';
 import {
@@ -23,7 +23,7 @@ import type { Settings } from './settings.ts';
 export type Authority = Signer & {
   readonly issuer: Issuer;
   readonly certificate: Certificate;
-  readonly key: KeyFacts;
+  readonly key: PublicKeyInfo;
   /** Begins with the issuer. */
   readonly chain: readonly Issuer[];
 };

@@ -7,8 +7,8 @@ import { uuid } from '../../../base/ids.ts';
 import type { KeyPair } from '../../../base/keys.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
-import { type KeyFacts, keyFactsOf, keyIdOf } from '../../../base/x509/key-facts.ts';
-import { isSignedAnyhowBy } from '../../../base/x509/signature.ts';
+import { keyIdOf, type PublicKeyInfo, publicKeyInfoOf } from '../../../base/x509/key-info.ts';
+import { isSignedByAllowingSha1 } from '../../../base/x509/signature.ts';
 import {
   type Catalog,
   changeCatalog,
@@ -45,7 +45,7 @@ export async function addKey(
   );
   // Callers made the pair, or read it by keyPairIn.
   const entry = {
-    ...(keyFactsOf(pair.publicKey) as KeyFacts),
+    ...(publicKeyInfoOf(pair.publicKey) as PublicKeyInfo),
     id: awaited?.id ?? id,
     name: name || (awaited?.name ?? ''),
     keyHash,
@@ -117,7 +117,7 @@ export function possibleUsages({ signsLists }: Certificate): readonly string[] {
 
 async function isChild(env: Env, child: Certificate, parent: Certificate): Promise<boolean> {
   const isNamed = equalConstantTime(child.issuer, parent.subject);
-  return isNamed && (await isSignedAnyhowBy(env, child, parent.publicKey));
+  return isNamed && (await isSignedByAllowingSha1(env, child, parent.publicKey));
 }
 
 export async function replaceIssuer(place: Place, issuer: Issuer): Promise<Catalog> {

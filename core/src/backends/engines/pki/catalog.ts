@@ -12,7 +12,7 @@ import { lowerUuid } from '../../../base/ids.ts';
 import type { KeyPair, Sign } from '../../../base/keys.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import { partsOf } from '../../../base/x509/values.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
@@ -35,7 +35,11 @@ export type Issuer = Migrated & {
   readonly revocationTime?: number;
 };
 
-export type NamedKey = KeyFacts & { readonly id: string; readonly name: string; readonly keyHash: string };
+export type NamedKey = PublicKeyInfo & {
+  readonly id: string;
+  readonly name: string;
+  readonly keyHash: string;
+};
 
 /** An import brought all of this key but its secret. The key takes over id and name when it arrives. */
 export type AwaitedKey = Pick<NamedKey, 'id' | 'name' | 'type'> & { readonly subjectKeyId: string };

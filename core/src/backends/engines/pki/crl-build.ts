@@ -4,7 +4,7 @@ import { type Bytes, concat } from '../../../base/bytes.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
-import { type ListEntry, signList, visitList, writeEntry } from '../../../base/x509/write-list.ts';
+import { type CrlEntry, signCrl, visitCrlEntries, writeCrlEntry } from '../../../base/x509/write-crl.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { authorityFor } from './authority.ts';
 import { authorityOf, type Issuer } from './catalog.ts';
@@ -91,7 +91,7 @@ async function build(world: ExternalContext, issuer: Issuer, kind: ListKind): Pr
     config.disable || (base && !config.enable_delta)
       ? []
       : await entriesOf(world, issuer, kind, base, config.max_crl_entries);
-  return storeList(world, issuer, kind, facts, await signList(authority, { ...facts, entries }, paceOf(env)));
+  return storeList(world, issuer, kind, facts, await signCrl(authority, { ...facts, entries }, paceOf(env)));
 }
 
 async function entriesOf(
@@ -102,7 +102,7 @@ async function entriesOf(
   entriesMax: number,
 ): Promise<readonly Bytes[]> {
   const inBase = new Set<bigint>();
-  if (base) await visitList(base.der, paceOf(world.env), ({ serial }) => inBase.add(serial));
+  if (base) await visitCrlEntries(base.der, paceOf(world.env), ({ serial }) => inBase.add(serial));
   const parts: Bytes[] = [];
   let count = 0;
   for await (const entries of revocationPages(world, issuer, kind)) {
@@ -112,7 +112,7 @@ async function entriesOf(
         500,
         `error building CRL: more certificates are revoked than max_crl_entries (${entriesMax}) in config/crl allows; raise it, or run tidy`,
       );
-    parts.push(concat(...entries.filter(({ serial }) => !inBase.has(serial)).map(writeEntry)));
+    parts.push(concat(...entries.filter(({ serial }) => !inBase.has(serial)).map(writeCrlEntry)));
   }
   return parts;
 }
@@ -122,13 +122,13 @@ export async function* revocationPages(
   world: Pick<ExternalContext, 'read' | 'env'>,
   issuer: Issuer,
   kind: ListKind,
-): AsyncGenerator<readonly ListEntry[]> {
+): AsyncGenerator<readonly CrlEntry[]> {
   const issuers = await world.read((view) => revokedIssuers(view, issuer));
   yield issuers;
   const seen = new Set(issuers.map(({ serial }) => serial));
   for (const prefix of listedPrefixes(issuer, isUnified(kind))) {
     for await (const keys of keyPages(world, prefix)) {
-      const entries: ListEntry[] = [];
+      const entries: CrlEntry[] = [];
       for (const entry of keys.map(listedEntry)) {
         if (!seen.has(entry.serial)) entries.push(entry);
         if (isUnified(kind)) seen.add(entry.serial);

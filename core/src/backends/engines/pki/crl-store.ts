@@ -10,10 +10,10 @@
  */
 
 import { CRL_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
-import { type Bytes, EMPTY, joined, toHex } from '../../../base/bytes.ts';
+import { type Bytes, concatInSteps, EMPTY, toHex } from '../../../base/bytes.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { parseDuration } from '../../../base/time.ts';
-import type { ListDraft } from '../../../base/x509/write-list.ts';
+import type { CrlTemplate } from '../../../base/x509/write-crl.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -42,7 +42,7 @@ export type ListPlace = Place & Pick<ExternalContext, 'epochs'>;
 export const LIST_KINDS = ['complete', 'delta', 'unified-complete', 'unified-delta'] as const;
 export type ListKind = (typeof LIST_KINDS)[number];
 
-export type ListHead = Pick<ListDraft, 'number' | 'baseNumber' | 'thisUpdate' | 'nextUpdate'> & {
+export type ListHead = Pick<CrlTemplate, 'number' | 'baseNumber' | 'thisUpdate' | 'nextUpdate'> & {
   readonly stamp: string;
   readonly parts: number;
 };
@@ -197,7 +197,7 @@ export async function currentList(
     parts.push(part);
     await pace();
   }
-  return { head, der: await runPaced(joined(parts), pace) };
+  return { head, der: await runPaced(concatInSteps(parts), pace) };
 }
 
 /** The head comes last, with the first part, so a crash leaves the old list whole. */

@@ -2,7 +2,7 @@
 
 import { ISSUER_PATH } from '@holdfast/api/endpoints/pki-fields';
 import { pkiConfigCrl, pkiCrl, pkiRotateCrl } from '@holdfast/api/endpoints/pki-revocation';
-import { type Bytes, EMPTY, joined, toBase64, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, concatInSteps, EMPTY, toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -124,7 +124,7 @@ function* pemBytes(der: Bytes, end: string): Steps<Bytes> {
     parts.push(utf8(part));
     yield;
   }
-  return yield* joined([...parts, utf8(end)]);
+  return yield* concatInSteps([...parts, utf8(end)]);
 }
 
 function* pemParts(der: Bytes): Generator<string> {

@@ -5,9 +5,9 @@ import { SEQUENCE } from '../../../base/der.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { ALTERNATIVE_NAMES, AUTHORITY_KEY_ID, BASIC_CONSTRAINTS } from '../../../base/x509/certificate.ts';
-import { type KeyFacts, keyFactsOf } from '../../../base/x509/key-facts.ts';
-import type { Draft } from '../../../base/x509/sign.ts';
-import { isSignedAnyhowBy } from '../../../base/x509/signature.ts';
+import { type PublicKeyInfo, publicKeyInfoOf } from '../../../base/x509/key-info.ts';
+import type { CertificateTemplate } from '../../../base/x509/sign.ts';
+import { isSignedByAllowingSha1 } from '../../../base/x509/signature.ts';
 import { readSigningRequest, type SigningRequest } from '../../../base/x509/signing-request.ts';
 import { sequenceOf } from '../../../base/x509/values.ts';
 import { type Extensions, sequence } from '../../../base/x509/write-values.ts';
@@ -17,7 +17,7 @@ import type { Role } from './role.ts';
 import { checkCount } from './settings.ts';
 
 /** Its sender has the key, and the role allows that key. */
-export type CheckedRequest = SigningRequest & { readonly key: KeyFacts };
+export type CheckedRequest = SigningRequest & { readonly key: PublicKeyInfo };
 
 /** PEM, or the base64 that the format "der" gives. */
 export function requestIn(given = ''): Bytes {
@@ -31,7 +31,7 @@ export async function checkedRequest(env: Env, der: Bytes, role: Role): Promise<
   const csr = readSigningRequest(der);
   if (csr === undefined) throw badRequest('certificate request could not be parsed');
   checkCount('the list of extensions in the CSR', [...csr.extensions]);
-  const key = keyFactsOf(csr.publicKey);
+  const key = publicKeyInfoOf(csr.publicKey);
   if (key === undefined)
     throw badRequest('Unknown key type in CSR: use RSA, Ed25519, or ECDSA on a NIST curve');
   if (role.key_type !== 'any') {
@@ -43,14 +43,14 @@ export async function checkedRequest(env: Env, der: Bytes, role: Role): Promise<
   }
   if (key.type === 'rsa' && key.bits < RSA_BITS_MIN)
     throw badRequest(`RSA keys < ${RSA_BITS_MIN} bits are unsafe and not supported`);
-  if (!(await isSignedAnyhowBy(env, csr, csr.publicKey))) throw badRequest('request signature invalid');
+  if (!(await isSignedByAllowingSha1(env, csr, csr.publicKey))) throw badRequest('request signature invalid');
   return { ...csr, key };
 }
 
 /** Subject and extensions as the request has them. Only the path decides whether a certificate is an authority. */
 export function verbatimParts(
   csr: SigningRequest,
-): Pick<Draft, 'subject' | 'names'> & { readonly extensions: Extensions } {
+): Pick<CertificateTemplate, 'subject' | 'names'> & { readonly extensions: Extensions } {
   return {
     subject: csr.subject,
     names: undefined,

@@ -7,7 +7,7 @@ import type { KeyPair } from '../../../base/keys.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import { type KeyFacts, keyFactsOf, traditionalKey } from '../../../base/x509/key-facts.ts';
+import { type PublicKeyInfo, publicKeyInfoOf, traditionalKey } from '../../../base/x509/key-info.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 
@@ -102,7 +102,8 @@ export function onlyBlock(given: string, label: string): Block | undefined {
 export function keyPairIn({ crypto }: Env, { label, der }: Block): KeyPair | undefined {
   const key = crypto.keys.read(pemOf(der, label));
   return (
-    key?.privateKey && keyFactsOf(key.publicKey) && { publicKey: key.publicKey, privateKey: key.privateKey }
+    key?.privateKey &&
+    publicKeyInfoOf(key.publicKey) && { publicKey: key.publicKey, privateKey: key.privateKey }
   );
 }
 
@@ -117,7 +118,7 @@ export function inFormat({ format }: Formats, der: Bytes, label?: string): strin
   return format === 'der' ? toBase64(der) : pemOf(der, label);
 }
 
-export function shownPrivateKey(formats: Formats, { privateKey }: KeyPair, { type }: KeyFacts) {
+export function shownPrivateKey(formats: Formats, { privateKey }: KeyPair, { type }: PublicKeyInfo) {
   const [label, der] =
     formats.private_key_format === 'pkcs8'
       ? (['PRIVATE KEY', privateKey] as const)

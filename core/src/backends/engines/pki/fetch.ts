@@ -9,13 +9,13 @@ import {
   pkiDetails,
 } from '@holdfast/api/endpoints/pki';
 import { pkiIssuerCertificate } from '@holdfast/api/endpoints/pki-issuers';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { type Bytes, EMPTY, toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import { keyFactsOf } from '../../../base/x509/key-facts.ts';
+import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { subjectOf } from '../../../base/x509/names.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
@@ -120,7 +120,7 @@ async function readIssued(call: Call<typeof pkiCertificate>, path: string): Prom
     data: {
       certificate: pemOf(der),
       ...shownAuthorityKey(call, der),
-      ...shownRevocation(revocation?.time, revocation && shownTime(revocation, 'time')),
+      ...shownRevocation(revocation?.time, revocation && displayTime(revocation, 'time')),
       ...(issuer && { issuer_id: issuer.id }),
     },
   };
@@ -204,7 +204,7 @@ async function readDetails({ view, fields }: Call<typeof pkiDetails>): Promise<R
 }
 
 function shownDetails(certificate: Certificate, revocationTime: number | undefined): Json {
-  const key = keyFactsOf(certificate.publicKey);
+  const key = publicKeyInfoOf(certificate.publicKey);
   return {
     common_name: certificate.subjectNames.commonName,
     dns_names: certificate.alternativeNames.dnsNames,

@@ -4,7 +4,7 @@ import { pkiGenerateIntermediate, pkiGenerateRoot } from '@holdfast/api/endpoint
 import type { KeyPair } from '../../../base/keys.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import { keyIdOf } from '../../../base/x509/key-facts.ts';
+import { keyIdOf } from '../../../base/x509/key-info.ts';
 import { newSerial, signCertificate } from '../../../base/x509/sign.ts';
 import { algorithmFor } from '../../../base/x509/signature.ts';
 import { writeSigningRequest } from '../../../base/x509/signing-request.ts';

@@ -6,7 +6,7 @@ import type { Env } from '../../../base/env.ts';
 import type { KeyPair } from '../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import { keyFactsOf } from '../../../base/x509/key-facts.ts';
+import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { algorithmFor } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -38,7 +38,7 @@ export function importedBlocks(bundle: string): readonly Block[] {
 /** The file of a key may name any public half. Only a signature shows that the halves belong together. */
 export async function importedPair(env: Env, block: Block, at: number): Promise<KeyPair> {
   const pair = keyPairIn(env, block);
-  const facts = pair && keyFactsOf(pair.publicKey);
+  const facts = pair && publicKeyInfoOf(pair.publicKey);
   if (!pair || !facts)
     throw badRequest(
       `Error parsing key ${at}: the block ${block.label} is no private key of RSA, ECDSA or Ed25519`,

@@ -13,7 +13,7 @@ import {
   NAME_CONSTRAINTS,
   readCertificate,
 } from '../../../base/x509/certificate.ts';
-import { type Chain, chainsFrom, type Found, isSameHolder } from '../../../base/x509/chain.ts';
+import { type Chain, type ChainResult, chainsFrom, hasSameSubjectAndKey } from '../../../base/x509/chain.ts';
 import type { Authority } from './authority.ts';
 import { type Issuer, isRoot, issuerCertificate, type Place } from './catalog.ts';
 
@@ -37,7 +37,7 @@ async function pathsOf(
   { issuer, chain }: Authority,
   certificate: Certificate,
   skipped: readonly PathCheck[],
-): Promise<Found> {
+): Promise<ChainResult> {
   const ids = new Set(chain.map(({ id }) => id));
   const tops = chain.filter((one) => isRoot(one) || !one.parents.some((id) => ids.has(id)));
   const pool = {
@@ -53,7 +53,7 @@ export async function checkIssued(place: Place, authority: Authority, der: Uint8
   const certificate = readCertificate(der);
   if (certificate === undefined) throw badRequest('the certificate would be malformed');
   // The issuer has signed its own name and key: that is a root, and needs no path.
-  if (isSameHolder(certificate, authority.certificate)) return;
+  if (hasSameSubjectAndKey(certificate, authority.certificate)) return;
   const { chains, wrong } = await pathsOf(place, authority, certificate, skippedChecks(authority.issuer));
   if (chains.length > 0) return;
   throw badRequest(

@@ -9,10 +9,10 @@ import {
   pkiRevokeIssuer,
   pkiRoot,
 } from '@holdfast/api/endpoints/pki-issuers';
-import { shownTime, withTimeTexts } from '../../../base/as-migrated.ts';
+import { displayTime, withTimeTexts } from '../../../base/as-migrated.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
-import { keyFactsOf } from '../../../base/x509/key-facts.ts';
+import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { algorithmNamed } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { nothingEnded } from '../../../model/logical/ended.ts';
@@ -90,7 +90,7 @@ async function shown(
     usage: settings.usage.join(),
     revoked: issuer.revocationTime !== undefined,
     ...(issuer.revocationTime !== undefined &&
-      shownRevocation(issuer.revocationTime, shownTime(issuer, 'revocationTime'))),
+      shownRevocation(issuer.revocationTime, displayTime(issuer, 'revocationTime'))),
   };
 }
 
@@ -169,7 +169,7 @@ function algorithmName(asked: string, { publicKey }: Certificate): string {
     throw badRequest(
       `Unknown signature algorithm value: ${asked} - valid values are like SHA256WithRSA, SHA384WithRSAPSS, ECDSAWithSHA512, Ed25519`,
     );
-  const type = keyFactsOf(publicKey)?.type ?? 'unknown';
+  const type = publicKeyInfoOf(publicKey)?.type ?? 'unknown';
   if (!algorithm.scheme.kind.startsWith(type))
     throw badRequest(`unable to use issuer of type ${type} to sign with ${algorithm.name}`);
   return algorithm.name;
@@ -217,7 +217,7 @@ async function revoke(call: Call<typeof pkiRevokeIssuer>): Promise<Response> {
       : undefined;
   const issuer = withTimeTexts(
     { ...old, settings: { ...old.settings, usage }, revocationTime: imported?.time ?? env.clock.now() },
-    { revocationTime: imported && shownTime(imported, 'time') },
+    { revocationTime: imported && displayTime(imported, 'time') },
   );
   const parent = catalog.issuers.find(({ id }) => id !== old.id && old.parents.includes(id));
   await recordIssuerRevocation(call, await issuerCertificate(view, old), parent, issuer.revocationTime);

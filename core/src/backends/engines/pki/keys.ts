@@ -9,7 +9,7 @@ import {
 } from '@holdfast/api/endpoints/pki-issuers';
 import { isUuid } from '../../../base/ids.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { traditionalKey } from '../../../base/x509/key-facts.ts';
+import { traditionalKey } from '../../../base/x509/key-info.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { nothingEnded } from '../../../model/logical/ended.ts';
 import { pageOf } from '../../../model/logical/page.ts';

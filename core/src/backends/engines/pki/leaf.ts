@@ -1,7 +1,7 @@
 /** Plans and makes the certificate of a role, for the API and for ACME. */
 
 import type { Bytes } from '../../../base/bytes.ts';
-import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import { isEmptyName, newSerial, signCertificate } from '../../../base/x509/sign.ts';
 import type { SigningRequest } from '../../../base/x509/signing-request.ts';
 import type { Context } from '../../../model/logical/context.ts';
@@ -22,7 +22,7 @@ export type LeafOrder = {
   readonly role: Role;
   readonly authority: Authority;
   readonly wish: Wish;
-  readonly key: KeyFacts;
+  readonly key: PublicKeyInfo;
   readonly csr?: SigningRequest;
   readonly isVerbatim?: boolean;
   /** A lifetime beyond that of the issuer is cut. */

@@ -3,7 +3,7 @@
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration, rfc3339 } from '../../../base/time.ts';
-import type { Draft } from '../../../base/x509/sign.ts';
+import type { CertificateTemplate } from '../../../base/x509/sign.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import type { Authority } from './authority.ts';
@@ -12,7 +12,9 @@ import type { Wish } from './naming.ts';
 import type { Role } from './role.ts';
 import { warningsOf, wholeSeconds } from './settings.ts';
 
-export type Lifetime = Pick<Draft, 'notBefore' | 'notAfter'> & { readonly warnings: readonly string[] };
+export type Lifetime = Pick<CertificateTemplate, 'notBefore' | 'notAfter'> & {
+  readonly warnings: readonly string[];
+};
 
 export type MountTimes = Pick<Context, 'env' | 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>;
 

@@ -1,6 +1,6 @@
 /** Where the CRLs and the OCSP responder find the revocations of an issuer. */
 
-import type { ListEntry } from '../../../base/x509/write-list.ts';
+import type { CrlEntry } from '../../../base/x509/write-crl.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { authorityOf, getCatalog, type Issuer } from './catalog.ts';
@@ -15,7 +15,7 @@ export function listedPrefixes(issuer: Issuer, isUnified: boolean): readonly str
 }
 
 /** The revoked issuers that `issuer` signed. In a set, only the cluster that revoked one has it below `listed/`. */
-export async function revokedIssuers(view: ReadTx, issuer: Issuer): Promise<readonly ListEntry[]> {
+export async function revokedIssuers(view: ReadTx, issuer: Issuer): Promise<readonly CrlEntry[]> {
   if (!isSplit(view)) return [];
   const { issuers } = await getCatalog(view);
   const signers = issuers.filter((one) => authorityOf(one) === authorityOf(issuer)).map(({ id }) => id);

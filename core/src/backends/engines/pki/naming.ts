@@ -8,7 +8,7 @@ import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Names, NO_NAMES, type OtherName, writeNames, writeSubject } from '../../../base/x509/names.ts';
-import type { Holder } from '../../../base/x509/sign.ts';
+import type { CertificateSubject } from '../../../base/x509/sign.ts';
 import type { SigningRequest } from '../../../base/x509/signing-request.ts';
 import {
   addressText,
@@ -25,7 +25,7 @@ import { checkCount, type Settings, warningsOf } from './settings.ts';
 type WishValues = Settings<typeof WISH_FIELDS> & { readonly user_ids: readonly string[] };
 export type Wish = { readonly [name in keyof WishValues]?: WishValues[name] | undefined };
 
-export type Naming = Pick<Holder, 'subject' | 'names'> & { readonly warnings: readonly string[] };
+export type Naming = Pick<CertificateSubject, 'subject' | 'names'> & { readonly warnings: readonly string[] };
 
 /** Of all names of one request together. */
 const LETTERS_MAX: number = 64 * 1024;

@@ -4,7 +4,7 @@ import type { Endpoint } from '@holdfast/api';
 import type { KEY_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import type { KeyPair, KeyType } from '../../../base/keys.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -18,7 +18,7 @@ export const RSA_BITS_MIN = 2048;
 export function wantedKey(
   { key_type: type, key_bits: given }: Settings<typeof KEY_FIELDS>,
   before = '',
-): KeyFacts {
+): PublicKeyInfo {
   if (type === 'ed25519') return { type, bits: 0 };
   if (type !== 'rsa' && type !== 'ec') throw badRequest(`${before}unknown key type ${type}`);
   const size = given || SIZES[type][0];
@@ -39,13 +39,13 @@ export function noManagedKeys(): Refusal {
 
 /** A request that has passed its checks. */
 export type KeyPlan = {
-  readonly key: KeyFacts;
+  readonly key: PublicKeyInfo;
   /** A key that is there already. */
   readonly pair?: KeyPair;
   readonly finish: (pair: KeyPair) => Promise<Response>;
 };
 
-function typeOf(key: KeyFacts): KeyType {
+function typeOf(key: PublicKeyInfo): KeyType {
   // wantedKey has checked the size.
   return (
     key.type === 'ed25519' ? key.type : `${key.type === 'rsa' ? 'rsa-' : 'ecdsa-p'}${key.bits}`

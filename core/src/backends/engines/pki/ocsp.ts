@@ -5,10 +5,10 @@ import { type Bytes, EMPTY, fromBase64Lines, toBase64 } from '../../../base/byte
 import { dataBytes } from '../../../base/footprint.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
-  isAskedOf,
+  matchesIssuer,
   readStatusRequest,
   type Status,
-  type StatusQuestion,
+  type StatusQuery,
   signStatuses,
   statusResponse,
 } from '../../../base/x509/responder.ts';
@@ -82,7 +82,7 @@ async function respond(place: Call, path: string, encoded = ''): Promise<Respons
 /** The default issuer answers "unknown" for the certificates of strangers. */
 async function responderFor(
   call: Call,
-  { hash, nameHash, keyHash }: StatusQuestion,
+  { hash, nameHash, keyHash }: StatusQuery,
 ): Promise<Issuer | undefined> {
   const { tx, view, instance, env } = call;
   const catalog = await getCatalog(view);
@@ -97,7 +97,7 @@ async function responderFor(
   );
 }
 
-async function issuersByHashes({ view, env }: ReadPlace, hash: StatusQuestion['hash']): Promise<ByHashes> {
+async function issuersByHashes({ view, env }: ReadPlace, hash: StatusQuery['hash']): Promise<ByHashes> {
   const found = new Map<string, readonly string[]>();
   const pace = paceOf(env);
   for (const issuer of (await getCatalog(view)).issuers) {
@@ -116,10 +116,10 @@ function hashesKey(nameHash: Bytes, keyHash: Bytes): string {
 async function statusOf(
   { view, env }: Place,
   { issuer, certificate }: Authority,
-  question: StatusQuestion,
+  question: StatusQuery,
   isUnified: boolean,
 ): Promise<Status> {
-  if (!isAskedOf(env, question, certificate)) return 'unknown';
+  if (!matchesIssuer(env, question, certificate)) return 'unknown';
   for (const prefix of listedPrefixes(issuer, isUnified)) {
     const [key] = await view.scan(`${prefix}${serialHex(question.serial)}/`, 1);
     if (key !== undefined) return listedEntry(key).time;

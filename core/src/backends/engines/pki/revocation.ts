@@ -1,6 +1,6 @@
 /** Records revocations. Each costs three small entries, however long the CRL is: its next reader has it rebuilt. */
 
-import { shownTime, withTimeTexts } from '../../../base/as-migrated.ts';
+import { displayTime, withTimeTexts } from '../../../base/as-migrated.ts';
 import { EMPTY, equalConstantTime } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -68,7 +68,7 @@ export async function revokeCertificate(place: Place, certificate: Certificate):
   const { time, list } = revocation;
   const signers = catalog.issuers.filter((issuer) => authorityOf(issuer) === list);
   return {
-    data: { ...shownRevocation(time, shownTime(revocation, 'time')), state: 'revoked' },
+    data: { ...shownRevocation(time, displayTime(revocation, 'time')), state: 'revoked' },
     warnings: missingListWarnings(catalog, signers),
   };
 }

@@ -3,7 +3,7 @@ import { createPrivateKey } from 'node:crypto';
 import { test } from 'node:test';
 import { EMPTY } from '../../../base/bytes.ts';
 import { UNPACED } from '../../../base/pace.ts';
-import { visitList } from '../../../base/x509/write-list.ts';
+import { visitCrlEntries } from '../../../base/x509/write-crl.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
@@ -61,7 +61,7 @@ test('a CRL of several parts comes back from storage as it was built', async () 
   });
   const built = await read('crl');
   const serials = new Set<bigint>();
-  await visitList(Buffer.from(built, 'base64'), UNPACED, ({ serial }) => serials.add(serial));
+  await visitCrlEntries(Buffer.from(built, 'base64'), UNPACED, ({ serial }) => serials.add(serial));
   assert.equal(serials.size, 1000);
   assert.equal((await read('crl/pem')).replace(/-----[^-]+-----|\n/g, ''), built);
 });

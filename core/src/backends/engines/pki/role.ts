@@ -10,10 +10,10 @@ import {
   type Profile,
 } from '../../../base/certificate-profile.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { PATH_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { KeyFacts } from '../../../base/x509/key-facts.ts';
+import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import { isObjectId } from '../../../base/x509/write-values.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
@@ -115,7 +115,7 @@ export function checkUsageIds({ ext_key_usage_oids }: Role): void {
     throw badRequest(`${JSON.stringify(wrong)} could not be parsed as a valid oid for an extended key usage`);
 }
 
-export function roleProfile(role: Role, key: KeyFacts): Profile {
+export function roleProfile(role: Role, key: PublicKeyInfo): Profile {
   const flags: Json = {
     serverauth: role.server_flag,
     clientauth: role.client_flag,
@@ -143,7 +143,11 @@ export function membersOf(value: unknown): Json {
 
 /** An object id, or the JSON text of one with its qualifiers. */
 export function parsePolicy(given: string): CertificatePolicy {
-  const { oid, cps = '', notice = '' } = given.startsWith('{') ? membersOf(jsonIn(given)) : { oid: given };
+  const {
+    oid,
+    cps = '',
+    notice = '',
+  } = given.startsWith('{') ? membersOf(tryParseJson(given)) : { oid: given };
   if (
     typeof oid !== 'string' ||
     !isObjectId(oid) ||

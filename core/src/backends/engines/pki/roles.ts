@@ -3,7 +3,7 @@
 import { pkiRole, pkiRoles, ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { isCidr } from '../../../base/cidr.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
@@ -99,7 +99,7 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
 /** Terraform sends policies with qualifiers as one JSON text, whose commas separate nothing. */
 function policiesIn(given: unknown): readonly string[] | undefined {
   const policies =
-    typeof given === 'string' && given.length <= DOCUMENT_LETTERS_MAX ? jsonIn(given) : undefined;
+    typeof given === 'string' && given.length <= DOCUMENT_LETTERS_MAX ? tryParseJson(given) : undefined;
   return Array.isArray(policies)
     ? policies.map((one) => JSON.stringify(parsePolicy(JSON.stringify(one))))
     : undefined;

@@ -4,8 +4,13 @@ import { pkiSignIntermediate, pkiSignSelfIssued } from '@holdfast/api/endpoints/
 import { equalConstantTime, fromHex } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { AUTHORITY_KEY_ID, NAME_CONSTRAINTS, readCertificate } from '../../../base/x509/certificate.ts';
-import { keyFactsOf } from '../../../base/x509/key-facts.ts';
-import { type Draft, newSerial, signCertificate, subjectKeyExtension } from '../../../base/x509/sign.ts';
+import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
+import {
+  type CertificateTemplate,
+  newSerial,
+  signCertificate,
+  subjectKeyExtension,
+} from '../../../base/x509/sign.ts';
 import type { Extensions } from '../../../base/x509/write-values.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -43,7 +48,7 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
   const naming = await namingOf(env, role, fields, csr);
   const lifetime = lifetimeOf(call, role, fields);
   const holder = fields.use_csr_values ? verbatimParts(csr) : { ...naming, extensions: [] };
-  const draft: Draft = {
+  const draft: CertificateTemplate = {
     ...holder,
     serial: newSerial(env.entropy),
     publicKey: csr.publicKey,
@@ -101,7 +106,7 @@ async function signSelfIssued(call: Call<typeof pkiSignSelfIssued>): Promise<Res
   if (!equalConstantTime(given.issuer, given.subject))
     throw badRequest('given certificate is not self-issued');
   const authority = await authorityFor(call, fields.issuer_ref);
-  const type = keyFactsOf(given.publicKey)?.type;
+  const type = publicKeyInfoOf(given.publicKey)?.type;
   if (fields.require_matching_certificate_algorithms && type !== authority.key.type)
     throw badRequest(
       `signing certificate's public key algorithm (${authority.key.type}) does not match submitted certificate's (${type}), and require_matching_certificate_algorithms is true`,

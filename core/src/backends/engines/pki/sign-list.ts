@@ -9,12 +9,12 @@ import { isSignedBy } from '../../../base/x509/signature.ts';
 import { Malformed } from '../../../base/x509/values.ts';
 import {
   CRL_NUMBER,
+  type CrlEntry,
   DELTA_CRL,
-  type ListEntry,
-  signList,
-  visitList,
-  writeEntry,
-} from '../../../base/x509/write-list.ts';
+  signCrl,
+  visitCrlEntries,
+  writeCrlEntry,
+} from '../../../base/x509/write-crl.ts';
 import { type Extensions, isObjectId } from '../../../base/x509/write-values.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -47,7 +47,7 @@ function checkedAuthority(call: ListCall): Promise<Authority> {
 async function signed(
   { env, fields }: ListCall,
   authority: Authority,
-  entries: readonly ListEntry[],
+  entries: readonly CrlEntry[],
   extensions: Extensions = [],
 ): Promise<Json> {
   const pace = paceOf(env);
@@ -57,18 +57,18 @@ async function signed(
     baseNumber: fields.delta_crl_base_number < 0 ? undefined : fields.delta_crl_base_number,
     thisUpdate,
     nextUpdate: thisUpdate + fields.next_update,
-    entries: await mapPaced(entries, pace, writeEntry),
+    entries: await mapPaced(entries, pace, writeCrlEntry),
     extensions,
   };
-  const der = await signList(authority, draft, pace);
+  const der = await signCrl(authority, draft, pace);
   return { crl: fields.format.toLowerCase() === 'der' ? toBase64(der) : `${await listPem(env, der)}\n` };
 }
 
 async function combine(call: Call<typeof pkiResignCrls>): Promise<Response> {
   const authority = await checkedAuthority(call);
-  const entries = new Map<bigint, ListEntry>();
+  const entries = new Map<bigint, CrlEntry>();
   const warnings: string[] = [];
-  const take = (entry: ListEntry): void => {
+  const take = (entry: CrlEntry): void => {
     const known = entries.get(entry.serial) ?? entry;
     if (known.time !== entry.time)
       warnings.push(
@@ -80,7 +80,7 @@ async function combine(call: Call<typeof pkiResignCrls>): Promise<Response> {
     const blocks = blocksIn(given, LIST_LETTERS_MAX);
     if (blocks.length === 0) throw badRequest(`failed decoding crl ${at}: invalid crl; it has no PEM block`);
     for (const { der } of blocks) {
-      const list = await visitList(der, paceOf(call.env), take).catch((failure: unknown) => {
+      const list = await visitCrlEntries(der, paceOf(call.env), take).catch((failure: unknown) => {
         throw failure instanceof Malformed ? badRequest(`failed decoding crl ${at}: malformed crl`) : failure;
       });
       if (!(await isSignedBy(call.env, list, authority.certificate.publicKey)))
@@ -96,7 +96,7 @@ async function signGiven(call: Call<typeof pkiSignRevocationList>): Promise<Resp
   const entries = await mapPaced(
     itemsOf('revoked_certs', call.fields.revoked_certs),
     paceOf(call.env),
-    (item, at): ListEntry => {
+    (item, at): CrlEntry => {
       const { serial_number, revocation_time, extensions } = membersOf(item);
       const serial = parseSerial(scalar(serial_number));
       if (serial === undefined) throw badRequest(`failed parsing serial_number from entry ${at}`);

@@ -14,7 +14,7 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
-import type { ListEntry } from '../../../base/x509/write-list.ts';
+import type { CrlEntry } from '../../../base/x509/write-crl.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Page } from '../../../model/logical/page.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -68,7 +68,7 @@ export function listedKeys(serial: string, revocation: Revocation): readonly str
     .map((list) => listedKey(serial, { ...revocation, list }));
 }
 
-export function listedEntry(key: string): ListEntry {
+export function listedEntry(key: string): CrlEntry {
   const [serial, seconds] = key.split('/').slice(-2);
   return { serial: BigInt(`0x${serial}`), time: 1000 * Number(seconds) };
 }

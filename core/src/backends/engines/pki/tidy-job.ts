@@ -2,7 +2,7 @@
 
 import { AUTO_TIDY_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
 import { utf8 } from '../../../base/bytes.ts';
-import { isAhead } from '../../../base/steady-clock.ts';
+import { isFarFuture } from '../../../base/steady-clock.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
@@ -81,7 +81,7 @@ async function dueTime(
   mount: MountEntry,
   activeSince: number,
 ): Promise<number> {
-  const past = (time = 0) => (isAhead(time, env.clock.now()) ? 0 : time);
+  const past = (time = 0) => (isFarFuture(time, env.clock.now()) ? 0 : time);
   if (run?.state === 'Running')
     return run.settings.pause_duration > 0 ? past(run.time) + run.settings.pause_duration : 0;
   const config = await autoTidyConfig.get(view);

@@ -9,7 +9,7 @@ import { inRanges, isCidr } from '../../../base/cidr.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { mustSpendHere } from '../../../base/single-use.ts';
+import { refuseSingleUseInCopy } from '../../../base/single-use.ts';
 import { route } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { FindRevived } from '../../../model/logical/lost-writes.ts';
@@ -67,7 +67,7 @@ export const verifyRoute = route(sshVerify, {
       ? await getJson<Password>(view, entryOf(env, otp))
       : undefined;
     if (password === undefined || password.expireTime <= env.clock.now()) throw badRequest('OTP not found');
-    mustSpendHere(env, 'a one-time password', password.creationTime);
+    refuseSingleUseInCopy(env, 'a one-time password', password.creationTime);
     view.delete(entryOf(env, otp));
     return { data: { ip: password.ip, role_name: password.role, username: password.username } };
   },

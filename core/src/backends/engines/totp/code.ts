@@ -2,7 +2,7 @@
 
 import { totpCode } from '@holdfast/api/endpoints/totp';
 import { badRequest } from '../../../base/refusal.ts';
-import { mustSpendHere } from '../../../base/single-use.ts';
+import { refuseSingleUseInCopy } from '../../../base/single-use.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { getKey, type Key } from './key.ts';
@@ -22,7 +22,7 @@ async function validate(call: Call): Promise<Response> {
   const { env, fields } = call;
   const key = await existingKey(call);
   if (!fields.code) throw badRequest('the code value is required');
-  mustSpendHere(env, 'a TOTP code');
+  refuseSingleUseInCopy(env, 'a TOTP code');
   const matching = await matchingPeriods(env, key, fields.code);
   if (matching.length === 0) return { data: { valid: false } };
   const spent = await getSpent(call, fields.name, key);

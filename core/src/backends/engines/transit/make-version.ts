@@ -2,7 +2,7 @@
 
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, concat, fromBase64, toBase64 } from '../../../base/bytes.ts';
-import type { Asker } from '../../../base/crypto.ts';
+import type { Requester } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import { internalError } from './failure.ts';
 import type { KeyVersion } from './key.ts';
@@ -21,7 +21,7 @@ export type VersionOptions = {
 };
 
 /** What new keys are made with, and for whom. */
-export type Maker = Asker & { readonly env: Env };
+export type Maker = Requester & { readonly env: Env };
 
 export async function makeVersion(maker: Maker, options: VersionOptions): Promise<KeyVersion> {
   const { env } = maker;

@@ -1,6 +1,6 @@
 /** A key as clients see it: settings, and what is public of its usable versions. */
 
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { certificateChain, pem } from '../../../base/x509/pem.ts';
@@ -73,7 +73,7 @@ export async function shownKey(
 function shownRecovered(env: Env, key: Key, { settings, version }: RecoveredKey, context?: Bytes): Json {
   return {
     type: settings.type,
-    creation_time: shownTime(version, 'creationTime'),
+    creation_time: displayTime(version, 'creationTime'),
     ...(version.publicKey !== undefined && {
       public_key: publicKey(env, { ...key, ...settings }, version, context),
     }),
@@ -81,7 +81,7 @@ function shownRecovered(env: Env, key: Key, { settings, version }: RecoveredKey,
 }
 
 function shownEvent(event: Event): Json {
-  return { time: shownTime(event, 'time'), version: event.version };
+  return { time: displayTime(event, 'time'), version: event.version };
 }
 
 function derivation(key: Key): Json {
@@ -99,7 +99,7 @@ function shownVersion(env: Env, key: Key, version: KeyVersion, name: string, con
     name,
     public_key: publicKey(env, key, version, context),
     certificate_chain: certificateChain(version.certificates ?? []),
-    creation_time: shownTime(version, 'creationTime'),
+    creation_time: displayTime(version, 'creationTime'),
   };
 }
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Asker } from '../../../base/crypto.ts';
+import type { Requester } from '../../../base/crypto.ts';
 import { addMount } from '../../../model/mounts/lifecycle.ts';
 import { runJobs } from '../../../requests/kernel/testing/mounts.ts';
 import { base64, transitWorld } from '../../../testing/backends/transit.ts';
@@ -15,7 +15,7 @@ test('each mount has a turn of its own for its new keys, and rotation by time ha
   await store.transact((tx) => addMount(tx, deps, { table: 'mounts', path: 'other', type: 'transit' }));
   const { keys } = env.crypto;
   const turns: string[] = [];
-  const generate = (_: string, { turn }: Asker) => {
+  const generate = (_: string, { turn }: Requester) => {
     turns.push(turn);
     return keys.generate('rsa-2048', { turn });
   };

@@ -4,7 +4,7 @@
  */
 
 import { isObject } from '@holdfast/api/values';
-import { shownTime, withTimeTexts } from '../../../base/as-migrated.ts';
+import { displayTime, withTimeTexts } from '../../../base/as-migrated.ts';
 import {
   type Bytes,
   concat,
@@ -115,7 +115,7 @@ const NO_ENTRY: Json = {
 };
 
 function eventEntry(event: Event | undefined): Json | null {
-  return event === undefined ? null : { time: shownTime(event, 'time'), version: event.version };
+  return event === undefined ? null : { time: displayTime(event, 'time'), version: event.version };
 }
 
 function entryOf(env: Env, key: Key, version: KeyVersion): Json {
@@ -124,7 +124,7 @@ function entryOf(env: Env, key: Key, version: KeyVersion): Json {
     ...(version.secret !== undefined && { key: version.secret }),
     // Go takes an empty text for a key of no bytes, with which anybody could compute a valid HMAC.
     hmac_key: version.hmacKey || null,
-    time: shownTime(version, 'creationTime'),
+    time: displayTime(version, 'creationTime'),
     creation_time: Math.floor(version.creationTime / 1000),
     convergent_version: version.convergentVersion ?? 0,
     ...(version.certificates && { certificate_chain: version.certificates }),

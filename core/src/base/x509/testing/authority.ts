@@ -5,7 +5,7 @@
 import { webcrypto } from 'node:crypto';
 import { type Bytes, toBase64, utf8 } from '../../bytes.ts';
 import { BIT_STRING, element, elementsIn, INTEGER, SEQUENCE } from '../../der.ts';
-import type { HttpQuestion, HttpReply } from '../../outside.ts';
+import type { HttpReply, OutboundRequest } from '../../outside.ts';
 
 await import('reflect-metadata');
 const x509 = await import('@peculiar/x509');
@@ -193,7 +193,7 @@ export type Responder = {
     method?: string;
     hash?: 'SHA-1';
   };
-  answer(question: HttpQuestion): Promise<HttpReply>;
+  answer(question: OutboundRequest): Promise<HttpReply>;
 };
 
 /** Answers for certificates of `issuer`. Its clock is `now`. */

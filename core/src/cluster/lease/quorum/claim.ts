@@ -1,7 +1,7 @@
 /** The value of the lease record: who has claimed the lease last, and whose promises count. Pure. */
 
 import { isObject } from '@holdfast/api/values';
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { Term } from './ports.ts';
 
@@ -25,7 +25,7 @@ export function encodeClaim(claim: Claim): string {
 
 /** Undefined for a damaged value, which the next claim replaces. */
 export function decodeClaim(stored: string): Claim | undefined {
-  const document = jsonIn(stored);
+  const document = tryParseJson(stored);
   if (!isObject(document)) return undefined;
   const { format, term, node, edition, generation, voters, ms } = document;
   if (typeof format === 'number' && format > FORMAT)

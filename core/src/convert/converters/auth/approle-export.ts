@@ -12,8 +12,8 @@ import {
   SECRET_IDS,
   type SecretId,
 } from '../../../backends/auth/approle/secret-id.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
-import { fromBase64, textIn, toBase64, utf8 } from '../../../base/bytes.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
+import { fromBase64, toBase64, tryText, utf8 } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
@@ -85,7 +85,7 @@ async function putRole(item: ExportItem, role: Role, key: string): Promise<void>
 
 /** Undefined for a key that is not text. */
 function keyText({ key }: Role): string | undefined {
-  const text = textIn(fromBase64(key));
+  const text = tryText(fromBase64(key));
   return text !== undefined && toBase64(utf8(text)) === key ? text : undefined;
 }
 
@@ -140,9 +140,9 @@ function storedSecretId(secretId: SecretId): object {
     accessor: 'secret_id_accessor',
     numUses: 'secret_id_num_uses',
     ttlMs: asDuration('secret_id_ttl'),
-    creationTime: () => ({ creation_time: shownTime(secretId, 'creationTime') }),
-    lastUpdatedTime: () => ({ last_updated_time: shownTime(secretId, 'lastUpdatedTime') }),
-    expirationTime: () => ({ expiration_time: shownTime(secretId, 'expirationTime') ?? ZERO_TIME }),
+    creationTime: () => ({ creation_time: displayTime(secretId, 'creationTime') }),
+    lastUpdatedTime: () => ({ last_updated_time: displayTime(secretId, 'lastUpdatedTime') }),
+    expirationTime: () => ({ expiration_time: displayTime(secretId, 'expirationTime') ?? ZERO_TIME }),
     asMigrated: { omitted: 'the texts of the times' },
     metadata: 'metadata',
     cidrList: 'cidr_list',

@@ -14,7 +14,7 @@ import {
 import { type AuthType, ROLES } from '../../../backends/auth/aws/role.ts';
 import { STS_ROLES, type StsRole } from '../../../backends/auth/aws/sts-roles.ts';
 import { ACCESS_TIDY, DENY_TIDY, type Settings } from '../../../backends/auth/aws/tidy.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
@@ -129,9 +129,9 @@ function instanceFields(item: ExportItem): Json {
     nonce: 'client_nonce',
     isSingleLogin: 'disallow_reauthentication',
     pendingTime: 'pending_time',
-    creationTime: () => ({ creation_time: shownTime(entry, 'creationTime') }),
-    lastUpdatedTime: () => ({ last_updated_time: shownTime(entry, 'lastUpdatedTime') }),
-    expirationTime: () => ({ expiration_time: shownTime(entry, 'expirationTime') }),
+    creationTime: () => ({ creation_time: displayTime(entry, 'creationTime') }),
+    lastUpdatedTime: () => ({ last_updated_time: displayTime(entry, 'lastUpdatedTime') }),
+    expirationTime: () => ({ expiration_time: displayTime(entry, 'expirationTime') }),
     asMigrated: TIME_TEXTS,
   });
 }
@@ -139,8 +139,8 @@ function instanceFields(item: ExportItem): Json {
 async function exportDeniedTag(item: ExportItem): Promise<void> {
   const entry = item.json<DeniedTag>();
   const fields = fieldsOf(entry, {
-    creationTime: () => ({ creation_time: shownTime(entry, 'creationTime') }),
-    expirationTime: () => ({ expiration_time: shownTime(entry, 'expirationTime') }),
+    creationTime: () => ({ creation_time: displayTime(entry, 'creationTime') }),
+    expirationTime: () => ({ expiration_time: displayTime(entry, 'expirationTime') }),
     asMigrated: TIME_TEXTS,
   });
   item.put(STORED.denyList + toBase64(utf8(tagIn(item.name))), fields);

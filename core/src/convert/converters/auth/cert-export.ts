@@ -5,7 +5,7 @@ import { certificatesIn, getRole, ROLES } from '../../../backends/auth/cert/role
 import { EMPTY, fromHex, toBase64 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { eachSerial } from '../../../base/x509/revocation-list.ts';
-import { wholeNumber } from '../../../base/x509/values.ts';
+import { readInteger } from '../../../base/x509/values.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { fieldsOf, goTimeOf } from '../../contract/fields.ts';
@@ -42,7 +42,7 @@ async function exportList(item: ExportItem): Promise<void> {
   const pace = paceOf(item.env);
   for (const group of origin.groups) {
     for (const serial of eachSerial((await item.view.get(serialsKey(group, item.name))) ?? EMPTY)) {
-      serials[wholeNumber(serial).toString()] = {};
+      serials[readInteger(serial).toString()] = {};
       await pace();
     }
   }

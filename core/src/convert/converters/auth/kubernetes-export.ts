@@ -2,7 +2,7 @@
 import { CONFIG, type Config } from '../../../backends/auth/kubernetes/config.ts';
 import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
 import { ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { groupFactorKey } from '../../../model/identity/keys.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { fieldsOf } from '../../contract/fields.ts';
@@ -116,5 +116,7 @@ function strictSelector(selector: string): string {
     !Object.entries(labels)
       .flat()
       .some((text) => YAML_SCALAR.test(text));
-  return isPlainYaml || jsonIn(selector) !== undefined ? selector : JSON.stringify({ matchLabels: labels });
+  return isPlainYaml || tryParseJson(selector) !== undefined
+    ? selector
+    : JSON.stringify({ matchLabels: labels });
 }

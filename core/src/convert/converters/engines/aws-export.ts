@@ -14,7 +14,7 @@ import {
   STATIC_ROLES,
   type StaticRole,
 } from '../../../backends/engines/aws/static-role.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { asDuration, fieldsOf, goTimeOf, refused } from '../../contract/fields.ts';
@@ -176,7 +176,7 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
     fieldsOf(key, {
       keys: (keys) => ({ access_key: keys.accessKeyId, secret_key: keys.secretAccessKey }),
       expireTime: () => ({
-        expiration: isAssumed ? goTimeOf(item.now + NEVER_MS) : shownTime(key, 'expireTime'),
+        expiration: isAssumed ? goTimeOf(item.now + NEVER_MS) : displayTime(key, 'expireTime'),
       }),
       asMigrated: { omitted: 'in expiration' },
       previousKeyId: { omitted: 'the next rotation deletes it, as the older of two keys' },

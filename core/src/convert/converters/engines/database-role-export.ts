@@ -15,7 +15,7 @@ import {
 import { accountOf, type Role, type StaticRole } from '../../../backends/engines/database/role.ts';
 import { isPrivateKey } from '../../../backends/engines/database/rsa-key.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
-import { jsonIn, sameJson } from '../../../base/json.ts';
+import { sameJson, tryParseJson } from '../../../base/json.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { asDuration, fieldsOf } from '../../contract/fields.ts';
@@ -175,7 +175,7 @@ function aclRulesOf(creation: Statements): Statements {
     throw new Unconvertible(
       'the target does not fill {{name}} in ACL rules, so all users would share those keys',
     );
-  if (creation.length === 0 || (creation.length === 1 && sameJson(jsonIn(creation[0] ?? ''), rules)))
+  if (creation.length === 0 || (creation.length === 1 && sameJson(tryParseJson(creation[0] ?? ''), rules)))
     return creation;
   return rules.length === 0 ? [] : [JSON.stringify(rules)];
 }

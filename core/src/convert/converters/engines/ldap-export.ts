@@ -11,7 +11,7 @@ import type { Borrowed } from '../../../backends/engines/ldap/library/loans.ts';
 import { SETS } from '../../../backends/engines/ldap/library/sets.ts';
 import { MANAGED } from '../../../backends/engines/ldap/managed.ts';
 import { STATIC_ROLES, type StaticRole } from '../../../backends/engines/ldap/static/role.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
@@ -70,7 +70,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
           ...storedDirectoryFields(settings, password.current),
           credential_type: CREDENTIAL_TYPES.lastIndexOf(config.usesPhrases ? 'phrase' : 'password'),
           last_bind_password: password.previous ?? '',
-          last_bind_password_rotation: password.isRotated ? shownTime(password, 'time') : ZERO_TIME,
+          last_bind_password_rotation: password.isRotated ? displayTime(password, 'time') : ZERO_TIME,
         },
       }),
       usesPhrases: { omitted: 'in credential_type' },

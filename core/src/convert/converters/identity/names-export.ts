@@ -1,6 +1,6 @@
 /** The IDs, names and metadata of entities, groups and their aliases, as the target takes them. */
 import type { Encodable } from '@holdfast/api/protobuf-writer';
-import { type Migrated, shownTime } from '../../../base/as-migrated.ts';
+import { displayTime, type Migrated } from '../../../base/as-migrated.ts';
 import type { StringMap } from '../../../model/identity/alias.ts';
 import { localKey } from '../../../model/identity/keys.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -86,6 +86,6 @@ export function timeDecisions(timed: Timed): Record<keyof Timed, () => Json> {
 }
 
 function exactTime(timed: Timed, field: 'creationTime' | 'lastUpdateTime'): Encodable<typeof TIME> {
-  const fraction = FRACTION.exec(shownTime(timed, field) ?? '')?.[1];
+  const fraction = FRACTION.exec(displayTime(timed, field) ?? '')?.[1];
   return { ...timeMessage(timed[field]), ...(fraction && { nanos: Number(fraction.padEnd(9, '0')) }) };
 }

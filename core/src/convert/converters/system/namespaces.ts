@@ -2,7 +2,7 @@
 import { uuid } from '../../../base/ids.ts';
 import {
   isNamespaceId,
-  NAMESPACE_ID_LETTERS,
+  NAMESPACE_ID_LENGTH,
   type Namespace,
   namespaceId,
   namespacePath,
@@ -77,7 +77,7 @@ export async function convertNamespace(
     await checkPlace(inNamespace(call.tx, parent.namespace), namespace);
     mounts = await readMountRows(call.env, call.source, prefix);
     await call.useFeature('namespaces');
-    if (namespace.id.length > NAMESPACE_ID_LETTERS) await call.useFeature('long-namespace-ids');
+    if (namespace.id.length > NAMESPACE_ID_LENGTH) await call.useFeature('long-namespace-ids');
     storeNamespace(call.tx, {
       ...namespace,
       parentId: namespaceId(parent.namespace),

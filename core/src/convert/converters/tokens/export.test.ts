@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { text, textIn } from '../../../base/bytes.ts';
+import { text, tryText } from '../../../base/bytes.ts';
 import { putSecretLease, type SecretLease } from '../../../model/leases/lease.ts';
 import { beginGrace } from '../../../model/tokens/grace.ts';
 import { leaseKey, TOKEN_PREFIX } from '../../../model/tokens/keys.ts';
@@ -249,6 +249,6 @@ test('a token whose creator in another namespace is disabled does not return, al
   const disabled = await exported(site, options);
   assert.match(disabled.losses.join('\n'), /^team\/auth\/token\/ .*entity of its creator is disabled/m);
   const holdsChild = ({ target }: Exported) =>
-    [...target.scan('')].some(({ value }) => textIn(value())?.includes(child));
+    [...target.scan('')].some(({ value }) => tryText(value())?.includes(child));
   assert.deepEqual([enabled, disabled].map(holdsChild), [true, false]);
 });

@@ -2,7 +2,7 @@
  * The inverse of `lease.ts`: the lease of a secret, under its own ID. One that has ended is exported too, because its secret may still
  * exist in a database or a cloud. It arrives expired, and without its failed attempts, so the target revokes it at once.
  */
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import { leaseAsAssumed } from '../../../model/leases/assumed-renewal.ts';
@@ -82,9 +82,9 @@ async function putLease(item: ExportItem, { mount, home }: Engine, lease: Secret
       ...(holder === undefined && { renewable: false }),
       internal_data: internal,
     },
-    issue_time: shownTime(lease, 'issueTime'),
-    expire_time: shownTime({ ...lease, expireTime }, 'expireTime'),
-    last_renewal_time: shownTime(assumed, 'lastRenewal') ?? ZERO_TIME,
+    issue_time: displayTime(lease, 'issueTime'),
+    expire_time: displayTime({ ...lease, expireTime }, 'expireTime'),
+    last_renewal_time: displayTime(assumed, 'lastRenewal') ?? ZERO_TIME,
     version: 1,
   });
   if (holder === undefined) return;

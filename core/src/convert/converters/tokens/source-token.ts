@@ -5,8 +5,8 @@
  * Every item asks the source itself, and depends on no other item.
  */
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, concat, textIn, toHex, utf8 } from '../../../base/bytes.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { type Bytes, concat, toHex, tryText, utf8 } from '../../../base/bytes.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { TOKEN_DEPTH_MAX } from '../../../base/limits.ts';
 import { type Namespace, namespaceSuffixOf, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { innerToken } from '../../../model/tokens/imported/long-token.ts';
@@ -61,7 +61,7 @@ export async function liveToken(item: Item, text: string): Promise<LiveToken | '
 
 /** What reports and exclusions call a token, below `auth/token/`. */
 export function reportedPath(name: string, value: Bytes): string {
-  return pathOf(name, jsonIn(textIn(value) ?? ''));
+  return pathOf(name, tryParseJson(tryText(value) ?? ''));
 }
 
 /** `item` at the token mount of a namespace; undefined when that is not converted. */
@@ -119,7 +119,7 @@ async function stateOf(item: Item, text: string): Promise<State> {
 }
 
 async function stateIn(store: Item, name: string, value: Bytes): Promise<State> {
-  const fields = jsonIn(textIn(value) ?? '');
+  const fields = tryParseJson(tryText(value) ?? '');
   if (store.isExcluded(pathOf(name, fields))) return { kind: 'excluded' };
   const stored = new Stored(inLowerCase(fields));
   const [text, path, numUses] = [stored.text('id'), stored.text('path'), usesOf(stored)];

@@ -8,7 +8,7 @@ import { isObject } from '@holdfast/api/values';
 import { type Bytes, toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Clock } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
-import { jsonIn } from '../../../base/json.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { type Namespace, namespaceId, relativeTo, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { creatorEntityState } from '../../../model/logical/caller.ts';
@@ -181,7 +181,7 @@ export class TargetTokens {
     const entry = await lookupTokenById(tx, { env: { clock: this.#clock } }, id);
     if (entry === undefined || !isWrappingToken(entry)) return undefined;
     const stored = await getJson<{ readonly response: string }>(tx, wrappedResponseKey(id));
-    const response = jsonIn(stored?.response ?? '');
+    const response = tryParseJson(stored?.response ?? '');
     const auth = isObject(response) && response['auth'];
     return isObject(auth) && typeof auth['client_token'] === 'string' ? auth['client_token'] : undefined;
   }

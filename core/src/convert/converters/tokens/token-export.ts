@@ -1,7 +1,7 @@
 /** The inverse of `token.ts`: a service token with its accessor, its link to its parent, and its lease. */
 import { isObject } from '@holdfast/api/values';
 import { getRole } from '../../../backends/auth/token/role.ts';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import { namespaceId, namespacePath, relativeTo, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
@@ -96,9 +96,9 @@ export async function putToken(
     client_token: text,
     path,
     auth: { ...authOf(assumed), client_token: text, creation_path: path, orphan: !parent, ...auth },
-    issue_time: shownTime(entry, 'creationTime'),
-    expire_time: graceEnd ? goTimeOf(graceEnd) : (shownTime(entry, 'expireTime') ?? ZERO_TIME),
-    last_renewal_time: shownTime(assumed, 'lastRenewalTime') ?? ZERO_TIME,
+    issue_time: displayTime(entry, 'creationTime'),
+    expire_time: graceEnd ? goTimeOf(graceEnd) : (displayTime(entry, 'expireTime') ?? ZERO_TIME),
+    last_renewal_time: displayTime(assumed, 'lastRenewalTime') ?? ZERO_TIME,
     version: 1,
   });
 }

@@ -1,7 +1,7 @@
 /** From an activation token to a link: unwrapped at the primary's API, or opened with this cluster's own key. */
 
 import { isPassingStatus } from '@holdfast/api/retry';
-import { OUTAGE_STATUS, statusAfterCheck } from '../../../base/outage.ts';
+import { OUTAGE_STATUS, statusForFailedCheck } from '../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
@@ -57,7 +57,7 @@ async function unwrap(deps: Deps, options: Options): Promise<Json> {
         ENROLL_TEXT.unwrapRefused(error.status, error.reason),
       );
     throw new Refusal(
-      statusAfterCheck(error),
+      statusForFailedCheck(error),
       ENROLL_TEXT.unwrapFailed(error instanceof Error ? error.message : 'the primary was not reached'),
     );
   }

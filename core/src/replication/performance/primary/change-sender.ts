@@ -6,7 +6,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, toBase64 } from '../../../base/bytes.ts';
-import { HEARTBEAT_MS, HTTP_REQUESTS_IN_FLIGHT_MAX, SYNC_QUESTIONS_MAX } from '../../../base/limits.ts';
+import { HEARTBEAT_MS, HTTP_REQUESTS_IN_FLIGHT_MAX, SYNC_REQUESTS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { ALL_MOUNTS, heldMounts, intersection, sameMounts } from '../../../model/mounts/mount-set.ts';
@@ -39,7 +39,7 @@ import { FilteredFeed } from './filtered-feed.ts';
 import type { Source } from './source.ts';
 
 /** Sync requests and check requests that may wait. A secondary sends no more. */
-const QUEUED_REQUESTS_MAX = 2 * SYNC_QUESTIONS_MAX;
+const QUEUED_REQUESTS_MAX = 2 * SYNC_REQUESTS_MAX;
 
 const PAUSE_POLL_MS = 250;
 

@@ -3,7 +3,7 @@
  * Numbers stay as they were written, as in a client's request.
  */
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, joined, text } from '../../../base/bytes.ts';
+import { type Bytes, concatInSteps, text } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { readJsonExact } from '../../../base/json.ts';
 import { jsonBytes } from '../../../base/json-text.ts';
@@ -64,7 +64,7 @@ export class CallBodies {
     const ahead = this.#received?.id === id ? this.#received.parts : [];
     if (ahead.length > 0) this.#received = undefined;
     const pace = paceOf(this.#env);
-    const whole = ahead.length === 0 ? body : await runPaced(joined([...ahead, body]), pace);
+    const whole = ahead.length === 0 ? body : await runPaced(concatInSteps([...ahead, body]), pace);
     const document = await runPaced(readJsonExact(text(whole)), pace);
     if (!isObject(document)) throw new MalformedFrame('the body of a call or reply is not a JSON object');
     return document;

@@ -1,10 +1,10 @@
 /** Runs what reaches beyond the cluster: with a deadline, and no longer than this node has its role. */
 
-import { type Aws, changesNothing } from '../../../base/aws.ts';
+import { type Aws, isReadOnlyAction } from '../../../base/aws.ts';
+import type { ConnectionOwner } from '../../../base/connection-owner.ts';
 import type { Databases } from '../../../base/databases.ts';
 import type { Directories } from '../../../base/directories.ts';
 import type { Env, Signal } from '../../../base/env.ts';
-import type { Keeper } from '../../../base/keeper.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
@@ -137,7 +137,7 @@ export function reachFrom(
 }
 
 /** The kernel names the keeper, so that no mount can get the connections of another. */
-function keptFor(outside: Outside, keeper: Keeper): Outside {
+function keptFor(outside: Outside, keeper: ConnectionOwner): Outside {
   const { aws, directories } = outside;
   return {
     ...outside,
@@ -172,7 +172,7 @@ function leasedAws(outside: Outside, admit: Admit): Outside {
   const { aws } = outside;
   if (aws === undefined) return outside;
   const call: Aws['call'] = (one, signal) =>
-    changesNothing(one) ? aws.call(one, signal) : admit(NO_LEASE_FOR_AWS, () => aws.call(one, signal));
+    isReadOnlyAction(one) ? aws.call(one, signal) : admit(NO_LEASE_FOR_AWS, () => aws.call(one, signal));
   return { ...outside, aws: { ...aws, call } };
 }
 

@@ -4,7 +4,14 @@ import type { Env } from '../../../base/env.ts';
 import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../../../base/limits.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { namespaceLabel, namespacePath, sameNamespace } from '../../../base/namespace.ts';
-import { MOST, OverShare, type Owner, ownerOf, type Release, Shares } from '../../../base/shares.ts';
+import {
+  NESTED_FRACTION,
+  OverShare,
+  type Owner,
+  ownerOf,
+  type Release,
+  Shares,
+} from '../../../base/shares.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { findMountInCluster } from '../../../model/mounts/table.ts';
@@ -153,7 +160,7 @@ function createPools({ requests, calls, bodyBytes }: Capacity, env: Env): Pools 
   const unowned = Math.floor(requests * UNOWNED_FRACTION);
   const pools: Pools = {
     requests: new Shares(requests - unowned),
-    request_bodies: new Shares(bodyBytes, MOST),
+    request_bodies: new Shares(bodyBytes, NESTED_FRACTION),
     calls: new Shares(calls),
     stalls: new Stalls(env),
     unowned,

@@ -130,7 +130,7 @@ export class Audience {
   }
 
   hasRoom(owner: Owner): boolean {
-    return this.#shares.room(owner) > 0;
+    return this.#shares.available(owner) > 0;
   }
 
   add(joining: Joining, since: number): Membership {

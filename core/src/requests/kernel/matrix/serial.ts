@@ -2,9 +2,10 @@
  * Handlers whose transactions always conflict with each other, as changes of a mount table do. Side by side, all but one
  * would do their work in vain, up to nine times each; so they wait in line. Only their speed depends on it.
  */
+
+import { FairQueue } from '../../../base/fair-queue.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { ownerOf } from '../../../base/shares.ts';
-import { FairQueue } from '../../../base/turns.ts';
 import type { Pass } from './pass.ts';
 
 const QUEUE: Slot<FairQueue> = { create: () => new FairQueue(1) };

@@ -92,7 +92,7 @@ async function runStep(
   const { env, scope, mounts } = deps;
   const long = mounts.of(facts.mount).pool(LONG_STEPS);
   const owner = ownerOfMount(facts.mount, job.what);
-  if (long.held(owner) > 0 || long.room(owner) === 0) return undefined;
+  if (long.held(owner) > 0 || long.available(owner) === 0) return undefined;
   const step = runTask<unknown>(deps, job, facts, job.step);
   const waiting = createScope(scope.signal);
   const goOn = () => {
@@ -160,7 +160,7 @@ function runTask<T>(
         arrivals: deps.arrivals,
         reach,
         spawn: spawnUnless(signal),
-        spawnRoom: () => instance.pool(SPAWNED).room(ownerOfMount(mount)),
+        spawnRoom: () => instance.pool(SPAWNED).available(ownerOfMount(mount)),
         clusterId: cluster.id(),
         tellWriter: (message) => orAborted(cluster.tellWriter(mount, message), signal),
       }),

@@ -120,7 +120,7 @@ export class Processes {
 
   #start(owner: Owner): Run {
     const { plugins, scope, shares } = this.#deps;
-    if (shares.room(owner) === 0) throw new Fault('too many plugin processes are running');
+    if (shares.available(owner) === 0) throw new Fault('too many plugin processes are running');
     const life = createScope(scope.signal);
     const process = startPlugin(plugins, this.entry, life.signal);
     const run: Run = { life, process, sessions: new Set() };

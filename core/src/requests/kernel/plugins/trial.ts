@@ -4,6 +4,7 @@
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
+import { FairQueue } from '../../../base/fair-queue.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { Slot } from '../../../base/memory.ts';
 import type { Namespace } from '../../../base/namespace.ts';
@@ -16,7 +17,6 @@ import {
 } from '../../../base/plugins.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { ownerOf } from '../../../base/shares.ts';
-import { FairQueue } from '../../../base/turns.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type CatalogEntry, type CatalogKind, startPlugin } from '../../../model/mounts/external-plugins.ts';
 import type { Core } from '../core.ts';

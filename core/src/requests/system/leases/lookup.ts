@@ -1,7 +1,7 @@
 /** sys/leases/lookup, and LIST below a prefix. */
 
 import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
-import { shownTime } from '../../../base/as-migrated.ts';
+import { displayTime } from '../../../base/as-migrated.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -50,10 +50,10 @@ async function asAssumed(tx: ReadTx, lease: Lease, now: number): Promise<Lease> 
 function shownTimes(lease: Lease) {
   const isAuth = lease.kind === 'auth';
   return {
-    issue_time: isAuth ? shownTime(lease.token, 'creationTime') : shownTime(lease, 'issueTime'),
-    expire_time: shownTime(isAuth ? lease.token : lease, 'expireTime'),
+    issue_time: isAuth ? displayTime(lease.token, 'creationTime') : displayTime(lease, 'issueTime'),
+    expire_time: displayTime(isAuth ? lease.token : lease, 'expireTime'),
     last_renewal:
-      (isAuth ? shownTime(lease.token, 'lastRenewalTime') : shownTime(lease, 'lastRenewal')) ?? null,
+      (isAuth ? displayTime(lease.token, 'lastRenewalTime') : displayTime(lease, 'lastRenewal')) ?? null,
   };
 }
 

@@ -2,7 +2,7 @@
 
 import type { Env } from '../../../base/env.ts';
 import { base62 } from '../../../base/ids.ts';
-import { NAMESPACE_ID_LETTERS, namespaceId, namespacePath } from '../../../base/namespace.ts';
+import { NAMESPACE_ID_LENGTH, namespaceId, namespacePath } from '../../../base/namespace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { builtinMount, createNamespaceMounts } from '../../../model/mounts/builtin.ts';
 import { isBeingDeleted } from '../../../model/mounts/deletions.ts';
@@ -41,7 +41,7 @@ export async function newNamespace(tx: ReadTx, env: Env, name: string): Promise<
     );
   }
   for (let draw = 0; draw < ID_DRAWS_MAX; draw++) {
-    const id = base62(env.entropy, NAMESPACE_ID_LETTERS);
+    const id = base62(env.entropy, NAMESPACE_ID_LENGTH);
     const entry = { id, path, parentId: namespaceId(tx.namespace), customMetadata: {} };
     if (await isIdFree(tx, entry)) return entry;
   }

@@ -3,7 +3,7 @@
 import { putUse, USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { KEYS as OIDC_KEYS } from '../../../backends/engines/identity/oidc/named-key.ts';
 import { withNewPairs } from '../../../backends/engines/identity/oidc/recovery.ts';
-import { type Bytes, textIn, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, tryText, utf8 } from '../../../base/bytes.ts';
 import type { BuiltinType } from '../../../base/namespace.ts';
 import { BUILTIN_TYPES, namespacePath } from '../../../base/namespace.ts';
 import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
@@ -92,7 +92,7 @@ async function copyEntries(
   await copyKeys(run, write, keys, async (tx) => {
     const at = await recovering(run, tx, source);
     const put: Tx['put'] = (key, value) => {
-      const document = textIn(value);
+      const document = tryText(value);
       tx.put(renamed(key), document === undefined ? value : utf8(renamed(document)));
     };
     const view = inNamespace({ ...viewOf(tx, ''), put }, mounts.now.namespace);

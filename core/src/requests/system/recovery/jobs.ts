@@ -52,7 +52,7 @@ export function startJob(asker: Asker, order: Order, planId: string, origin: Ori
   const jobs = core.memory.of(JOBS);
   const shares = new Shares(RUNNING_MAX);
   for (const job of jobs.values()) if (job.state === 'running') shares.add(ownerOf(job.namespace));
-  if (shares.room(ownerOf(namespace)) === 0)
+  if (shares.available(ownerOf(namespace)) === 0)
     throw new Refusal(429, 'too many recoveries are running; try again');
   const plan = order.dry_run || planId === '' ? undefined : takePlan(findJob(asker, planId), order);
   forgetOldest(jobs);

@@ -6,7 +6,7 @@
 import { base62 } from '../../../base/ids.ts';
 import {
   BUILTIN_TYPES,
-  NAMESPACE_ID_LETTERS,
+  NAMESPACE_ID_LENGTH,
   type Namespace,
   namespaceId,
   namespacePath,
@@ -78,7 +78,7 @@ export async function* namespaceTasks(
     ? there
     : {
         ...past,
-        id: base62(core.env.entropy, NAMESPACE_ID_LETTERS),
+        id: base62(core.env.entropy, NAMESPACE_ID_LENGTH),
         path,
         parentId: namespaceId(parent),
         originId,

@@ -13,9 +13,9 @@ import {
   fromBase64,
   fromBase64Lines,
   fromHex,
-  textIn,
   toBase64,
   toBase64Raw,
+  tryText,
   utf8,
   xor,
 } from '../../../base/bytes.ts';
@@ -89,5 +89,5 @@ export function decodeToken(encoded: string, otp: string): string | undefined {
   const modernOtp = utf8(otp);
   if (modernOtp.length !== bytes.length) return undefined;
   // With another OTP the result is not UTF-8.
-  return textIn(xor(bytes, modernOtp));
+  return tryText(xor(bytes, modernOtp));
 }

@@ -1,6 +1,6 @@
 /** GitHub's REST API as far as logins use it. It has two entries on a page. */
 import { utf8 } from '../../../../base/bytes.ts';
-import type { HttpQuestion, HttpReply } from '../../../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
 
 export type TestUser = {
   readonly login: string;
@@ -36,7 +36,7 @@ export function testGitHub(url: string) {
   };
   /** By token. */
   const users = new Map([[ANNS_TOKEN, ann]]);
-  const asked: HttpQuestion[] = [];
+  const asked: OutboundRequest[] = [];
   const organization = (id: number) => ({ id, login: names.get(id) ?? `org-${id}` });
 
   function page(items: readonly unknown[], query: string): HttpReply {
@@ -55,7 +55,7 @@ export function testGitHub(url: string) {
     ann,
     users,
     asked,
-    async answer(question: HttpQuestion): Promise<HttpReply> {
+    async answer(question: OutboundRequest): Promise<HttpReply> {
       asked.push(question);
       const [path = '', query = ''] = question.url.slice(url.length).split('?');
       if (path.startsWith('/orgs/')) {

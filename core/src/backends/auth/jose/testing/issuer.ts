@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { fromBase64, text, toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import type { Crypto } from '../../../../base/crypto.ts';
 import type { KeyType, SignatureScheme } from '../../../../base/keys.ts';
-import type { HttpQuestion, HttpReply } from '../../../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
 
 type Claims = Readonly<Record<string, unknown>>;
 
@@ -66,7 +66,7 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
     return newest.sign({ iss: url, iat: seconds, exp: seconds + 300, ...claims });
   }
 
-  async function tokens({ headers = {}, body = '' }: HttpQuestion): Promise<HttpReply> {
+  async function tokens({ headers = {}, body = '' }: OutboundRequest): Promise<HttpReply> {
     const form = new URLSearchParams(body);
     const proof = text(fromBase64(headers['authorization']?.replace('Basic ', '') ?? '') ?? new Uint8Array());
     const isClient = secretInForm
@@ -114,7 +114,7 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
       logins.set(code, { claims, challenge: get('code_challenge'), redirectUri: get('redirect_uri') });
       return { code, state: get('state'), uri: get('redirect_uri') };
     },
-    async answer(question: HttpQuestion): Promise<HttpReply> {
+    async answer(question: OutboundRequest): Promise<HttpReply> {
       const path = question.url.slice(url.length);
       asked.push(path);
       if (dead) throw new Error(`${url} is not responding`);

@@ -1,6 +1,6 @@
 /** What a login asks the issuer's directory between its transactions. Only a token that has been validated gets this far. */
 import { sameJson } from '../../../../base/json.ts';
-import { statusAfter } from '../../../../base/outage.ts';
+import { statusForFailure } from '../../../../base/outage.ts';
 import { Fault, Refusal } from '../../../../base/refusal.ts';
 import type { Asking } from '../../jose/answer.ts';
 import type { Claims } from '../../jose/signed-token.ts';
@@ -75,6 +75,6 @@ function lookupOf({ providerConfig }: Config, role: Role, claims: Claims): Looku
 function orRefused<T>(what: string, work: Promise<T>): Promise<T> {
   return work.catch((failure: unknown) => {
     if (!(failure instanceof Fault)) throw failure;
-    throw new Refusal(statusAfter(failure), `failed to fetch ${what}: ${failure.message}`);
+    throw new Refusal(statusForFailure(failure), `failed to fetch ${what}: ${failure.message}`);
   });
 }

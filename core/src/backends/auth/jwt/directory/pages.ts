@@ -3,7 +3,7 @@ import { isPassingStatus } from '@holdfast/api/retry';
 import { isObject } from '@holdfast/api/values';
 import { JSON_FREE_FORM_LIMITS } from '../../../../base/json.ts';
 import { Outage } from '../../../../base/outage.ts';
-import type { HttpQuestion, HttpReply } from '../../../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
 import { itemsAt, textAt } from '../../../../base/parsed.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import type { Json } from '../../../../model/logical/request.ts';
@@ -37,7 +37,7 @@ const LIMITS = { ...JSON_FREE_FORM_LIMITS, exactNumbers: false };
 const THROTTLED = ['userRateLimitExceeded', 'rateLimitExceeded', 'quotaExceeded'];
 
 /** The JSON object of a 200. Throws Outage when throttling outlasts the retries, and otherwise Fault. */
-export async function call(world: Asking, question: HttpQuestion): Promise<Json> {
+export async function call(world: Asking, question: OutboundRequest): Promise<Json> {
   const reply = await answerOf(world, { ...question, followsNoRedirect: true }, ANSWER_MS_MAX, mayPass);
   const body = reply.body.length === 0 ? undefined : documentIfAny(reply, LIMITS);
   if (reply.status === 200 && isObject(body) && body['error'] === undefined) return body;
@@ -52,7 +52,7 @@ export async function call(world: Asking, question: HttpQuestion): Promise<Json>
 }
 
 /** A GET with an access token, or with `body` a POST. */
-export function authorized(token: string, url: string, body?: Json): HttpQuestion {
+export function authorized(token: string, url: string, body?: Json): OutboundRequest {
   const authorization = `Bearer ${token}`;
   if (body === undefined) return { method: 'GET', url, headers: { authorization } };
   const headers = { authorization, 'content-type': 'application/json' };

@@ -6,7 +6,7 @@
  */
 
 import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
-import { OUTAGE_STATUS, Outage, statusAfter } from '../../../../base/outage.ts';
+import { OUTAGE_STATUS, Outage, statusForFailure } from '../../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
@@ -86,7 +86,7 @@ async function reach(question: Question, world: ExternalContext): Promise<Findin
     // Clients repeat the request after a 500.
     if (failure instanceof Outage || (failure instanceof Refusal && failure.status === OUTAGE_STATUS))
       resume(world, state, login);
-    throw reason === undefined ? failure : exchangeFailed(reason, statusAfter(failure));
+    throw reason === undefined ? failure : exchangeFailed(reason, statusForFailure(failure));
   }
 }
 

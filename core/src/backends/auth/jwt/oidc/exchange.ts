@@ -3,7 +3,7 @@
 import { isPassingStatus } from '@holdfast/api/retry';
 import { toBase64, utf8 } from '../../../../base/bytes.ts';
 import { Outage, statusFault } from '../../../../base/outage.ts';
-import { type HttpQuestion, type HttpReply, shownUrl } from '../../../../base/outside.ts';
+import { type HttpReply, type OutboundRequest, redactedUrl } from '../../../../base/outside.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import {
   type Asking,
@@ -65,7 +65,7 @@ function questionFor(
   discovery: Discovery,
   grant: Readonly<Record<string, string>>,
   inForm: boolean,
-): HttpQuestion {
+): OutboundRequest {
   return {
     method: 'POST',
     url: discovery.tokenEndpoint,
@@ -123,7 +123,7 @@ export async function userInfo(
     USER_INFO_MS_MAX,
   );
   if (reply.status !== 200)
-    throw statusFault(reply.status, `status ${reply.status} from ${shownUrl(userinfoEndpoint)}`);
+    throw statusFault(reply.status, `status ${reply.status} from ${redactedUrl(userinfoEndpoint)}`);
   const claims = membersOf(documentOf(reply));
   if (claims['sub'] !== subject) throw new Fault('the response is for another subject');
   return claims;

@@ -1,6 +1,6 @@
 /** An API server of Kubernetes as far as logins ask one. It answers questions as core asks them. */
 import { utf8 } from '../../../../base/bytes.ts';
-import type { HttpQuestion, HttpReply } from '../../../../base/outside.ts';
+import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
 import { readToken } from '../../jose/signed-token.ts';
 
 type Members = Readonly<Record<string, unknown>>;
@@ -44,7 +44,7 @@ export function testApiServer(url: string) {
     accounts,
     asked,
     labels,
-    async answer({ url: asks, headers = {}, body = '' }: HttpQuestion): Promise<HttpReply> {
+    async answer({ url: asks, headers = {}, body = '' }: OutboundRequest): Promise<HttpReply> {
       const path = asks.slice(url.length);
       asked.push({ path, bearer: headers['authorization']?.replace('Bearer ', '') ?? '' });
       if (path === '/apis/authentication.k8s.io/v1/tokenreviews') {

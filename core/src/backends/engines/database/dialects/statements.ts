@@ -1,7 +1,7 @@
 /** The SQL of a role, and the values in it. A value stays text: it is escaped for the quotes around its placeholder. */
-import { fromBase64Lines, textIn } from '../../../../base/bytes.ts';
+import { fromBase64Lines, tryText } from '../../../../base/bytes.ts';
 import { DatabaseFailure } from '../../../../base/databases.ts';
-import { jsonIn } from '../../../../base/json.ts';
+import { tryParseJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 
 export type Values = { readonly name: string; readonly password?: string; readonly expiration?: number };
@@ -146,12 +146,12 @@ export function decoded(statement: string): string {
   const bytes = /^[A-Za-z0-9+/\r\n]{8,}(?:=[=\r\n]*)?$/.test(statement)
     ? fromBase64Lines(statement)
     : undefined;
-  const plain = textIn(bytes) ?? '';
+  const plain = tryText(bytes) ?? '';
   return /[ "]/.test(plain) ? plain : statement;
 }
 
 function jsonList(statement: string): readonly string[] | undefined {
   if (!statement.trimStart().startsWith('[')) return undefined;
-  const list = jsonIn(statement);
+  const list = tryParseJson(statement);
   return Array.isArray(list) && list.every((entry) => typeof entry === 'string') ? list : undefined;
 }

@@ -5,8 +5,8 @@
  */
 
 import type { Env } from '../../../../base/env.ts';
-import { mustSpendHere } from '../../../../base/single-use.ts';
-import { isAhead } from '../../../../base/steady-clock.ts';
+import { refuseSingleUseInCopy } from '../../../../base/single-use.ts';
+import { isFarFuture } from '../../../../base/steady-clock.ts';
 import { LOCAL_ROOT } from '../../../../model/identity/keys.ts';
 import type { MfaMethod } from '../../../../model/identity/mfa/methods.ts';
 import type { MfaSecret } from '../../../../model/identity/mfa/secrets.ts';
@@ -47,11 +47,12 @@ export async function checkPasscode(
   secret: MfaSecret,
   passcode: string,
 ): Promise<Checked> {
-  mustSpendHere(env, 'an MFA passcode', secret.creationTime);
+  refuseSingleUseInCopy(env, 'an MFA passcode', secret.creationTime);
   const now = env.clock.now();
   const periodMs = secret.periodSeconds * 1000;
   const use = (await getJson<Use>(tx, USES + secret.id)) ?? UNUSED;
-  const failures = now < use.failuresUntil && !isAhead(use.failuresUntil - periodMs, now) ? use.failures : 0;
+  const failures =
+    now < use.failuresUntil && !isFarFuture(use.failuresUntil - periodMs, now) ? use.failures : 0;
   if (failures >= attemptsMax) {
     // Vault's text, in which its web interface finds the time to wait.
     const counts = `${failures + 1} exceeded the allowed attempts ${attemptsMax}`;

@@ -4,7 +4,7 @@
  */
 
 import { isObject, messageOf } from '@holdfast/api/values';
-import { fromBase64Lines, textIn } from '../../../../base/bytes.ts';
+import { fromBase64Lines, tryText } from '../../../../base/bytes.ts';
 import { parseJsonExact } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { parseDuration } from '../../../../base/time.ts';
@@ -32,7 +32,7 @@ export const NOBODY: TemplateIdentity = {
 /** A template may come as base64. JSON begins with a brace, which base64 does not know. */
 export function plainTemplate(template: string): string {
   // A plain word can look like base64. The check of the template names what is wrong with it.
-  return textIn(fromBase64Lines(template)) ?? template;
+  return tryText(fromBase64Lines(template)) ?? template;
 }
 
 /** Refusal 400 when a token could not be made with `template`. */

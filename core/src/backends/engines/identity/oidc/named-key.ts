@@ -10,7 +10,7 @@
  */
 
 import { toBase64 } from '../../../../base/bytes.ts';
-import type { Asker } from '../../../../base/crypto.ts';
+import type { Requester } from '../../../../base/crypto.ts';
 import { uuid } from '../../../../base/ids.ts';
 import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
@@ -134,7 +134,7 @@ export function allowsClient({ allowedClientIds }: Pick<NamedKey, 'allowedClient
   return allowedClientIds.includes('*') || allowedClientIds.includes(id);
 }
 
-type Maker = Pick<ExternalContext, 'env'> & Asker;
+type Maker = Pick<ExternalContext, 'env'> & Requester;
 
 export async function newPair(maker: Maker, algorithm: Algorithm): Promise<KeyPair> {
   const { env } = maker;

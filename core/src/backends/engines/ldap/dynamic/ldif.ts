@@ -1,5 +1,5 @@
 /** LDIF (RFC 2849): records that add, modify and delete entries. Errors name lines and never show values. */
-import { type Bytes, fromBase64, textIn, utf8 } from '../../../../base/bytes.ts';
+import { type Bytes, fromBase64, tryText, utf8 } from '../../../../base/bytes.ts';
 import type { Attribute, Change, Modification } from '../../../../base/directories.ts';
 
 export class LdifError extends Error {
@@ -98,7 +98,7 @@ function pairOf(line: Line): Pair {
 }
 
 function wordOf(pair: Pair): string {
-  const text = textIn(pair.value)?.trim() ?? '';
+  const text = tryText(pair.value)?.trim() ?? '';
   if (text === '') throw wrong(pair, `${pair.name} needs a text`);
   return text;
 }

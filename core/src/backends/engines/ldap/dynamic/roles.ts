@@ -1,7 +1,7 @@
 /** role/{name}. */
 
 import { ldapRole } from '@holdfast/api/endpoints/ldap';
-import { fromBase64, textIn, utf8 } from '../../../../base/bytes.ts';
+import { fromBase64, tryText, utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
@@ -25,7 +25,7 @@ const SAMPLE_NAME_LENGTH_MAX = 64;
 /** LDIF has a colon, so it is never base64 itself. */
 function decoded(ldif: string | undefined): string | undefined {
   const bytes = ldif === undefined ? undefined : fromBase64(ldif.replace(/\s/g, ''));
-  return (bytes && textIn(bytes)) ?? ldif;
+  return (bytes && tryText(bytes)) ?? ldif;
 }
 
 /** Refusal 400 for a role that cannot work. Only a new role's name can be at fault, for no write changes it. */

@@ -1,7 +1,7 @@
 /** static-cred/{name} and rotate-role/{name}. */
 
 import { ldapRotateRole, ldapStaticCred } from '@holdfast/api/endpoints/ldap';
-import { shownTime } from '../../../../base/as-migrated.ts';
+import { displayTime } from '../../../../base/as-migrated.ts';
 import { assert } from '../../../../base/assert.ts';
 import { DirectoryFailure } from '../../../../base/directories.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
@@ -36,7 +36,7 @@ async function credentialOf(call: Call) {
     ...shownRole(role),
     password: password.current,
     last_password: password.previous ?? '',
-    last_vault_rotation: password.isRotated ? shownTime(password, 'time') : ZERO_TIME,
+    last_vault_rotation: password.isRotated ? displayTime(password, 'time') : ZERO_TIME,
     ttl: Math.max(0, Math.round(leftMs / 1000)),
   };
   return { data, owner, password, leftMs };

@@ -1,7 +1,7 @@
 /** static-role/{name}. */
 
 import { ldapStaticRole } from '@holdfast/api/endpoints/ldap';
-import { shownTime } from '../../../../base/as-migrated.ts';
+import { displayTime } from '../../../../base/as-migrated.ts';
 import { base62 } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
@@ -122,7 +122,7 @@ async function read(call: Call): Promise<Response> {
   return {
     data: {
       ...shownRole(role),
-      ...(password?.isRotated && { last_vault_rotation: shownTime(password, 'time') }),
+      ...(password?.isRotated && { last_vault_rotation: displayTime(password, 'time') }),
     },
     warnings: await rotationWarnings(call.view, owner),
   };

@@ -1,7 +1,7 @@
 /** Keys that an operator hands out, each of which admits one account (RFC 8555, section 7.3.4). */
 
 import { pkiEab, pkiEabs, pkiNewEab } from '@holdfast/api/endpoints/pki-acme';
-import { type Migrated, shownTime } from '../../../../base/as-migrated.ts';
+import { displayTime, type Migrated } from '../../../../base/as-migrated.ts';
 import { equalConstantTime, fromBase64, toBase64Url } from '../../../../base/bytes.ts';
 import type { DigestAlgorithm } from '../../../../base/crypto.ts';
 import { lowerUuid, uuid } from '../../../../base/ids.ts';
@@ -40,7 +40,7 @@ function shown(external: ExternalKey): Json {
   return {
     key_type: 'hs',
     acme_directory: `${external.directory}directory`,
-    created_on: shownTime(external, 'time')?.replace(/\.\d+/, ''),
+    created_on: displayTime(external, 'time')?.replace(/\.\d+/, ''),
   };
 }
 

@@ -2,7 +2,7 @@
 
 import { type Bytes, fromBase64, toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
-import { jsonObject, WAYS } from '../../../../base/jws.ts';
+import { JWS_ALGORITHMS, jsonObject } from '../../../../base/jws.ts';
 import type { Key } from '../../../../base/keys.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { DOCUMENT_LETTERS_MAX } from '../encoding.ts';
@@ -59,7 +59,7 @@ export function clientKey({ crypto }: Env, given: unknown): ClientKey {
 }
 
 export async function checkSignature({ crypto }: Env, jws: Jws, key: ClientKey): Promise<void> {
-  const way = WAYS.get(textAt(jws.header, 'alg'));
+  const way = JWS_ALGORITHMS.get(textAt(jws.header, 'alg'));
   if (way?.kind !== key.kind)
     throw problem('badSignatureAlgorithm', 'the algorithm is unknown, or not that of the key');
   if (!(await crypto.keys.verify(key.publicKey, way.scheme, jws.message, jws.signature)))

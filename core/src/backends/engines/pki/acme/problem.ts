@@ -1,5 +1,5 @@
 /** The errors of ACME (RFC 8555, section 6.7). */
-import { WAYS } from '../../../../base/jws.ts';
+import { JWS_ALGORITHMS } from '../../../../base/jws.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 
@@ -29,7 +29,7 @@ type Kind = keyof typeof STATUSES;
 export function problem(kind: Kind, detail: string, status: number = STATUSES[kind]): Refusal {
   return new Refusal(status, detail, {
     type: `urn:ietf:params:acme:error:${kind}`,
-    ...(kind === 'badSignatureAlgorithm' && { algorithms: [...WAYS.keys()] }),
+    ...(kind === 'badSignatureAlgorithm' && { algorithms: [...JWS_ALGORITHMS.keys()] }),
   });
 }
 

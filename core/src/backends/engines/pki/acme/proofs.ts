@@ -3,7 +3,7 @@
 import { type Bytes, equalConstantTime, toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import { element, OCTET_STRING } from '../../../../base/der.ts';
 import type { Signal } from '../../../../base/env.ts';
-import type { ClaimedHost, Validation } from '../../../../base/outside.ts';
+import type { AcmeValidation, ClaimedHost } from '../../../../base/outside.ts';
 import type { Refusal } from '../../../../base/refusal.ts';
 import { ALTERNATIVE_NAMES, readCertificate } from '../../../../base/x509/certificate.ts';
 import { sequenceOf } from '../../../../base/x509/values.ts';
@@ -19,7 +19,7 @@ type Wanted = ClaimedHost & {
 };
 
 /** Says what is wrong, or false. */
-type Proof = (look: Validation, wanted: Wanted, signal: Signal) => Promise<string | false>;
+type Proof = (look: AcmeValidation, wanted: Wanted, signal: Signal) => Promise<string | false>;
 
 const ACME_IDENTIFIER = '1.3.6.1.5.5.7.1.31';
 

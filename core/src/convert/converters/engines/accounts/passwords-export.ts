@@ -3,8 +3,8 @@ import { getPassword, type Password } from '../../../../backends/accounts/passwo
 import { cronDate, type Schedule } from '../../../../backends/accounts/schedule.ts';
 import { SOURCE_EPOCH } from '../../../../backends/accounts/seed.ts';
 import { EPOCH_KEY } from '../../../../backends/accounts/upkeep.ts';
-import { shownTime } from '../../../../base/as-migrated.ts';
-import { isAhead } from '../../../../base/steady-clock.ts';
+import { displayTime } from '../../../../base/as-migrated.ts';
+import { isFarFuture } from '../../../../base/steady-clock.ts';
 import { ZERO_TIME } from '../../../../base/time.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { getJson } from '../../../../storage/barrier/json-entry.ts';
@@ -83,7 +83,9 @@ export async function staticRotationOf(item: ExportItem, role: Rotating): Promis
   // Without an epoch, Holdfast has yet to set a password that an operator has given.
   const pending =
     password.pending ?? ((password.epoch === '' && !password.isRotated && password.current) || undefined);
-  const time = isAhead(password.time, item.now) ? item.now - schedule.periodMs : password.time || item.now;
+  const time = isFarFuture(password.time, item.now)
+    ? item.now - schedule.periodMs
+    : password.time || item.now;
   const parsed = role.hasCron && obstacle === undefined ? parsedSchedule(schedule.cron) : undefined;
   const first = role.isDue ? item.now : await nextRotationOf(item, schedule, time);
   const next = obstacle === undefined ? first : item.now + NEVER_MS;
@@ -103,7 +105,7 @@ export async function staticRotationOf(item: ExportItem, role: Rotating): Promis
   const hasOwnDate = item.target.product === 'vault';
   const isTrue = password.isRotated && time === password.time && (hasOwnDate || next === time + periodMs);
   const isUndated = hasOwnDate && !password.isRotated && pending === undefined;
-  const last = isTrue ? shownTime(password, 'time') : goTimeOf(hasOwnDate ? time : next - periodMs);
+  const last = isTrue ? displayTime(password, 'time') : goTimeOf(hasOwnDate ? time : next - periodMs);
   const fields = {
     last_vault_rotation: isUndated ? ZERO_TIME : last,
     next_vault_rotation: goTimeOf(next),

@@ -9,7 +9,7 @@ import {
   ORDER_PREFIX,
   type Order,
 } from '../../../../backends/engines/pki/acme/records.ts';
-import { shownTime } from '../../../../base/as-migrated.ts';
+import { displayTime } from '../../../../base/as-migrated.ts';
 import { fromBase64, toBase64, utf8 } from '../../../../base/bytes.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import type { ExportItem, ExportSection } from '../../../contract/exporter.ts';
@@ -100,7 +100,7 @@ async function exportExternalKey(item: ExportItem): Promise<void> {
   const fields = fieldsOf(external, {
     key: () => ({ 'key-type': 'hs', 'private-bytes': toBase64(secret) }),
     directory: 'acme-directory',
-    time: () => ({ 'created-on': shownTime(external, 'time') }),
+    time: () => ({ 'created-on': displayTime(external, 'time') }),
     asMigrated: { omitted: 'in created-on' },
   });
   item.put(`acme/eab/${item.name}`, { ...fields, 'key-id': item.name });

@@ -35,7 +35,7 @@ import {
   UNIFIED_REVOKED_PREFIX,
   type UnifiedRevocation,
 } from '../../../../backends/engines/pki/unified.ts';
-import { shownTime } from '../../../../base/as-migrated.ts';
+import { displayTime } from '../../../../base/as-migrated.ts';
 import { sameValue, toBase64 } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import type { Certificate } from '../../../../base/x509/certificate.ts';
@@ -171,7 +171,7 @@ async function putEntries(
   // Go cannot parse a negative serial number, and would build no CRL.
   const der = certificate && certificate.serial >= 0n ? certificate.der : undefined;
   const fields = fieldsOf(revocation, {
-    time: (time) => revocationTimeFields(time, shownTime(revocation, 'time')),
+    time: (time) => revocationTimeFields(time, displayTime(revocation, 'time')),
     notAfter: (notAfter) => ({ certificate_bytes: toBase64(der ?? standIn(serial, notAfter)) }),
     list: { omitted: 'in issuer_id' },
     otherLists: { omitted: 'each has an entry' },

@@ -20,7 +20,7 @@ import {
   getRevocation,
   type Revocation,
 } from '../../../../backends/engines/pki/stored.ts';
-import { shownTime, withTimeTexts } from '../../../../base/as-migrated.ts';
+import { displayTime, withTimeTexts } from '../../../../base/as-migrated.ts';
 import { readCertificate } from '../../../../base/x509/certificate.ts';
 import type { Item, Section } from '../../../contract/converter.ts';
 import { Unconvertible } from '../../../source/storage.ts';
@@ -74,7 +74,7 @@ async function convertIssuerRevocation(item: Item): Promise<void> {
     await issuerCertificate(item.view, issuer),
     parent,
     issuer.revocationTime,
-    shownTime(issuer, 'revocationTime'),
+    displayTime(issuer, 'revocationTime'),
   );
 }
 

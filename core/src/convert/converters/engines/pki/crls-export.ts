@@ -22,7 +22,7 @@ import {
 import { type Bytes, concat } from '../../../../base/bytes.ts';
 import { uuid } from '../../../../base/ids.ts';
 import { paceOf } from '../../../../base/pace.ts';
-import { signList, writeEntry } from '../../../../base/x509/write-list.ts';
+import { signCrl, writeCrlEntry } from '../../../../base/x509/write-crl.ts';
 import type { ExportItem } from '../../../contract/exporter.ts';
 import { goTimeOf } from '../../../contract/fields.ts';
 import { signsCrlsInGo } from './issuers-export.ts';
@@ -80,7 +80,7 @@ async function nextNumber({ view, now }: ExportItem, issuer: Issuer): Promise<nu
 async function entriesOf({ view, env }: ExportItem, issuer: Issuer): Promise<readonly Bytes[]> {
   const parts: Bytes[] = [];
   for await (const page of revocationPages({ env, read: (work) => work(view) }, issuer, 'unified-complete'))
-    parts.push(concat(...page.map(writeEntry)));
+    parts.push(concat(...page.map(writeCrlEntry)));
   return parts;
 }
 
@@ -94,10 +94,10 @@ async function signCrls(
   const authority = await authorityFor(item, issuer.id, 'crl-signing');
   const pace = paceOf(item.env);
   const times = { thisUpdate: item.now, nextUpdate };
-  const complete = await signList(authority, { ...times, number, baseNumber: undefined, entries }, pace);
+  const complete = await signCrl(authority, { ...times, number, baseNumber: undefined, entries }, pace);
   const delta = { ...times, number: number + 1, baseNumber: number, entries: [] };
   item.put(`crls/${id}`, complete);
-  item.put(`crls/${id}-delta`, await signList(authority, delta, pace));
+  item.put(`crls/${id}-delta`, await signCrl(authority, delta, pace));
   if (complete.length > CRL_BYTES_LARGE)
     item.note(
       `issuer/${issuer.id}/crl`,

@@ -15,11 +15,11 @@ import {
 } from '../../../../backends/engines/pki/catalog.ts';
 import { pemOf, withColons } from '../../../../backends/engines/pki/encoding.ts';
 import { hasUrls } from '../../../../backends/engines/pki/urls.ts';
-import { shownTime } from '../../../../base/as-migrated.ts';
+import { displayTime } from '../../../../base/as-migrated.ts';
 import { type Bytes, EMPTY, toHex } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { type Certificate, KEY_USAGE, NAME_CONSTRAINTS } from '../../../../base/x509/certificate.ts';
-import { traditionalKey } from '../../../../base/x509/key-facts.ts';
+import { traditionalKey } from '../../../../base/x509/key-info.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import type { ExportItem } from '../../../contract/exporter.ts';
 import { fieldsOf, goTimeOf } from '../../../contract/fields.ts';
@@ -105,7 +105,7 @@ async function exportIssuer(item: ExportItem, catalog: Catalog, issuer: Issuer):
     settings: () => settingsOf(item, issuer, withheld),
     revocationTime: (time) => ({
       revoked: time !== undefined,
-      ...revocationTimeFields(time, shownTime(issuer, 'revocationTime')),
+      ...revocationTimeFields(time, displayTime(issuer, 'revocationTime')),
     }),
     asMigrated: { omitted: 'in revocation_time_utc' },
   });

@@ -1,7 +1,7 @@
 /** The ACL policies that a login can lead to. Each answer errs towards more. */
 
 import { isObject } from '@holdfast/api/values';
-import { type Bytes, textIn } from '../../../../base/bytes.ts';
+import { type Bytes, tryText } from '../../../../base/bytes.ts';
 import { namespacePath } from '../../../../base/namespace.ts';
 import type { Pace } from '../../../../base/pace.ts';
 import { getEntity } from '../../../../model/identity/entity.ts';
@@ -32,7 +32,7 @@ const ENTRIES_MAX = 1000;
 
 /** The names in the stored document of a role, a user, a mapping or an entity. */
 export function policiesIn(stored: Bytes | undefined): readonly string[] {
-  return stored && /olicies|"value"/.test(textIn(stored) ?? '') ? namesIn(parseJsonEntry(stored)) : [];
+  return stored && /olicies|"value"/.test(tryText(stored) ?? '') ? namesIn(parseJsonEntry(stored)) : [];
 }
 
 /** Those of these groups, and of the groups above them. `tx` is in their namespace. */
@@ -69,7 +69,7 @@ export function policiesOfAliases(whole: Tx, mount: MountEntry, pace: Pace): Pro
 
 /** Whether a stored user is a member of groups that its auth method maps to policies. */
 export function hasGroups(stored: Bytes | undefined): boolean {
-  return stored !== undefined && /"groups":\["/.test(textIn(stored) ?? '');
+  return stored !== undefined && /"groups":\["/.test(tryText(stored) ?? '');
 }
 
 function aliasesOf(tx: ReadTx, { accessor }: MountEntry): readonly Source[] {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { utf8 } from '../../../../../base/bytes.ts';
 import type { Env } from '../../../../../base/env.ts';
 import { signedJws } from '../../../../../base/jws.ts';
-import type { AmbientGoogle, HttpQuestion, HttpReply } from '../../../../../base/outside.ts';
+import type { AmbientGoogle, HttpReply, OutboundRequest } from '../../../../../base/outside.ts';
 import { rfc3339 } from '../../../../../base/time.ts';
 import { readToken } from '../../../jose/signed-token.ts';
 
@@ -20,7 +20,7 @@ export function reply(body: unknown, status = 200, headers = {}): HttpReply {
 /** The access token of a user is `access <id>`. */
 export function graphAnswer(
   memberships: Memberships,
-  { url, method, headers, body }: HttpQuestion,
+  { url, method, headers, body }: OutboundRequest,
 ): HttpReply {
   const { origin, pathname, searchParams } = new URL(url);
   const error = (status: number, code: string) => reply({ error: { code } }, status);
@@ -59,7 +59,7 @@ export async function testGoogle(
   const tokens = new Set<string>();
   const issue = (token: string) => tokens.add(`Bearer ${token}`) && token;
 
-  async function redeem({ url, body }: HttpQuestion): Promise<HttpReply> {
+  async function redeem({ url, body }: OutboundRequest): Promise<HttpReply> {
     const assertion = new URLSearchParams(body).get('assertion') ?? '';
     const token = readToken(assertion);
     assert.ok(typeof token !== 'string');
@@ -72,7 +72,7 @@ export async function testGoogle(
       : reply({ error: 'unauthorized_client' }, 401);
   }
 
-  async function iam({ url, headers, body = '' }: HttpQuestion): Promise<HttpReply> {
+  async function iam({ url, headers, body = '' }: OutboundRequest): Promise<HttpReply> {
     assert.equal(headers?.['authorization'], 'Bearer cloud');
     if (url.endsWith(`/${ROBOT}:generateAccessToken`))
       return reply({ accessToken: issue('robot'), expireTime: rfc3339(clock.now() + 3_600_000) });
@@ -83,7 +83,7 @@ export async function testGoogle(
     });
   }
 
-  function directory({ url, headers }: HttpQuestion): HttpReply {
+  function directory({ url, headers }: OutboundRequest): HttpReply {
     const { pathname, searchParams: query } = new URL(url);
     if (!tokens.has(headers?.['authorization'] ?? '')) return reply({ error: { code: 401 } }, 401);
     if (pathname.startsWith('/admin/directory/v1/users/')) {
@@ -113,7 +113,7 @@ export async function testGoogle(
       expiresAt: 0,
     }),
   };
-  const hosts = new Map<string, (question: HttpQuestion) => HttpReply | Promise<HttpReply>>([
+  const hosts = new Map<string, (question: OutboundRequest) => HttpReply | Promise<HttpReply>>([
     ['oauth2.googleapis.com', redeem],
     ['iamcredentials.googleapis.com', iam],
     ['admin.googleapis.com', directory],
@@ -122,6 +122,6 @@ export async function testGoogle(
     key,
     ambient,
     revokeTokens: () => tokens.clear(),
-    answer: (question: HttpQuestion) => hosts.get(new URL(question.url).host)?.(question),
+    answer: (question: OutboundRequest) => hosts.get(new URL(question.url).host)?.(question),
   };
 }

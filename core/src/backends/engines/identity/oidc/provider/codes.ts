@@ -9,7 +9,7 @@
 import { toHex, utf8 } from '../../../../../base/bytes.ts';
 import type { Env } from '../../../../../base/env.ts';
 import { base62 } from '../../../../../base/ids.ts';
-import { mustSpendHere } from '../../../../../base/single-use.ts';
+import { refuseSingleUseInCopy } from '../../../../../base/single-use.ts';
 import type { BackendJob } from '../../../../../model/logical/backend.ts';
 import type { Context } from '../../../../../model/logical/context.ts';
 import { getJson, putJson } from '../../../../../storage/barrier/json-entry.ts';
@@ -63,7 +63,7 @@ export async function spendCode(call: Call, code: string): Promise<CodeRequest |
   const stored = await getJson<StoredCode>(tx, key);
   if (stored?.epoch !== currentEpoch(call) || env.clock.now() >= stored.creationTime + CODE_TTL_MS)
     return undefined;
-  mustSpendHere(env, 'an authorization code', stored.creationTime);
+  refuseSingleUseInCopy(env, 'an authorization code', stored.creationTime);
   tx.delete(key);
   return stored;
 }

@@ -2,7 +2,7 @@
 import type { Signal } from './env.ts';
 import type { Owner } from './shares.ts';
 
-export type Keeper = {
+export type ConnectionOwner = {
   /** No other owner gets them, and they count towards this one's share. */
   readonly owner: Owner;
   /** Aborted at a seal, or earlier. */

@@ -5,7 +5,7 @@ import type { Env, Signal } from './env.ts';
 export const PAUSE_MS = 500;
 
 /** Sleeps, and resolves with whether this process woke in time. */
-export async function isPunctual(
+export async function wakesOnTime(
   env: Pick<Env, 'clock' | 'timers'>,
   ms: number,
   signal: Signal,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FairQueue, Turns } from './turns.ts';
+import { FairQueue, RoundRobinQueue } from './fair-queue.ts';
 
 test('each has a turn, and its own items come in order', () => {
-  const turns = new Turns<string>();
+  const turns = new RoundRobinQueue<string>();
   for (const item of ['a1', 'a2', 'a3', 'b1', 'c1', 'c2']) turns.add([item.charAt(0)], item);
   assert.deepEqual([turns.length, turns.lengthOf(['a']), turns.lengthOf(['x'])], [6, 3, 0]);
   const order = [turns.next(), turns.next()];
@@ -14,9 +14,12 @@ test('each has a turn, and its own items come in order', () => {
 });
 
 test('a tenant gets no more turns and no more room by having more mounts', () => {
-  const turns = new Turns<string>();
+  const turns = new RoundRobinQueue<string>();
   for (const mount of ['1', '2', '3']) turns.add(['a/', mount], `a${mount}`);
-  assert.deepEqual([turns.hasRoomFor(['a/', '4'], 6), turns.hasRoomFor(['b/', '1'], 6)], [false, true]);
+  assert.deepEqual(
+    [turns.hasCapacityFor(['a/', '4'], 6), turns.hasCapacityFor(['b/', '1'], 6)],
+    [false, true],
+  );
   for (const item of ['b1', 'b2']) turns.add(['b/', '1'], item);
   assert.deepEqual(
     Array.from({ length: 5 }, () => turns.next()),
@@ -43,7 +46,7 @@ test('a task that fails or steps aside passes its place on once', async () => {
 });
 
 test('what is given up leaves the queue, and what had its turn does not hear of it', () => {
-  const turns = new Turns<string>();
+  const turns = new RoundRobinQueue<string>();
   const gone: string[] = [];
   const signals = ['a1', 'a2', 'b1'].map((item) => {
     const stop = new AbortController();

@@ -10,7 +10,7 @@ type Entry<T> = { readonly item: T; readonly leave: () => void };
 /** In the order of turns. An item waits under its own entry, and no line is empty. */
 type Line<T> = Map<string | Entry<T>, Line<T> | Entry<T>>;
 
-export class Turns<T> {
+export class RoundRobinQueue<T> {
   readonly #line: Line<T> = new Map();
   readonly #shares = new Shares();
 
@@ -23,8 +23,8 @@ export class Turns<T> {
   }
 
   /** Whether `owner` is within its share of a queue of `capacity` items. */
-  hasRoomFor(owner: Owner, capacity: number): boolean {
-    return this.#shares.room(owner, capacity) > 0;
+  hasCapacityFor(owner: Owner, capacity: number): boolean {
+    return this.#shares.available(owner, capacity) > 0;
   }
 
   /** An abort of `signal` takes the item out and calls `gone`, unless its turn came before. */
@@ -65,7 +65,7 @@ export class Turns<T> {
 
 /** Runs so many tasks at a time, and the others in turns. It refuses none: use it for requests, whose number is bounded. */
 export class FairQueue {
-  readonly #waiting = new Turns<() => void>();
+  readonly #waiting = new RoundRobinQueue<() => void>();
   #free: number;
 
   constructor(runningMax: number) {

@@ -3,10 +3,10 @@
 import { type Bytes, EMPTY } from '../bytes.ts';
 import { element } from '../der.ts';
 import type { Env } from '../env.ts';
-import { bits, context, objectId, sequenceOf, wellFormed, wholeNumber } from './values.ts';
+import { bits, context, objectId, readInteger, sequenceOf, wellFormed } from './values.ts';
 import { sequence } from './write-values.ts';
 
-export type KeyFacts = {
+export type PublicKeyInfo = {
   readonly type: 'rsa' | 'ec' | 'ed25519';
   /** 0 for Ed25519, as in Vault. */
   readonly bits: number;
@@ -26,26 +26,26 @@ const CURVE_BITS: Readonly<Record<string, number>> = {
 const RSA_EXPONENT_MAX = 2n ** 31n - 1n;
 
 /** Undefined for a key that cannot stand in a certificate here. */
-export function keyFactsOf(publicKey: Bytes): KeyFacts | undefined {
-  return wellFormed((): KeyFacts | undefined => {
+export function publicKeyInfoOf(publicKey: Bytes): PublicKeyInfo | undefined {
+  return wellFormed((): PublicKeyInfo | undefined => {
     const [algorithm, key] = sequenceOf(publicKey);
     const [id, parameters] = sequenceOf(algorithm?.whole);
     const name = objectId(id);
     const content = bits(key);
     if (name === ED25519) return { type: 'ed25519', bits: 0 };
     if (name === RSA)
-      return { type: 'rsa', bits: wholeNumber(sequenceOf(content)[0]?.content ?? EMPTY).toString(2).length };
+      return { type: 'rsa', bits: readInteger(sequenceOf(content)[0]?.content ?? EMPTY).toString(2).length };
     const size = name === EC ? CURVE_BITS[objectId(parameters)] : undefined;
     return size === undefined ? undefined : { type: 'ec', bits: size };
   });
 }
 
 /** With a curve or a long RSA exponent of their choice, an attacker can construct a key that fits another key's signature. */
-export function isUsualKey(publicKey: Bytes): boolean {
-  const type = keyFactsOf(publicKey)?.type;
+export function isStandardKey(publicKey: Bytes): boolean {
+  const type = publicKeyInfoOf(publicKey)?.type;
   if (type !== 'rsa') return type !== undefined;
   const exponent = wellFormed(() =>
-    wholeNumber(sequenceOf(bits(sequenceOf(publicKey)[1]))[1]?.content ?? EMPTY),
+    readInteger(sequenceOf(bits(sequenceOf(publicKey)[1]))[1]?.content ?? EMPTY),
   );
   return exponent !== undefined && exponent <= RSA_EXPONENT_MAX;
 }
@@ -56,7 +56,10 @@ export function keyIdOf({ crypto }: Pick<Env, 'crypto'>, publicKey: Bytes): Byte
 }
 
 /** A private key in the older form of its type, PKCS#1 or SEC 1, with its label for PEM. Ed25519 has only PKCS#8. */
-export function traditionalKey(pkcs8: Bytes, type: KeyFacts['type']): readonly [label: string, der: Bytes] {
+export function traditionalKey(
+  pkcs8: Bytes,
+  type: PublicKeyInfo['type'],
+): readonly [label: string, der: Bytes] {
   if (type === 'ed25519') return ['PRIVATE KEY', pkcs8];
   const [, algorithm, inner] = sequenceOf(pkcs8);
   if (type === 'rsa') return ['RSA PRIVATE KEY', inner?.content ?? EMPTY];

@@ -1,30 +1,30 @@
 /** Signs revocation lists (RFC 5280, section 5), and reads their entries back. A list may have a million, so both take turns. */
 
-import { type Bytes, EMPTY, joined } from '../bytes.ts';
+import { type Bytes, concatInSteps, EMPTY } from '../bytes.ts';
 import { element, elementHead, readElement, SEQUENCE } from '../der.ts';
 import { type Pace, runPaced } from '../pace.ts';
 import type { Signed } from './certificate.ts';
 import { authorityKeyExtension, type Signer, signedParts } from './sign.ts';
-import { bits, context, isTime, Malformed, partsOf, sequenceOf, time, wholeNumber } from './values.ts';
+import { bits, context, isTime, Malformed, partsOf, readInteger, sequenceOf, time } from './values.ts';
 import { type Extensions, sequence, writeExtensions, writeInteger, writeTime } from './write-values.ts';
 
 export const CRL_NUMBER = '2.5.29.20';
 export const DELTA_CRL = '2.5.29.27';
 
-export type ListEntry = { readonly serial: bigint; readonly time: number; readonly extensions?: Extensions };
+export type CrlEntry = { readonly serial: bigint; readonly time: number; readonly extensions?: Extensions };
 
-export type ListDraft = {
+export type CrlTemplate = {
   readonly number: number;
   /** Of the complete list, for a delta. */
   readonly baseNumber: number | undefined;
   readonly thisUpdate: number;
   readonly nextUpdate: number;
-  /** From `writeEntry`, one or several in each part. */
+  /** From `writeCrlEntry`, one or several in each part. */
   readonly entries: readonly Bytes[];
   readonly extensions?: Extensions;
 };
 
-export function writeEntry(entry: ListEntry): Bytes {
+export function writeCrlEntry(entry: CrlEntry): Bytes {
   return sequence(
     writeInteger(entry.serial),
     writeTime(entry.time),
@@ -32,7 +32,7 @@ export function writeEntry(entry: ListEntry): Bytes {
   );
 }
 
-export async function signList(signer: Signer, draft: ListDraft, pace: Pace): Promise<Bytes> {
+export async function signCrl(signer: Signer, draft: CrlTemplate, pace: Pace): Promise<Bytes> {
   const numbered = (id: string, critical: boolean, value: number | undefined): Extensions =>
     value === undefined ? [] : [[id, { critical, value: writeInteger(BigInt(value)) }]];
   const extensions = writeExtensions([
@@ -61,11 +61,15 @@ export async function signList(signer: Signer, draft: ListDraft, pace: Pace): Pr
 
 function longSequence(parts: readonly Bytes[], pace: Pace): Promise<Bytes> {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
-  return runPaced(joined([elementHead(SEQUENCE, length), ...parts]), pace);
+  return runPaced(concatInSteps([elementHead(SEQUENCE, length), ...parts]), pace);
 }
 
 /** Hands each entry of a list to `visit`, and gives its signature. Throws Malformed. */
-export async function visitList(der: Bytes, pace: Pace, visit: (entry: ListEntry) => void): Promise<Signed> {
+export async function visitCrlEntries(
+  der: Bytes,
+  pace: Pace,
+  visit: (entry: CrlEntry) => void,
+): Promise<Signed> {
   const [body, algorithm, signature] = sequenceOf(der);
   const parts = sequenceOf(body?.whole);
   if (body === undefined || algorithm === undefined || !parts.some(isTime)) throw new Malformed('no list');
@@ -73,7 +77,7 @@ export async function visitList(der: Bytes, pace: Pace, visit: (entry: ListEntry
   for (let rest = revoked?.tag === SEQUENCE ? revoked.content : EMPTY; rest.length > 0; await pace()) {
     const entry = readElement(rest, SEQUENCE);
     const [serial, when] = partsOf(entry?.content);
-    visit({ serial: wholeNumber(serial?.content ?? EMPTY), time: time(when) });
+    visit({ serial: readInteger(serial?.content ?? EMPTY), time: time(when) });
     rest = entry?.after ?? EMPTY;
   }
   return { message: body.whole, algorithm: algorithm.whole, signature: bits(signature) };
