@@ -1,9 +1,10 @@
 /**
- * What a new root key means for unused activation tokens. The former keys decrypt the certificate inside a wrapped token from a
- * snapshot or the WAL, so that certificate is never admitted again. The token itself is stored only as an HMAC, so whoever presents
- * it after a rekey gets a new certificate instead. A token for a `secondary_public_key` is not stored at all, and stays as it is.
+ * Handles unused activation tokens when the root key changes. The former keys decrypt the certificate inside a wrapped token from
+ * a snapshot or the WAL, so that certificate is never admitted again. The token itself is stored only as an HMAC, so whoever
+ * presents it after a rekey gets a new certificate instead. A token for a `secondary_public_key` is not stored at all, and stays
+ * as it is.
  *
- * `sys/rotate/root` is the response to a leak. It ends all unused tokens, and names them.
+ * `sys/rotate/root` is the response to a leak. It invalidates all unused tokens, and lists them.
  */
 import { isObject } from '@holdfast/api/values';
 import { fromBase64, toHex } from '../base/bytes.ts';
@@ -31,7 +32,7 @@ const REGISTRIES: Readonly<Record<Kind, SecondaryRegistry<EnrolledSecondary>>> =
   performance: SECONDARIES,
 };
 
-/** Undefined unless `path` issues activation tokens. */
+/** Returns the kind of replication for which `path` issues activation tokens, or undefined for any other path. */
 export function activationKindAt(path: string): Kind | undefined {
   return KINDS.find((kind) => ISSUED_AT[kind].test(path));
 }
@@ -45,7 +46,7 @@ export class Activations {
     this.#issuers = issuers;
   }
 
-  /** Call it after a rekey has replaced the root key. */
+  /** Keeps the unused tokens valid. Call it after a rekey has replaced the root key. */
   keep(): Promise<void> {
     const { barrier } = this.#deps;
     return barrier.transact(async (tx) => {
@@ -59,7 +60,7 @@ export class Activations {
     });
   }
 
-  /** Warnings that name the tokens which the last rotation has ended. */
+  /** Returns warnings that list the tokens which the last rotation invalidated. */
   ended(): Promise<readonly string[]> {
     return this.#deps.barrier.read(async (tx) => {
       const warnings: string[] = [];
@@ -74,7 +75,7 @@ export class Activations {
     });
   }
 
-  /** An activation that was just unwrapped, with a new certificate if it is from before a rekey. */
+  /** Returns the activation that was just unwrapped, with a new certificate if it predates a rekey. */
   async unwrapped(tx: Tx, kind: Kind, envelope: Json): Promise<Json> {
     const { env, barrier } = this.#deps;
     const { data } = envelope;

@@ -1,4 +1,4 @@
-/** What sys/replication/* asks of the replication of this cluster. */
+/** The interface through which sys/replication/* controls this cluster's replication. */
 
 import type { DrStatus } from '@holdfast/api/dr-status';
 import type { Readiness, Sighting, WhoServes } from '@holdfast/api/failover';
@@ -53,9 +53,9 @@ export interface ReplicationControl {
   readonly guard: WriteGuard;
   readonly witness: Pick<AutoFailover, 'configure' | 'view' | 'sealing' | 'disarmForSeal' | 'awaitsTakeover'>;
   readonly autoFailover: Pick<FailoverDriver, 'configure' | 'status' | 'fields'>;
-  /** What becomes of clients' requests during a switchover, and after it. */
+  /** Holds and forwards client requests during and after a switchover. */
   readonly forwarding: Forwarding;
-  /** This primary has `stop_reads`, and its write lease has lapsed. A standby node tells what the active one has stored. */
+  /** Whether this primary has `stop_reads` and its write lease has lapsed. A standby node reports what the active node stored. */
   isOutOfService(asked?: 'of a standby node'): boolean;
   /** Key material that the secondaries have not confirmed. */
   readonly keys: KeyGuard;
@@ -67,41 +67,41 @@ export interface ReplicationControl {
     enable(options: SourceOptions): Promise<Response>;
     configure(options: SourceOptions): Promise<void>;
     details(): SourceDetails;
-    /** Undefined discards the shares so far. */
+    /** Submits a key share of the source. Undefined discards the shares submitted so far. */
     submitKey(share: Bytes | undefined, remoteAddress: string): Promise<SourceKeyProgress>;
   };
   drMode(): DrMode;
-  /** Of a DR primary or secondary. The data of an initial sync is not yet that of its replication set. */
+  /** The replication set ID of a DR primary or secondary. During an initial sync the data does not yet belong to that set. */
   drSetId(): string | undefined;
-  /** Learned of a higher or forked epoch of its own set and stopped acknowledging (R8). */
+  /** Whether this cluster has learned of a higher or forked epoch of its replication set and stopped acknowledging writes (R8). */
   fenced(): boolean;
-  /** Why a fenced cluster serves nobody, and what to do. */
+  /** The message that explains why a fenced cluster refuses requests, and what to do. */
   fencedText(): string;
   /**
-   * Resolves, within STARTUP_CHECK_MS_MAX of a start or a process pause, when this cluster may act in its role: a primary has
-   * heard from its secondaries that it still is the one, or is fenced, or has waited long enough (R8). Undefined when
-   * there is nothing to wait for. Asked before a request is let in, and again before its answer leaves.
+   * Waits for the startup check. Resolves within STARTUP_CHECK_MS_MAX of a start or a process pause, once the secondaries have
+   * confirmed that this cluster is still the primary, or it is fenced, or the wait has timed out (R8). Returns undefined when
+   * there is nothing to wait for. Called before a request is admitted, and again before its response is sent.
    */
   settled(): Promise<void> | undefined;
   /** The `data` of dr/status. */
   status(): Promise<DrStatus>;
-  /** Both answer on a sealed node, too. */
+  /** Both also work on a sealed node. */
   readiness(): Promise<Readiness>;
   whoServes(): Promise<WhoServes>;
-  /** These two ask no other cluster, and work while this node is sealed. */
+  /** These two contact no other cluster, and work while this node is sealed. */
   ownSighting(): Promise<Sighting | undefined>;
   peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
   /** `address` must be that of a node of the replication set. */
   nodeHealth(address: string): Promise<NodeHealth>;
   readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
-  /** Members that sys/health adds. */
+  /** Extra fields for sys/health. */
   health(): Readonly<Record<string, unknown>>;
 
   enablePrimary(options: { readonly primaryClusterAddr: string }): Promise<Response>;
   /** Refusal 400 if `cluster` is the name or ID of another cluster. */
   demote(cluster?: string): Promise<Response>;
-  /** `force`: also where another cluster serves in place of this one. */
+  /** With `force`, disables replication even if another cluster has replaced this one. */
   disable(options?: { readonly force: boolean }): Promise<Response>;
   secondaryToken(tx: Tx, options: SecondaryTokenOptions): Promise<Response>;
   revokeSecondary(options: { readonly id: string }): Promise<Response>;
@@ -126,16 +126,16 @@ export interface ReplicationControl {
   reindex(force: boolean): Promise<Response>;
   merkleCheck(): Promise<Response>;
 
-  /** What a snapshot keeps of the role of this cluster, as it is stored. Refusal 503 while it fetches its first data. */
+  /** Returns the stored role entries that a snapshot includes. Refusal 503 during the initial sync. */
   ownEntries(): Promise<readonly Entry[]>;
-  /** Brings this cluster to the state in a snapshot. Until the file was read and checked whole, nothing changes. */
+  /** Restores this cluster from a snapshot. Nothing changes until the whole file has been read and verified. */
   restore(options: RestoreOptions): Promise<Restored>;
   restoreConverted(options: ConvertedOptions): Promise<void>;
 
   /**
-   * Authorises a DR operation: the stored operation token, or a batch token whose policies grant the operation on
-   * `path`, `update` without sudo when nothing else is asked; on a fenced cluster any of its tokens, by the same rule. A token that is bound to address ranges counts only
-   * with the address that it comes from. Refusal 400 without a token, 403 for one that may not.
+   * Authorizes a DR operation. Accepts the stored operation token, or a batch token whose policies grant the operation on `path`
+   * (by default `update` without sudo). A fenced cluster accepts any of its tokens by the same rule. A CIDR-bound token is valid
+   * only from an address in its ranges. Refusal 400 without a token, 403 for an unauthorized one.
    */
   authorizeDrOperation(
     token: string | undefined,
@@ -155,30 +155,31 @@ export interface ReplicationControl {
   strandedSets(): Promise<readonly StrandedSet[]>;
   strandedChanges(id: string, from: number, limit: number): Promise<readonly StrandedChange[] | undefined>;
   /**
-   * A page of the changes in a set, with the plaintext of keys that are `wanted`, and of the entries that were kept
-   * besides when the set is not complete. `records` is undefined for an unknown set.
+   * Returns a page of the changes in a stranded set, with the plaintext of the `wanted` keys, and of the additional saved entries
+   * if the set is incomplete. `records` is undefined for an unknown set.
    */
   exportStranded(
     id: string,
     page: { readonly from: number; readonly limit: number },
     wanted: (key: string) => boolean,
   ): Promise<{ readonly records: readonly StrandedRecord[] | undefined; readonly next: number | undefined }>;
-  /** The sets of this cluster and of its connected secondaries. */
+  /** Lists the stranded sets of this cluster and of its connected secondaries. */
   surveyStranded(quarantinedId?: string): Promise<StrandedSurvey>;
-  /** Drops a set for good. Whether there was one. */
+  /** Permanently deletes a stranded set. Returns whether it existed. */
   dropStranded(id: string): Promise<boolean>;
   /** Stores a new operation token (hash only), replacing the last. */
   storeOperationToken(token: string): Promise<void>;
   deleteOperationToken(): Promise<void>;
 }
 
-/** The life of replication on a node: begins when it is unsealed, ends when it is sealed. */
+/** The lifecycle of replication on a node: it starts at unseal and stops at seal. */
 export interface ReplicationLifecycle {
   /**
-   * `continues`: another node of this cluster served until a moment ago. Then nobody has to be asked whether it still may.
+   * Starts the stored role. `continues` means that another node of this cluster was active until just now, so the startup check
+   * is skipped.
    */
   start(options?: { readonly continues: boolean }): Promise<void>;
-  /** On a node that stands by: reads which role the cluster has, and begins nothing. */
+  /** On a standby node: loads the cluster's role without starting it. */
   observe(): Promise<void>;
   stop(): Promise<void>;
 }

@@ -12,7 +12,7 @@ import { recover } from './dr/commands/repair.ts';
 import { Restorer } from './dr/commands/restore.ts';
 import { revokeSecondary } from './dr/commands/revoke-secondary.ts';
 import { secondaryToken } from './dr/commands/secondary-token.ts';
-import { accessOf, configureSource, enableSource, submitSourceKey } from './dr/commands/source.ts';
+import { configureSource, enableSource, sourceAccessOf, submitSourceKey } from './dr/commands/source.ts';
 import { updatePrimary } from './dr/commands/update-primary.ts';
 import type { ReplicationDeps as DrDeps } from './dr/deps.ts';
 import { createDr } from './dr/dr.ts';
@@ -108,7 +108,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     source: {
       enable: (options) => enablingDr(performance.roles, 'secondary', () => enableSource(dr, options)),
       configure: (options) => configureSource(dr, options),
-      details: () => sourceDetails(accessOf(dr), dr.source.view().source),
+      details: () => sourceDetails(sourceAccessOf(dr), dr.source.view().source),
       submitKey: (share, from) => submitSourceKey(dr, share, from),
     },
     rekeyGuard: {

@@ -16,22 +16,25 @@ export type Unwrapped =
   | { readonly kind: 'unwrapped'; readonly rootKey: Bytes }
   | { readonly kind: 'failed'; readonly reason: string };
 
-/** Undefined under a Shamir seal. */
+/** Returns the seal information to store in a snapshot or backup, or undefined under a Shamir seal. */
 export async function archiveSealOf(ledger: Ledger): Promise<ArchiveSeal | undefined> {
   const entries = await readSealEntries(ledger);
   if (entries?.wrappedRootKey === undefined) return undefined;
   return { wrappedRootKey: entries.wrappedRootKey, strict: entries.config.strict === true };
 }
 
-/** Undefined before the first rotation. It is read from the storage, because the barrier follows a commit a moment later. */
+/**
+ * Returns the ID of the rotated root key, or undefined before the first rotation. It is read from storage, because the barrier
+ * lags slightly behind a commit.
+ */
 export async function rotatedKeyIdOf(ledger: Ledger): Promise<string | undefined> {
   const stored = await ledger.begin().get(ROOT_KEYS_KEY);
   return stored && rootKeyInfoIn(stored).id;
 }
 
 /**
- * Asks this cluster's seals for the root key of `staged`. It leaves the candidate that worked in `staged`, or else the
- * first, which the seal then retries after the swap.
+ * Unwraps the root key of `staged` with this cluster's seals. It leaves the candidate that worked in `staged`, or else the first,
+ * which the seal then retries after the swap.
  */
 export async function unwrapArchived(
   seal: OwnSeal,

@@ -29,7 +29,7 @@ export async function authorizeDrRequest(
 ): Promise<Caller | 'operation-token'> {
   const { mode } = state.row();
   const fenced = state.role() === 'fenced';
-  // The one DR operation of a cluster that is not a secondary yet. Its own tokens authorise it.
+  // This is the only DR operation of a cluster that is not yet a secondary. Its own tokens authorize it.
   const own = mode === 'disabled' && path === GENERATE_PUBLIC_KEY;
   // When a workflow has changed the role already, the same request only waits and gets the report.
   const repeats = state.role() === 'primary' ? WORKFLOW_GRANTS.has(path) : path === FOLLOW && isFollowing();

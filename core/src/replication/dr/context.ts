@@ -1,4 +1,4 @@
-/** What code that only reads the DR state takes, and the one interface through which `dr/` calls the layer above it. */
+/** The read-only view of the DR state, and the only interface through which `dr/` calls the layer above it. */
 import type { Log, Signal } from '../../base/env.ts';
 import type { ReplicationDeps } from './deps.ts';
 import type { LocalCluster } from './local-cluster.ts';
@@ -33,15 +33,15 @@ export interface DrObserver {
   secondaryGreeted(hello: Hello): Promise<void>;
   secondaryConnected(): void;
   secondaryRevoked(clusterId: string): void;
-  /** Something that operators should find in the history. Never throws. */
+  /** Records an event in the replication history. Never throws. */
   event(kind: string, level: 'info' | 'warn' | 'error', text: string): void;
   /** On the designated secondary: why it is not ready to promote itself. */
   failoverObstacle(): string | undefined;
-  /** A claim has to wait for a test. That is no obstacle, which would restart the delay. */
+  /** Whether a claim must wait for a running test. This is not reported as an obstacle, which would restart the delay. */
   isTestingForFailover(): boolean;
   /** Promotes this cluster under `claim`. A rejection abandons the claim. */
   failOver(claim: Claim): Promise<void>;
-  /** In observe mode: once for an outage, and again if its obstacle goes away. */
+  /** In observe mode: called once per outage, and again if its obstacle clears. */
   wouldFailOver(outage: Outage): void;
   readonly handleRpc: RpcHandler;
   /** The role has stopped because the node is being sealed. Storage is still open. */

@@ -16,7 +16,7 @@ import type { SafetySettings } from './safety/settings.ts';
 import type { SourceReader } from './source/follower.ts';
 import type { WitnessStore } from './witness/store.ts';
 
-/** A write that came over the cluster port, `from` a `host:port`. */
+/** A write request that arrived over the cluster port. `from` is a `host:port`. */
 export type Relayed = {
   readonly path: string;
   readonly body: Json;
@@ -27,7 +27,7 @@ export type Relayed = {
 export interface Relay {
   /** Runs it as a client's request, with policies and audit. Resolves with its `data`, or throws its Refusal. */
   request(relayed: Relayed): Promise<Json>;
-  /** Writes it into the local record of DR operations. */
+  /** Writes it to the local log of DR operations. */
   record(relayed: Relayed): Promise<void>;
 }
 
@@ -42,11 +42,11 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly witness?: WitnessStore | undefined;
   readonly raft?: Pick<RaftCluster, 'lastRecovery' | 'nodesLackingSpace'> | undefined;
   readonly leadership?: {
-    /** No other node of this cluster can be active now. */
+    /** Whether no other node of this cluster can be active now. */
     isCertain(): boolean;
     /** How long this cluster may be without an active node when one dies; 0 for a single node. */
     electionMs(): number;
-    /** On a standby: asks the active node to disarm automatic failover. False unless it confirms that. */
+    /** On a standby node: asks the active node to disarm automatic failover. Resolves with false unless it confirms. */
     announceSeal(): Promise<boolean>;
   };
   /** `createReplication` supplies it, because it is built on this layer. */
@@ -62,19 +62,19 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];
-  /** Their last heartbeats. */
+  /** The last heartbeats of those nodes. */
   readonly otherNodes?: () => readonly Member[];
   /** Why this node is unfit. */
   readonly unfitCauses?: () => readonly Cause[];
-  /** From the first failure on, before that makes the node unfit. */
+  /** True from the first failed commit, before the failures make the node unfit. */
   readonly commitsFail?: () => boolean;
   /** Why this active node has been unable to write or audit for seconds, while no other node of its cluster can take over. */
   readonly whySiteUnfit?: () => string | undefined;
-  /** Tells the node's fitness whether the regular commit of automatic failover is overdue. */
+  /** Reports to the node's fitness check whether automatic failover's periodic commit is overdue. */
   readonly commitChecked?: (isOverdue: boolean) => void;
-  /** What backups still need of the log. */
+  /** The WAL positions that backups still need. */
   readonly logReaders?: () => Promise<readonly Follower[]>;
-  /** Deletes the mounts that a paths filter withholds from the stranded sets. Whether they had any. */
+  /** Deletes the mounts that a paths filter withholds from the stranded sets. Returns whether there were any. */
   readonly purgeStranded?: () => Promise<boolean>;
   /** Identity of this cluster, known while it is unsealed. */
   readonly identity: () => { readonly clusterId: string; readonly clusterName?: string } | undefined;

@@ -21,11 +21,11 @@ import type { SecondaryView } from './secondary/view.ts';
 
 /** Longest wait of a request for a successor: well below the 60 s after which Vault's clients give up. */
 export const HOLD_MS_MAX = 15_000;
-const LOOK_MS = 10;
-/** A node whose health nobody has checked for so long is behind no load balancer. */
+const POLL_MS = 10;
+/** If no health check has arrived for this long, the node is assumed not to be behind a load balancer. */
 const HEALTH_CHECK_MS_MAX = 60_000;
 
-/** The cluster port of the successor, and the key that it must show. */
+/** The successor's cluster port, and the key that it must present. */
 export type SuccessorPort = {
   readonly apiAddress: string;
   /** `host:port`. */
@@ -45,7 +45,7 @@ export type ForwardingDeps = {
 export class Forwarding {
   readonly #deps: ForwardingDeps;
   #isTakingOver = false;
-  /** Monotonic. */
+  /** Monotonic time of the last health check. */
   #healthChecked = Number.NEGATIVE_INFINITY;
   #announcedOverlapMs = 0;
 
@@ -72,7 +72,7 @@ export class Forwarding {
     return this.#sinceMs(handedOver) < handedOver.overlapMs + (handedOver.followed ? 0 : HOLD_MS_MAX);
   }
 
-  /** This secondary has connected to its primary. */
+  /** Call it when this secondary has connected to its primary. */
   async linked(): Promise<void> {
     const handedOver = this.#handedOver();
     if (handedOver === undefined || handedOver.followed || !this.overlaps()) return;
@@ -84,9 +84,9 @@ export class Forwarding {
   }
 
   /**
-   * For a request to a DR secondary. `connectedMs` is the age of its connection: a load balancer in TCP mode leaves open ones
-   * where they are, so those count as of their beginning. Undefined when this cluster answers, in the role that it has by
-   * then. `unreachable` when the successor should, and does not.
+   * Routes a request that reached a DR secondary. `connectedMs` is the age of its connection: a load balancer in TCP mode does
+   * not move open connections, so they are judged by when they were opened. Returns undefined if this cluster handles the
+   * request, in whichever role it has by then, and `unreachable` if the successor should but cannot be reached.
    */
   async route(connectedMs: number): Promise<SuccessorPort | 'unreachable' | undefined> {
     const { clock, timers } = this.#deps.env;
@@ -100,27 +100,27 @@ export class Forwarding {
       }
       if (this.#deps.store.row().mode !== 'secondary') return undefined;
       if (waitedMs >= HOLD_MS_MAX) return forwards ? 'unreachable' : undefined;
-      await timers.sleep(LOOK_MS);
+      await timers.sleep(POLL_MS);
     }
   }
 
-  /** The successor holds requests from now until `tookOver`. */
-  takeOver(): void {
+  /** On the successor: holds requests until `endTakeover`. */
+  beginTakeover(): void {
     this.#isTakingOver = true;
     this.#announcedOverlapMs = 0;
   }
 
-  /** What the primary said of its overlap before it stopped. */
-  announced(overlapMs: number): void {
+  /** Records the overlap that the primary announced before it stopped. */
+  setAnnouncedOverlap(overlapMs: number): void {
     this.#announcedOverlapMs = overlapMs;
   }
 
-  /** The attempt is over, successful or not. */
-  tookOver(): void {
+  /** Ends the takeover, whether or not it succeeded. */
+  endTakeover(): void {
     this.#isTakingOver = false;
   }
 
-  /** On the successor: for so long the former primary reports itself as healthy, once it follows. */
+  /** On the successor: how long the former primary keeps reporting itself as healthy once it follows. */
   announcedOverlapMs(): number {
     return this.#announcedOverlapMs;
   }
@@ -159,7 +159,7 @@ export class Forwarding {
     return this.#sinceMs(handedOver) - connectedMs < handedOver.overlapMs + forwardingMs;
   }
 
-  /** Where replication has found the active node of the successor, which is promoted by then. */
+  /** The successor's active node, as found by replication. The successor is promoted by then. */
   #port(): SuccessorPort | undefined {
     const { connection, contact } = this.#deps.view();
     const link = this.#link();

@@ -11,7 +11,7 @@ import type { DrParts } from './parts.ts';
 
 const HOUSEKEEPING_MS = 5000;
 
-/** Runs until `scope` ends. `followers` tells what the secondaries still need of the WAL. */
+/** Runs until `scope` ends. `followers` returns what the secondaries still need of the WAL. */
 export function runHousekeeping(
   { deps, log, guard, keys, stranded }: DrParts,
   scope: Scope,
@@ -30,7 +30,7 @@ export function runHousekeeping(
     if (result !== undefined) log.write('info', 'purged the data of an unfinished initial sync', { result });
     return purgeWhenDue(barrier, readers, deleteCopies);
   };
-  // Beside the other work, which must not wait for a compaction.
+  // Runs concurrently, so that the other work does not wait for a compaction.
   const purge = (readers: readonly Follower[]) => {
     isPurging = true;
     jobs.once({

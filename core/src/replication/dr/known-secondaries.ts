@@ -11,9 +11,15 @@ export type KnownSecondary = EnrolledSecondary & {
   readonly isRetired?: true;
   /** It was the primary until a switchover to this cluster, and may forward its clients' requests. */
   readonly handedOver?: boolean;
-  /** From an automatic failover until it follows this primary. Meanwhile it lacks `proves`, and so is no grantor of the write lease. */
+  /**
+   * Set from an automatic failover until it follows this primary. Meanwhile it lacks `proves`, so it is not a grantor of the
+   * write lease.
+   */
   readonly inherited?: { readonly packageKeys: readonly string[]; readonly activation?: string } | undefined;
-  /** Of an inherited enrolment, also once it follows: its first pin, and the cluster IDs of the former primaries that may revoke it. */
+  /**
+   * For an inherited enrolment, even after it follows: its first pin, and the cluster IDs of the former primaries that may revoke
+   * it.
+   */
   readonly origin?: { readonly pin: string; readonly primaries: readonly string[] };
   /** It stopped at a rekey of `time` that this primary lacks. `against` is the nonce of this primary's shares then. */
   readonly lostRekey?: { readonly against: string; readonly time: number | undefined } | undefined;
@@ -29,7 +35,7 @@ export const findSecondary = (tx: ReadTx, id: string): Promise<KnownSecondary | 
 export const removeSecondary = (tx: Tx, id: string): Promise<void> => REGISTRY.remove(tx, id);
 export const saveSecondary = (tx: Tx, row: KnownSecondary): void => REGISTRY.save(tx, row);
 
-/** The ID of an inherited secondary is free for an activation token, as after any promotion. */
+/** Adds a secondary. As after any promotion, an activation token may reuse the ID of an inherited one. */
 export async function addSecondary(tx: Tx, row: KnownSecondary): Promise<void> {
   if ((await findSecondary(tx, row.id))?.inherited) saveSecondary(tx, row);
   else await REGISTRY.add(tx, row);

@@ -12,7 +12,7 @@ import type { Peer } from './rows.ts';
 export class LocalCluster {
   readonly #deps: ReplicationDeps;
   readonly #store: Pick<RoleStore, 'row'>;
-  /** Tells this process from a clone of it. */
+  /** Distinguishes this process from a clone of it. */
   readonly #instanceId: string;
 
   constructor(deps: ReplicationDeps, store: Pick<RoleStore, 'row'>) {
@@ -34,7 +34,7 @@ export class LocalCluster {
       software: buildOf(config),
       apiLevel: config.apiLevel,
       apiAddress: config.apiAddress,
-      // Nodes join and leave while a role runs.
+      // Computed on each call, because nodes join and leave while a role runs.
       get clusterAddresses() {
         return nodeAddresses();
       },

@@ -1,7 +1,7 @@
 /**
- * The DR operation token: one per cluster, kept only as a hash under `own/`. And who else may run a DR operation: an
- * orphan batch token whose policies grant the exact path, and, where the data is the cluster's own, its ordinary tokens:
- * while the first data of a secondary is still on its way, and for leaving the role of a primary that was replaced.
+ * Authorization of DR operations. The DR operation token is one per cluster, and only its hash is stored, under `own/`. An orphan
+ * batch token whose policies grant the exact path is accepted too. So are ordinary tokens where the data is the cluster's own:
+ * during a secondary's initial sync, and for leaving the role of a replaced primary.
  */
 
 import { equalConstantTime, fromHex, toHex, utf8 } from '../../base/bytes.ts';
@@ -60,7 +60,10 @@ export async function deleteOperationToken(barrier: BarrierControl): Promise<voi
   await barrier.transact(async (tx) => tx.delete(OPERATION_TOKEN_KEY));
 }
 
-/** Before a workflow's promotion deletes the token: its holder may repeat the request, and gets the report. */
+/**
+ * Marks the token as spent before a workflow's promotion deletes it, so that its holder can repeat the request and get the
+ * report.
+ */
 export async function spendOperationToken(tx: Tx): Promise<void> {
   const stored = await tx.get(OPERATION_TOKEN_KEY);
   if (stored !== undefined) tx.put(SPENT_TOKEN_KEY, stored);
@@ -78,8 +81,8 @@ async function isOperationToken(
 }
 
 /**
- * Who `token` is for a DR operation. Refusal 400 without a token, 403 for a wrong one.
- * `serviceTokens`: the data here is still the cluster's own, so its ordinary tokens count.
+ * Authenticates and authorizes `token` for a DR operation. Refusal 400 without a token, 403 for a wrong one. `serviceTokens`
+ * means that the data is still the cluster's own, so its ordinary tokens are accepted.
  */
 export async function authorizeDrOperation(
   barrier: BarrierControl,
@@ -89,9 +92,9 @@ export async function authorizeDrOperation(
     readonly question: AccessQuestion;
     readonly sudo: boolean;
     readonly serviceTokens: boolean;
-    /** The request can change nothing, so a spent token counts. */
+    /** The request can change nothing, so a spent token is accepted. */
     readonly repeats?: boolean;
-    /** '' when nobody knows. */
+    /** '' when unknown. */
     readonly remoteAddress: string;
     readonly memory?: Memory;
   },
@@ -111,11 +114,11 @@ export async function authorizeDrOperation(
     const { boundCidrs } = entry;
     // An attacker who has stolen the token does not learn that it is valid.
     if (boundCidrs.length > 0 && !inRanges(request.remoteAddress, boundCidrs)) throw invalidToken();
-    // A parent may have been revoked on the primary after the last record that came here.
+    // A parent may have been revoked on the primary after the last WAL entry that was replicated.
     const hasParent = !request.serviceTokens && batch && entry.parent !== '';
     if (hasParent) throw permissionDenied();
     const caller = await callerOf(tx, request.memory ?? new Memory(), entry, token, env);
-    // No DR operation wraps its answer.
+    // No DR operation wraps its response.
     if (!isGranted(caller.acl, { ...question, wrapTtlMs: undefined }, request.sudo)) throw permissionDenied();
     return caller;
   });
@@ -128,9 +131,9 @@ export type StatusCaller = {
 };
 
 /**
- * Whether a hardened listener shows the status to this token. No policy is asked: the status is public by default, and tokens that were
- * prepared for a failover name only its own paths. A tenant's token does not count. Nor does one with a use limit, such as a wrapping
- * token, because no use is spent here.
+ * Whether a hardened listener shows the status to this token. No policy is checked: the status is public by default, and tokens
+ * that were prepared for a failover name only its own paths. A tenant's token does not count. Nor does one with a use limit, such
+ * as a wrapping token, because no use is spent here.
  */
 export async function mayReadStatus(
   { barrier, env }: { readonly barrier: BarrierControl; readonly env: Env },
@@ -165,7 +168,6 @@ export function isGranted(acl: Acl, question: AccessQuestion, sudo: boolean): bo
   const { path, operation } = question;
   const performed = WORKFLOW_GRANTS.get(path);
   if (performed === undefined || acl.denies(question)) return false;
-  // A rule that names the workflow, or grants it under constraints that this request breaks, takes precedence.
   if (acl.rulePath(path)?.startsWith(path) || acl.capabilities(path).includes(operation)) return false;
   return performed.every((other) => grants({ ...question, path: other, equivalents: [] }));
 }

@@ -1,4 +1,4 @@
-/** The parts of DR replication that outlast a role, and that the running role works with. */
+/** The components of DR replication that outlive a role, and that the running role uses. */
 
 import type { PauseDetector } from '../skeleton/process-pause.ts';
 import type { DrContext } from './context.ts';

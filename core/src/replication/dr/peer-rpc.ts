@@ -80,7 +80,7 @@ export type PeerResponses = {
   readonly enroll: { readonly activation: string };
   readonly 'hand-over': null;
   readonly 'agree-failover': null;
-  /** `refused` continues the name of the cluster that is called. */
+  /** `refused` completes a sentence that begins with the called cluster's name. */
   readonly rejoin: { readonly failover: LastFailover } | { readonly refused: string };
   readonly readmit:
     | {
@@ -103,11 +103,11 @@ export type PeerResponse = PeerResponses[PeerRequest['kind']];
 export type RpcHandler = (channel: Channel, frame: RpcFrame, signal: Signal) => Promise<void>;
 
 /** The peer understood the request, refused it and changed nothing. */
-export class Declined extends Error {
+export class PeerDeclined extends Error {
   override readonly name = 'Declined';
 }
 
-/** How every release declines a kind that was added after it. */
+/** The message with which every release declines a request kind that it does not know. */
 export const UNKNOWN_REQUEST = 'it does not know this request';
 
 type Deps = { readonly env: Env; readonly barrier: BarrierControl; readonly network: ReplicationNetwork };
@@ -118,8 +118,8 @@ const LABEL = 'holdfast errand v1\n';
 /** In a switchover the primary calls the target and drains its requests and connections before it can decline. */
 const RESPONSE_MS_MAX: number = 2 * CONNECT_MS_MAX + REQUESTS_DRAIN_MS_MAX + DEMOTE_DRAIN_MS_MAX;
 
-/** Makes one call and closes the connection. Throws Declined, or Fault when the outcome is unknown. */
-export async function ask<R extends PeerRequest>(
+/** Sends one request and closes the connection. Throws Declined, or Fault when the outcome is unknown. */
+export async function callPeer<R extends PeerRequest>(
   deps: Deps,
   connection: Connection,
   request: R,
@@ -132,15 +132,15 @@ export async function ask<R extends PeerRequest>(
     const ms = RESPONSE_MS_MAX + (request.kind === 'hand-over' ? CALLS_DRAIN_MS_MAX : 0);
     const frame = expectFrame(await orAborted(channel.receiveWithin(ms), signal), 'rpc');
     const reply = decrypt<Reply<PeerResponses[R['kind']]>>(deps, frame, sent.salt);
-    if ('declined' in reply) throw new Declined(reply.declined);
+    if ('declined' in reply) throw new PeerDeclined(reply.declined);
     return reply.answer;
   } finally {
     channel.close();
   }
 }
 
-/** Calls the first address of `link` that shows the primary's key. The request is sent at most once. */
-export async function askOver<R extends PeerRequest>(
+/** Sends `request` to the first address of `link` that presents the primary's key. It is sent at most once. */
+export async function callPrimary<R extends PeerRequest>(
   deps: Deps,
   link: PrimaryLink,
   request: R,
@@ -153,7 +153,7 @@ export async function askOver<R extends PeerRequest>(
       failure = error;
     });
     if (connection === undefined) continue;
-    if (peerPin(deps.env, connection) === link.primaryPin) return ask(deps, connection, request, signal);
+    if (peerPin(deps.env, connection) === link.primaryPin) return callPeer(deps, connection, request, signal);
     connection.close();
     failure = new Fault(`another cluster answers at ${address}`);
   }
@@ -161,7 +161,7 @@ export async function askOver<R extends PeerRequest>(
 }
 
 /** Responds with the result of `handle`. A Refusal declines the request. */
-export async function reply(
+export async function servePeerRequest(
   deps: Deps,
   channel: Channel,
   frame: RpcFrame,

@@ -9,9 +9,12 @@ import type { RoleRow } from './rows.ts';
 /** Writes the new role row in `tx`. Only the commit step of a plan gets one. */
 export type SetRole = (tx: Tx, row: RoleRow) => void;
 
-export type Plan<T = void> = {
+export type RoleChangePlan<T = void> = {
   readonly transition: Transition;
-  /** What the node logs when it closes its gate. Absent when a secondary stays one: then requests go on. */
+  /**
+   * The reason that the node logs when it closes its request gate. Absent when a secondary stays one, because requests then
+   * continue.
+   */
   readonly reason?: string;
   /** The commit needs the old role: a demoted primary its connections, a bootstrap its staged data. */
   readonly stopsAfterCommit?: true;
@@ -27,4 +30,4 @@ export type Plan<T = void> = {
 };
 
 /** Runs a plan. Only the holder of the command lock gets one. */
-export type ChangeRole = <T>(plan: Plan<T>) => Promise<T>;
+export type ChangeRole = <T>(plan: RoleChangePlan<T>) => Promise<T>;

@@ -21,7 +21,7 @@ import { fenceIfOriginalRuns } from './fencing/copy.ts';
 import { runHousekeeping } from './housekeeping.ts';
 import { loadLastQuorum } from './keys/last-quorum.ts';
 import type { DrParts } from './parts.ts';
-import type { ChangeRole, Plan } from './plan.ts';
+import type { ChangeRole, RoleChangePlan } from './plan.ts';
 import { DrPrimaryRole, type StartCause } from './primary/primary-role.ts';
 import type { SessionView } from './primary/session-view.ts';
 import { COPY_NOTE } from './restores.ts';
@@ -62,14 +62,14 @@ export class DrRoleMachine implements DrState {
     });
   }
 
-  async #change<T>(plan: Plan<T>): Promise<T> {
+  async #change<T>(plan: RoleChangePlan<T>): Promise<T> {
     if (this.signal().aborted) throw sealedRefusal();
     if (plan.reason === undefined) return this.#transition(plan);
     // The node closes its gate and ends its own jobs. Afterwards it starts those of the new role and opens the gate.
     return this.#parts.deps.changeRole(plan.reason, () => this.#transition(plan));
   }
 
-  async #transition<T>(plan: Plan<T>): Promise<T> {
+  async #transition<T>(plan: RoleChangePlan<T>): Promise<T> {
     const { deps, log } = this.#parts;
     const epoch = () => deps.barrier.ledger.head().epoch.counter;
     const before = epoch();
@@ -106,7 +106,7 @@ export class DrRoleMachine implements DrState {
     return result;
   }
 
-  #commit<T>(plan: Plan<T>): Promise<T> {
+  #commit<T>(plan: RoleChangePlan<T>): Promise<T> {
     const { store } = this.#parts;
     return plan.commit((tx, row) => {
       assert(plan.reason !== undefined || row.mode === store.row().mode, 'the mode changes behind the gate');

@@ -14,7 +14,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import { getJson, jsonEntry, renamed } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
-import { isPast } from './fencing/threat.ts';
+import { hasReachedEpoch } from './fencing/threat.ts';
 import { isLegal, type Mode, type Role, type Transition } from './role.ts';
 import {
   DISABLED,
@@ -64,7 +64,8 @@ export class RoleStore {
       case 'secondary':
         if (row.source !== undefined) return 'warm-standby';
         if (ledger.repairing()) return 'syncing';
-        if (row.succession !== undefined && !isPast(ledger.epochs(), row.succession.epoch)) return 'replaced';
+        if (row.succession !== undefined && !hasReachedEpoch(ledger.epochs(), row.succession.epoch))
+          return 'replaced';
         if (row.link !== undefined) return 'secondary';
         return row.formerPrimary?.successor === undefined ? 'idle' : 'replaced';
     }

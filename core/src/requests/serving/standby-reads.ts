@@ -97,7 +97,8 @@ export class StandbyReads implements ReadSource {
 
   async confirm(read: readonly string[]): Promise<void> {
     const notes = this.#current()?.notes;
-    if (notes === undefined || (read.length > 0 && (await notes.concern(read)))) throw new NotActive();
+    if (notes === undefined || (read.length > 0 && (await notes.mayBeUnconfirmed(read))))
+      throw new NotActive();
   }
 
   /** Runs `reload`, which loads the keyrings and the roles, then starts or stops the serving scope. One call at a time. */

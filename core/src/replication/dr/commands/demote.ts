@@ -16,7 +16,7 @@ import {
   listSecondaries,
   SECONDARIES_PREFIX,
 } from '../known-secondaries.ts';
-import type { Plan } from '../plan.ts';
+import type { RoleChangePlan } from '../plan.ts';
 import type { DrPrimaryRole } from '../primary/primary-role.ts';
 import { mustAllow } from '../role.ts';
 import { readRole } from '../role-store.ts';
@@ -24,8 +24,8 @@ import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '.
 import { TEXT } from '../texts.ts';
 import { withRivals } from '../witness/settings.ts';
 
-/** A demotion that follows `link` from the same commit on. Without a `target` the cluster must be fenced. */
-export type Onward = {
+/** Options of a demotion that follows `link` in the same commit. Without a `target` the cluster must be fenced. */
+export type FollowAfterDemotion = {
   readonly link: Link;
   /** The switchover target. Unless it confirms the last WAL entry, this cluster remains the primary. */
   readonly target?: KnownSecondary;
@@ -33,20 +33,20 @@ export type Onward = {
   readonly overlapMs?: number;
 };
 
-/** A partition leaves a connection open for longer than this. */
+/** Silence after which a secondary counts as unreachable. A network partition leaves the connection open for longer. */
 const SILENCE_MS_MAX = 3 * HEARTBEAT_MS;
 
-export function demote(dr: Dr, onward?: Onward): Promise<Response> {
+export function demote(dr: Dr, onward?: FollowAfterDemotion): Promise<Response> {
   const { barrier, env } = dr.deps;
   return dr.roles.command(async (change) => {
     mustAllow(dr.state.role(), 'demote');
     let was = rowOfPrimary(dr);
     const primary = dr.roles.primary();
     if (primary === undefined) throw sealedRefusal();
-    await checkOnward(dr, onward);
+    await checkFollowTarget(dr, onward);
     if (onward?.target) dr.witness.checkSuccessor(onward.target);
     let behind: readonly string[] = [];
-    const plan: Plan = {
+    const plan: RoleChangePlan = {
       transition: 'demote',
       reason: 'demoted',
       stopsAfterCommit: true,
@@ -57,7 +57,7 @@ export function demote(dr: Dr, onward?: Onward): Promise<Response> {
         // Nobody follows a fenced cluster. Its last writes become a stranded set when it rejoins.
         if (was.fence === undefined) behind = await primary.drain();
         if (onward?.target && behind.includes(onward.target.id)) throw new Refusal(503, TEXT.targetBehind);
-        await checkOnward(dr, onward);
+        await checkFollowTarget(dr, onward);
       },
       undo: () => primary.resume(),
       commit: (setRole) =>
@@ -92,7 +92,10 @@ function rowOfPrimary(dr: Dr): PrimaryRow {
   return row;
 }
 
-/** A demotion may be meant to stop a former primary. Only secondaries that still follow it show that none was promoted. */
+/**
+ * Returns a check for whether a secondary may have been promoted. A demotion may be meant to stop a former primary, and only
+ * secondaries that still follow it rule that out.
+ */
 function mayBeReplaced(
   { clock }: Env,
   primary: DrPrimaryRole,
@@ -108,8 +111,8 @@ function mayBeReplaced(
   };
 }
 
-/** Another command, or a fence, may have come between the request and now. */
-async function checkOnward(dr: Dr, onward: Onward | undefined): Promise<void> {
+/** Refuses if another command or a fence has changed the role or the target since the request. */
+async function checkFollowTarget(dr: Dr, onward: FollowAfterDemotion | undefined): Promise<void> {
   if (onward === undefined) return;
   const { target } = onward;
   const known = target && (await dr.deps.barrier.read((tx) => findSecondary(tx, target.id)));
@@ -120,7 +123,7 @@ async function checkOnward(dr: Dr, onward: Onward | undefined): Promise<void> {
 function secondaryRow(
   was: PrimaryRow,
   enrolled: readonly KnownSecondary[],
-  onward: Onward | undefined,
+  onward: FollowAfterDemotion | undefined,
   now: number,
 ): SecondaryRow {
   const { setId, fence, copied, formerSecondaries = [] } = was;

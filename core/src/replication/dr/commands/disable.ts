@@ -7,10 +7,10 @@ import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
-import { detailOf } from '../facts/detail.ts';
-import { labelOf, type Serving, servingFacts, servingOf } from '../facts/serving.ts';
+import { refusalDetailOf } from '../facts/detail.ts';
+import { clusterLabel, type ServingCluster, servingClusterOf, servingFacts } from '../facts/serving.ts';
 import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
-import type { Plan } from '../plan.ts';
+import type { RoleChangePlan } from '../plan.ts';
 import { COPY_NOTE } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { CONTACT_KEY, DISABLED, OPERATION_TOKEN_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY } from '../rows.ts';
@@ -25,13 +25,13 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     const role = dr.state.role();
     const { mode } = dr.state.row();
     const command = mode === 'primary' || mode === 'disabled' ? 'disable-primary' : 'disable-secondary';
-    const decide = () => mustAllow(dr.state.role(), command, options.force, detailOf(dr, command));
+    const decide = () => mustAllow(dr.state.role(), command, options.force, refusalDetailOf(dr, command));
     let decision = decide();
     const checksSource = role === 'warm-standby' && !options.force;
     if (checksSource) await mustHaveStoppedSource(dr);
     let beside = successorOf(dr);
     const applied = dr.source.applied() ?? {};
-    const plan: Plan = {
+    const plan: RoleChangePlan = {
       transition: command,
       reason: 'replication disabled',
       async prepare() {
@@ -41,7 +41,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
         if (mode === 'secondary') await endSync(dr);
       },
       async commit(setRole) {
-        // Stranded sets stay: they are the only copy of what they hold.
+        // Stranded sets are kept, because they are the only copy of their writes.
         const leave = async (tx: Tx) => {
           await deleteAll(tx, SECONDARIES_PREFIX);
           for (const key of [CONTACT_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY, OPERATION_TOKEN_KEY]) tx.delete(key);
@@ -63,13 +63,13 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     dr.log.write('info', 'this cluster left its replication set', { beside: beside?.clusterId ?? '' });
     return accepted(
       WARNING.disable,
-      beside === undefined ? undefined : TEXT.twoClusters(labelOf(beside)),
+      beside === undefined ? undefined : TEXT.twoClusters(clusterLabel(beside)),
       ...(role === 'warm-standby' ? stepsAfterStandby(applied) : []),
     );
   });
 }
 
-function successorOf(dr: Dr): Serving | undefined {
+function successorOf(dr: Dr): ServingCluster | undefined {
   const role = dr.state.role();
-  return role === 'fenced' || role === 'replaced' ? servingOf(servingFacts(dr)) : undefined;
+  return role === 'fenced' || role === 'replaced' ? servingClusterOf(servingFacts(dr)) : undefined;
 }

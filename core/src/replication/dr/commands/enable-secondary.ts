@@ -1,4 +1,4 @@
-/** enable as secondary. This cluster gives up nothing until it has all of the primary's data. */
+/** enable as secondary. This cluster keeps its own data until it has all of the primary's data. */
 
 import { wipe } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -20,7 +20,7 @@ import { mustAllow } from '../role.ts';
 import { type Link, PUBLIC_KEY_KEY } from '../rows.ts';
 import { fetchPackage } from '../secondary/fetch-package.ts';
 import { TEXT } from '../texts.ts';
-import { replacedData } from './replaced-data.ts';
+import { replacedDataWarning } from './replaced-data.ts';
 import { resolveToken } from './resolve-token.ts';
 
 /** An activation token, and what it was resolved to. */
@@ -35,7 +35,10 @@ export function enableSecondary(dr: Dr, options: ConnectOptions): Promise<Respon
   });
 }
 
-/** Fetches the primary's root key, then commits the start of the initial sync. Refusal 400, and no change, otherwise. */
+/**
+ * Fetches the primary's root key, then commits the start of the initial sync. On failure it throws Refusal 400 and changes
+ * nothing.
+ */
 export async function beginBootstrap(
   dr: DrContext,
   change: ChangeRole,
@@ -55,7 +58,7 @@ export async function beginBootstrap(
     [rootKeyId(dr.deps.env.crypto, rootKey)],
     rootKeyIdsOf(dr.deps.barrier),
   );
-  const replaced = await replacedData(dr, history);
+  const replaced = await replacedDataWarning(dr, history);
   await change({
     transition,
     reason: 'enabled as DR secondary',
@@ -77,7 +80,7 @@ export async function beginBootstrap(
   );
 }
 
-/** The bootstrap package, unless following this primary would undo a rekey (R35). */
+/** Fetches the bootstrap package. Refuses if following this primary would undo a rekey (R35). */
 async function fetchChecked(dr: DrContext, { token, setId, link }: Activated) {
   const { env, network, barrier } = dr.deps;
   const { ledger } = barrier;

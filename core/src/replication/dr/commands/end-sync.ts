@@ -1,10 +1,10 @@
-/** What becomes of a Merkle sync when its secondary begins to write. */
+/** Ends an unfinished Merkle sync when its secondary becomes writable. */
 import type { Dr } from '../dr.ts';
 import { dropLiveWrites } from '../stranded/own-writes.ts';
 
 /**
- * After the follower has stopped. Returns whether the data is partially synced, and is declared to be the state of this cluster.
- * That needs `force`, and happens only to data that is damaged, or whose sync an earlier release began.
+ * Call it after the follower has stopped. Returns whether partially synced data was accepted as this cluster's state. That needs
+ * `force`, and happens only if the data is damaged or an earlier release began the sync.
  */
 export async function endSync({ deps, state, stranded }: Dr): Promise<boolean> {
   const { ledger } = deps.barrier;

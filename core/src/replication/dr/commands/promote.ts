@@ -14,12 +14,12 @@ import { accepted, checkClusterAddr } from '../../skeleton/commands.ts';
 import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
-import { carryAdoption } from '../adopted-damage.ts';
+import { recordAdoptionAtPromotion } from '../adopted-damage.ts';
 import type { Dr } from '../dr.ts';
-import { detailOf } from '../facts/detail.ts';
+import { refusalDetailOf } from '../facts/detail.ts';
 import { lastCheck } from '../facts/last-check.ts';
-import { lossText, outlookOf } from '../facts/outlook.ts';
-import { labelOf, servingFacts, servingOf } from '../facts/serving.ts';
+import { lossText, promotionOutlook } from '../facts/outlook.ts';
+import { clusterLabel, servingClusterOf, servingFacts } from '../facts/serving.ts';
 import { fencedText } from '../fencing/fence.ts';
 import { type KnownSecondary, SECONDARIES_PREFIX, saveSecondary } from '../known-secondaries.ts';
 import type { SetRole } from '../plan.ts';
@@ -58,13 +58,13 @@ export type Preflight = {
 export type PromoteOptions = Pick<PromotionRequest, 'claim' | 'withoutWitness'> & {
   readonly primaryClusterAddr: string;
   readonly force: boolean;
-  /** In a switchover: the head at which the primary has stopped for this cluster. */
+  /** In a switchover: the final head of the demoted primary. */
   readonly lastHead?: Head | undefined;
   /** The caller's own checks. They run under the command lock before anything changes, and may refuse. */
   preflight(): Promise<Preflight>;
 };
 
-/** What is settled before the secondary stops. */
+/** The promotion's inputs, which are prepared before the secondary stops. */
 type Prepared = PromoteOptions & {
   readonly certificates: Certificates;
   /** After a switchover or an automatic failover: the former primary, enrolled as a secondary. */
@@ -79,7 +79,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
   const { ledger } = deps.barrier;
   const { lastHead } = options;
   return dr.roles.command(async (change) => {
-    mustAllow(state.role(), 'promote', options.force, detailOf(dr, 'promote'));
+    mustAllow(state.role(), 'promote', options.force, refusalDetailOf(dr, 'promote'));
     checkClusterAddr(options.primaryClusterAddr);
     const { warnings, record } = await options.preflight();
     const checksSource = state.role() === 'warm-standby' && !options.force;
@@ -113,7 +113,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       async prepare() {
         if (checksSource) mustEnforceRestrictions(dr);
         await witnessed.secure();
-        // A primary that has stopped for good needs its write lease no more. Any other may be writing until it ends (R33).
+        // A primary that has stopped permanently no longer needs its write lease. Any other may write until the lease ends (R33).
         if (lastHead !== undefined) await grantor.release();
         await grantor.awaitExpiry(state.signal());
         isPartialSync = await endSync(dr);
@@ -160,7 +160,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   assert(was.mode === 'secondary' && barrier.ledger.frozen(), 'a secondary is frozen until it is promoted');
   const head = barrier.ledger.head();
   const { contact: heard, source } = dr.state.view();
-  // `lastHead` says what the primary's `sealed` frame says. A crash may have lost that frame.
+  // `lastHead` duplicates the primary's `sealed` frame, which a crash may have lost.
   const contact = lastHead ? { ...heard, time: env.clock.now(), head: lastHead, sealed: true } : heard;
   const planned = isPlanned(head, contact);
   const former = was.formerPrimary;
@@ -187,7 +187,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
 
   const write = async (tx: Tx, epoch: Epoch) => {
     const promotion: Promotion = {
-      ...describe(epoch, head, contact, prepared.isPartialSync, env.clock.now()),
+      ...describePromotion(epoch, head, contact, prepared.isPartialSync, env.clock.now()),
       ...((former?.wasFenced || highestKnown > head.epoch.counter) && { wasOutdated: true }),
       ...(source && { announcedIndex: undefined, source: sourceEndOf(source, env.clock.now()) }),
     };
@@ -196,7 +196,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     if (enrolled !== undefined) saveSecondary(tx, enrolled);
     for (const secondary of inherited?.secondaries ?? []) saveSecondary(tx, secondary);
     await prepared.record(tx, promotion, contact);
-    await carryAdoption(tx, head.index, prepared.isPartialSync);
+    await recordAdoptionAtPromotion(tx, head.index, prepared.isPartialSync);
     putJson(tx, PROMOTION_KEY, promotion);
     for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, ...Object.values(AGREEMENT_KEYS)]) tx.delete(key);
     notePlanned(tx, promotion, source?.cutOver?.snapshots);
@@ -231,13 +231,13 @@ function notePlanned(tx: Tx, { epoch, planned, wasOutdated, source }: Promotion,
   if (lastSnapshots > 0 && source?.writtenAfter !== 'yes') noteCutOver(tx, epoch);
 }
 
-/** The primary was demoted, and everything that it wrote is here. */
+/** Whether the primary was demoted and this cluster has all its writes. */
 function isPlanned(head: Head, contact: Contact | undefined): boolean {
   return contact?.sealed === true && contact.head.index === head.index && contact.head.root === head.root;
 }
 
-/** What is known about the writes that this promotion may lose (R13). */
-function describe(
+/** Describes the writes that this promotion may lose (R13). */
+function describePromotion(
   epoch: Epoch,
   head: Head,
   contact: Contact | undefined,
@@ -263,11 +263,13 @@ function describe(
 }
 
 /**
- * For a cluster that was replaced: that its successor will be fenced, and what that loses. Any other secondary's promotion
- * gets Vault's warning alone, and the status has the rest.
+ * Returns the warning for promoting a replaced cluster: its successor will be fenced, and which writes that loses. Any other
+ * promotion gets only Vault's warning, and the status has the details.
  */
 function replacedPrimaryWarning(dr: Dr): string | undefined {
   const facts = { ...servingFacts(dr), role: dr.state.role() };
-  const serving = facts.role === 'replaced' ? servingOf(facts) : undefined;
-  return serving && TEXT.promotedBeside(labelOf(serving), lossText(outlookOf({ ...facts, serving })));
+  const serving = facts.role === 'replaced' ? servingClusterOf(facts) : undefined;
+  return (
+    serving && TEXT.promotedBeside(clusterLabel(serving), lossText(promotionOutlook({ ...facts, serving })))
+  );
 }

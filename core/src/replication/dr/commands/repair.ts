@@ -1,4 +1,4 @@
-/** recover, and the repair of a secondary whose stored data is damaged. Both restart the role that the cluster has. */
+/** The `recover` command, and the repair of a secondary whose stored data is damaged. Both restart the current role. */
 import { SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -15,9 +15,9 @@ export async function recover(dr: Dr): Promise<Response> {
 }
 
 /**
- * Rebuilds the Merkle index from the data as it is, so that the next sync finds every damaged, missing or surplus entry.
- * Until that sync has ended the data counts as a partial sync. False when there is no primary to repair from, and
- * when no index could be built.
+ * Rebuilds the Merkle index from the data as it is, so that the next sync finds every damaged, missing or surplus entry. Until
+ * that sync has ended the data counts as a partial sync. Returns false if there is no primary to repair from, or the index could
+ * not be built.
  */
 export async function repairFromPrimary(dr: Dr): Promise<boolean> {
   const { ledger } = dr.deps.barrier;

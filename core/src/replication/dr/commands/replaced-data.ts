@@ -13,8 +13,11 @@ import { TEXT } from '../texts.ts';
 const BUILT_IN: ReadonlySet<string> = new Set(['sys/', 'identity/', 'cubbyhole/', 'auth/token/']);
 const NAMES_MAX = 8;
 
-/** Undefined when this cluster has no mounts of its own, or the primary has all its writes. */
-export async function replacedData(dr: DrContext, theirs: History): Promise<string | undefined> {
+/**
+ * Returns the warning for following a primary with the history `theirs`, or undefined if this cluster has no mounts of its own or
+ * the primary has all its writes.
+ */
+export async function replacedDataWarning(dr: DrContext, theirs: History): Promise<string | undefined> {
   const { barrier } = dr.deps;
   const { ledger } = barrier;
   // During a partial sync, the writes that only this cluster had are in a stranded set already.
@@ -27,11 +30,11 @@ export async function replacedData(dr: DrContext, theirs: History): Promise<stri
       ? TEXT.replacesBranch(head.index - relation.limit, written)
       : undefined;
   }
-  return allReplacedData(dr);
+  return allReplacedDataWarning(dr);
 }
 
-/** For data without a common history. Undefined when this cluster has no mounts of its own. */
-export async function allReplacedData(dr: DrContext): Promise<string | undefined> {
+/** Returns the warning for data without a common history, or undefined if this cluster has no mounts of its own. */
+export async function allReplacedDataWarning(dr: DrContext): Promise<string | undefined> {
   const { barrier } = dr.deps;
   const written = rfc3339(barrier.ledger.head().time);
   const names: string[] = [];

@@ -1,4 +1,4 @@
-/** From a DR activation token to a link. */
+/** Resolves a DR activation token to a link. */
 import { isJwt } from '../../link/enroll/activation.ts';
 import { isRejoinToken } from '../../link/enroll/rejoin-token.ts';
 import { type Enrolment, resolveActivation } from '../../link/enroll/resolve.ts';

@@ -2,15 +2,16 @@
  * Restores a snapshot. Its data is staged and verified beside the current data, then one commit swaps them.
  *
  * A snapshot of this lineage does not rewind the history, because secondaries have seen it. The old data becomes the newest
- * state, at a WAL index that nobody has seen. Secondaries find no entry that continues their WAL and run a Merkle sync, and
- * none can mistake the restored cluster for one that lost entries. It opens no epoch: only key holders make a new primary, so
- * a cluster that was promoted meanwhile outranks this one however often it is restored. Writes that the snapshot lacks are
- * kept as a stranded set. The root key never goes back: the data comes under the present one, whichever key shares open it then.
+ * state, at a WAL index that no peer has seen. Secondaries find no entry that continues their WAL and run a Merkle sync, and none
+ * can mistake the restored cluster for one that lost entries. It opens no epoch: only key holders make a new primary, so a
+ * cluster that was promoted meanwhile outranks this one however often it is restored. Writes that the snapshot lacks are kept as
+ * a stranded set. The root key is never rolled back: the restored data is put under the current one, whichever key shares then
+ * unseal it.
  *
  * A snapshot of another lineage, or under an unknown root key, turns this server into a copy of the cluster that it was taken
  * from, as if an old disk of that cluster had come back: with its role, its secondaries and its unseal keys. Its startup check
- * fences it if one of those secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap
- * the snapshot's root key.
+ * fences it if one of those secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the
+ * snapshot's root key.
  */
 
 import { type Bytes, toHex, wipe } from '../../../base/bytes.ts';
@@ -48,7 +49,7 @@ import {
   wasRekeyed,
 } from '../keys/restored-shares.ts';
 import { KEY_TEXT } from '../keys/texts.ts';
-import type { ChangeRole, Plan } from '../plan.ts';
+import type { ChangeRole, RoleChangePlan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { type Losses, lossesWith, storeLosses } from '../restore-losses.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
@@ -63,9 +64,9 @@ import { FAILOVER_FEATURE } from '../witness/configure.ts';
 export type RestoreOptions = {
   /** One snapshot, or a function that fills the staged ledger from several files. */
   readonly file: ArchiveFile | ((staged: Ledger) => Promise<ArchiveRead<StateRead>>);
-  /** Takes a snapshot whose unseal keys are others than those of this cluster. */
+  /** Accepts a snapshot whose unseal keys differ from this cluster's. */
   readonly force: boolean;
-  /** Takes a snapshot of this cluster from before a rekey, and keeps the present key shares. */
+  /** Accepts a snapshot of this cluster from before a rekey, and keeps the current key shares. */
   readonly keepsKeys?: boolean;
   readonly givenKeys?: GivenKeys | undefined;
   /** Seals the node and runs `behind` before it can be unsealed again. */
@@ -74,7 +75,10 @@ export type RestoreOptions = {
 
 /** Keys with which the caller proves that it may open the snapshot of another cluster. */
 export type GivenKeys = {
-  /** Undefined for strict recovery keys, which only authorize. Refusal 400 for wrong keys. */
+  /**
+   * Derives the snapshot's root key. Returns undefined for strict recovery keys, which only authorize. Refusal 400 for wrong
+   * keys.
+   */
   rootKeyOf(staged: Ledger, wrappedRootKeys: readonly Bytes[]): Promise<Bytes | undefined>;
   /** Writes to the restored data. */
   prepare(restored: BarrierControl): Promise<void>;
@@ -84,7 +88,7 @@ export type Restored = {
   /** The key shares that apply now. */
   readonly shares: 'present' | 'restored' | 'of-another-cluster';
   readonly warnings: readonly string[];
-  /** What the restore means after a leak. It is logged too. */
+  /** Warnings that matter if the restore follows a leak. They are logged too. */
   readonly risks: readonly string[];
 };
 
@@ -120,7 +124,7 @@ const ROTATED = 'the root key was rotated during the restore, which has changed 
 const STRICT = (reason: string) =>
   `the recovery keys of the snapshot are strict, so only its key service can open it: configure that seal on this server. The data of this server is unchanged: ${reason}`;
 
-/** Entries of the cluster's own that count uses of keys which the snapshot may not have. */
+/** The cluster's own entries that count encryptions, under keys which the snapshot may not have. */
 const ENCRYPTIONS_KEY = 'own/core/encryptions';
 const OWN = 'own/';
 const OWN_PER_PAGE = 500;
@@ -234,13 +238,13 @@ async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restor
   if (options.givenKeys) throw badRequest('root_token is only for the backup of another cluster');
   const rootKey = await barrier.rootKeyOf(staged.ledger);
   if (rootKey === undefined) throw badRequest(OTHER_KEYS);
-  const beside = barrier.over(staged.ledger);
+  const stagedBarrier = barrier.over(staged.ledger);
   try {
-    await beside.unseal(rootKey);
-    await options.hooks.check(beside, options.force);
-    return await dr.roles.command((change) => restoreInPlace(dr, change, staged, beside, options));
+    await stagedBarrier.unseal(rootKey);
+    await options.hooks.check(stagedBarrier, options.force);
+    return await dr.roles.command((change) => restoreInPlace(dr, change, staged, stagedBarrier, options));
   } finally {
-    beside.seal();
+    stagedBarrier.seal();
     wipe(rootKey);
   }
 }
@@ -269,7 +273,7 @@ async function restoreInPlace(
   dr: Dr,
   change: ChangeRole,
   staged: Staged,
-  beside: BarrierControl,
+  stagedBarrier: BarrierControl,
   options: Restore,
 ): Promise<Restored['shares']> {
   const { deps, log } = dr;
@@ -288,7 +292,7 @@ async function restoreInPlace(
   }
   let shares = await sharesAfter(barrier, staged.ledger, options);
   let stranded: string | undefined;
-  const plan: Plan = {
+  const plan: RoleChangePlan = {
     transition: 'restore',
     reason: 'restoring a snapshot',
     async prepare() {
@@ -296,32 +300,34 @@ async function restoreInPlace(
       mustAllow(dr.state.role(), 'restore');
       shares = await sharesAfter(barrier, staged.ledger, options);
       const isRekeyed = await wasRekeyed(ledger, staged.ledger);
-      const missing = await keepWhatIsMissing(dr, staged, setId);
+      const missing = await strandMissingWrites(dr, staged, setId);
       stranded = missing.newSetId;
       await continueAfter(env, ledger, staged.ledger);
-      await bringUnderPresentKey(env, barrier, beside, shares);
-      await carryOwn(ledger, staged.ledger);
+      await bringUnderPresentKey(env, barrier, stagedBarrier, shares);
+      await copyOwnEntries(ledger, staged.ledger);
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
-      await options.hooks.carry(beside);
+      await options.hooks.carry(stagedBarrier);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
-      await beside.takeKeysOf(barrier);
+      await stagedBarrier.takeKeysOf(barrier);
       // The batch tokens since the restore point stay valid, so their expiry stays known.
       const expiry = await barrier.read((tx) => tx.get(ON_CALL_EXPIRY_KEY)).catch(() => undefined);
-      if (expiry !== undefined) await beside.transact(async (tx) => tx.put(ON_CALL_EXPIRY_KEY, expiry));
+      if (expiry !== undefined)
+        await stagedBarrier.transact(async (tx) => tx.put(ON_CALL_EXPIRY_KEY, expiry));
       // Native batch tokens stay revoked through the root key. Imported ones are older than any rotation, and have keys in the data.
-      if (barrier.cipherTermMin() > 0) await beside.transact((tx) => deleteBatchKeys(tx, env));
+      if (barrier.cipherTermMin() > 0) await stagedBarrier.transact((tx) => deleteBatchKeys(tx, env));
       for (const feature of [FAILOVER_FEATURE, ASSUMED_RENEWALS_FEATURE])
         if (ledger.features().includes(feature))
-          await beside.transact((tx) => storeFirstUse(deps, tx, feature));
-      if (shares === 'restored') await noteRestoredShares(env, ledger, beside);
-      else if (isRekeyed && !(await beside.read(isSetReadOnly))) await keepRekeyBackup(barrier, beside);
+          await stagedBarrier.transact((tx) => storeFirstUse(deps, tx, feature));
+      if (shares === 'restored') await noteRestoredShares(env, ledger, stagedBarrier);
+      else if (isRekeyed && !(await stagedBarrier.read(isSetReadOnly)))
+        await keepRekeyBackup(barrier, stagedBarrier);
       const link = { ended: ledger.head(), restored: head, resumed: staged.ledger.head() };
-      await beside.transact((tx) => {
+      await stagedBarrier.transact((tx) => {
         putRestoreLink(tx, link);
         return storeLosses(tx, missing.losses);
       });
-      if (beside.rootKeyInfo().id !== barrier.rootKeyInfo().id) throw new Refusal(503, ROTATED);
-      beside.seal();
+      if (stagedBarrier.rootKeyInfo().id !== barrier.rootKeyInfo().id) throw new Refusal(503, ROTATED);
+      stagedBarrier.seal();
     },
     commit: () =>
       staged.adopt().catch(async (error: unknown) => {
@@ -342,13 +348,13 @@ async function restoreInPlace(
   return shares;
 }
 
-/** Whether the swap has not happened, as when too few nodes of a Raft cluster could take the data. */
+/** Whether `error` means that the swap did not happen, as when too few nodes of a Raft cluster could store the data. */
 function isRefused(error: unknown): boolean {
   return error instanceof Refusal;
 }
 
-/** Acknowledged writes that the snapshot lacks stay readable, as those of a primary that was replaced. */
-async function keepWhatIsMissing(
+/** Saves the acknowledged writes that the snapshot lacks as a stranded set, like those of a replaced primary. */
+async function strandMissingWrites(
   dr: Dr,
   staged: Staged,
   setId: string,
@@ -400,8 +406,8 @@ async function continueAfter(env: Env, ledger: Ledger, staged: Ledger): Promise<
   });
 }
 
-/** Own entries are under a key that both sides share, so they are copied as ciphertext. */
-async function carryOwn(from: Ledger, to: Ledger): Promise<void> {
+/** Copies the `own/` entries. Both ledgers share their key, so they are copied as ciphertext. */
+async function copyOwnEntries(from: Ledger, to: Ledger): Promise<void> {
   const range = { to: prefixEnd(OWN), limit: OWN_PER_PAGE, bytesMax: OWN_BYTES_PER_PAGE };
   await copyInKeyOrder({
     async source(after, take) {
@@ -420,7 +426,7 @@ async function carryOwn(from: Ledger, to: Ledger): Promise<void> {
 /** This server becomes the cluster of the snapshot, with the key shares of that one. */
 async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): Promise<void> {
   const { head, own, entries } = staged.read;
-  // Two members of a set with one id could not be told apart, if the original still runs.
+  // If the original still runs, two clusters with one ID in a replication set could not be told apart.
   const isMember = own.some(({ key }) => key === ROLE_KEY);
   await putOwn(
     staged.ledger,
@@ -463,14 +469,14 @@ async function stageSeal(
     if (isStrict && unwrapped) throw badRequest(STRICT(unwrapped.reason));
     return;
   }
-  const beside = barrier.over(ledger);
+  const stagedBarrier = barrier.over(ledger);
   try {
-    await beside.unseal(unwrapped.rootKey);
-    mustBeSealedBy(beside, staged);
+    await stagedBarrier.unseal(unwrapped.rootKey);
+    mustBeSealedBy(stagedBarrier, staged);
     await putOwn(ledger, await sealRowsFor(seal, unwrapped.rootKey, signal));
-    await givenKeys?.prepare(beside);
+    await givenKeys?.prepare(stagedBarrier);
   } finally {
-    beside.seal();
+    stagedBarrier.seal();
     wipe(unwrapped.rootKey);
   }
 }

@@ -14,7 +14,7 @@ import { isUnsealed, type SourceAccess, type SourceNode } from '../source/follow
 import { SOURCE_CREDENTIAL_KEY } from '../source/rows.ts';
 import { NO_ACCESS, type SourceOptions, withOptions } from '../source/settings.ts';
 import { SOURCE_TEXT } from '../source/texts.ts';
-import { allReplacedData } from './replaced-data.ts';
+import { allReplacedDataWarning } from './replaced-data.ts';
 
 export function enableSource(dr: Dr, options: SourceOptions): Promise<Response> {
   const { env, barrier, seal } = dr.deps;
@@ -22,9 +22,9 @@ export function enableSource(dr: Dr, options: SourceOptions): Promise<Response> 
     mustAllow(dr.state.role(), 'enable-secondary');
     const access = withOptions(NO_ACCESS, options);
     await mustBeAbleToWrap(seal, dr.state.signal());
-    const { clusterId, clusterName } = await mustGiveSnapshots(dr, access);
+    const { clusterId, clusterName } = await checkSourceServesSnapshots(dr, access);
     const source = { ...access.source, clusterId, clusterName };
-    const replaced = await allReplacedData(dr);
+    const replaced = await allReplacedDataWarning(dr);
     await change({
       transition: 'enable-secondary',
       reason: 'enabled as warm standby',
@@ -51,9 +51,9 @@ export async function configureSource(dr: Dr, options: SourceOptions): Promise<v
   const { intervalMs: _interval, exclude: _exclude, ...ofConnection } = options;
   // Outside the command lock: a promotion must not wait for a source that hangs.
   if (Object.values(ofConnection).some((value) => value !== undefined))
-    await mustGiveSnapshots(dr, withOptions(accessOf(dr), options));
+    await checkSourceServesSnapshots(dr, withOptions(sourceAccessOf(dr), options));
   await dr.roles.command(async () => {
-    const { source, credential } = withOptions(accessOf(dr), options);
+    const { source, credential } = withOptions(sourceAccessOf(dr), options);
     await dr.deps.barrier.transact(async (tx) => {
       putJson(tx, SOURCE_CREDENTIAL_KEY, credential);
       await dr.store.amendIn(tx, 'bootstrapping', (stored) => ({ ...stored, link: undefined, source }));
@@ -74,7 +74,7 @@ export async function submitSourceKey(
   return dr.source.follower.submitKey(share, from, dr.state.signal());
 }
 
-/** Refusal 400 while a node of the source is unsealed. That needs no credential, so it holds when ours is refused. */
+/** Throws Refusal 400 while a node of the source is unsealed. The check needs no credential, so it works even if ours is rejected. */
 export async function mustHaveStoppedSource(dr: Dr): Promise<void> {
   const seen = await dr.source.ask('confirmStop', dr.state.signal());
   if (isUnsealed(seen)) throw badRequest(`${SOURCE_TEXT.serves(seen.address)}. ${SOURCE_TEXT.orForce}`);
@@ -89,13 +89,13 @@ export function mustEnforceRestrictions(dr: Dr): void {
     throw badRequest(`${SOURCE_TEXT.unenforced(count)} ${SOURCE_TEXT.closedRemedy} ${SOURCE_TEXT.orForce}`);
 }
 
-/** Refusal 400 on any other cluster than a warm standby. */
-export function accessOf(dr: Dr): SourceAccess {
+/** Returns the warm standby's access to its source. Refusal 400 on any other cluster. */
+export function sourceAccessOf(dr: Dr): SourceAccess {
   if (sourceIn(dr.state.row()) === undefined) throw badRequest(SOURCE_TEXT.noSource);
   return dr.source.access();
 }
 
-async function mustGiveSnapshots(dr: Dr, access: SourceAccess): Promise<SourceNode> {
+async function checkSourceServesSnapshots(dr: Dr, access: SourceAccess): Promise<SourceNode> {
   const reader = await dr.deps.loadSourceReader?.();
   if (reader === undefined) throw badRequest(SOURCE_TEXT.isolated);
   reader.checkVersions();

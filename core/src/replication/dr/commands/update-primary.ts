@@ -15,7 +15,7 @@ import { WARNING } from '../../skeleton/texts.ts';
 import type { DrContext } from '../context.ts';
 import type { Dr } from '../dr.ts';
 import { activationOf, checkSharesAt } from '../keys/lost-rekey.ts';
-import type { Plan } from '../plan.ts';
+import type { RoleChangePlan } from '../plan.ts';
 import { dialPrimary, withAddressesOf } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { isProven, proven } from '../protocol/lineage-proof.ts';
@@ -63,13 +63,13 @@ export function updatePrimary(dr: Dr, options: UpdatePrimaryOptions): Promise<Re
     }
     const warnings: string[] = [];
     await change(
-      linkPlan(dr, await linkThatAnswers(dr, row, resolved.link, token, (text) => warnings.push(text))),
+      linkPlan(dr, await verifyLink(dr, row, resolved.link, token, (text) => warnings.push(text))),
     );
     return accepted(WARNING.updatePrimary, ...warnings);
   });
 }
 
-/** update-primary with a link that `linkThatAnswers` has checked. `check` runs under the command lock, and may refuse. */
+/** update-primary with a link that `verifyLink` has checked. `check` runs under the command lock, and may refuse. */
 export function followLink(dr: Dr, link: Link, check?: () => Promise<unknown>): Promise<void> {
   return dr.roles.command(async (change) => {
     if (dr.state.row().mode !== 'secondary') throw badRequest(TEXT.notSecondary);
@@ -101,7 +101,7 @@ async function greet(
 }
 
 /** Checks that `link` leads to a primary that this cluster may follow. `token` is the activation token that it came from, if any. */
-export async function linkThatAnswers(
+export async function verifyLink(
   dr: DrContext,
   row: Pick<SecondaryRow, 'setId'>,
   link: Link,
@@ -119,7 +119,7 @@ export async function linkThatAnswers(
   });
   if (way === 'stranger') throw badRequest(TEXT.stranger);
   if (way === 'outdated') throw badRequest(TEXT.outdated);
-  // The set's ID and its epochs are no secrets, so anybody could claim them.
+  // The replication set's ID and epochs are not secret, so any peer could claim them.
   if (!isProven(dr.deps.barrier, welcome)) throw badRequest(TEXT.unprovenPrimary);
   const answered = {
     ...withAddressesOf(link, welcome),
@@ -135,7 +135,7 @@ export async function linkThatAnswers(
   return answered;
 }
 
-/** The first of `addresses` that answers as the primary of this secondary becomes its address. */
+/** Returns the link with the first of `addresses` at which this secondary's primary responds. */
 async function linkAtAddress(dr: DrContext, row: SecondaryRow, addresses: readonly string[]): Promise<Link> {
   const { link } = row;
   if (link === undefined) throw badRequest(TEXT.noKnownPrimary);
@@ -149,8 +149,8 @@ async function linkAtAddress(dr: DrContext, row: SecondaryRow, addresses: readon
   }
 }
 
-/** Follows `link` from now on, or no primary. The data is not touched. */
-function linkPlan({ deps, state }: DrContext, link: Link | undefined): Plan {
+/** Returns the plan that follows `link`, or no primary. The data is not touched. */
+function linkPlan({ deps, state }: DrContext, link: Link | undefined): RoleChangePlan {
   return {
     transition: 'update-primary',
     commit: (setRole) =>

@@ -1,19 +1,21 @@
-/** What a refusal that can be forced says besides its text: which cluster serves instead, and what force would cost. */
+/** The detail added to a refusal that `force` can override: which cluster serves instead, and what forcing would lose. */
 
 import type { DrContext } from '../context.ts';
 import type { Command, Role } from '../role.ts';
-import { outlookOf, summaryOf } from './outlook.ts';
-import { describePrimary, type ServingFacts, servingFacts, servingOf } from './serving.ts';
+import { outlookSummary, promotionOutlook } from './outlook.ts';
+import { describePrimary, type ServingFacts, servingClusterOf, servingFacts } from './serving.ts';
 
-/** '' where the text says it all. Vault's own texts stay as they are: clients compare them. */
-export function detailFor(facts: ServingFacts & { readonly role: Role }, command: Command): string {
+/** Returns the detail, or '' if the refusal needs none. Vault's own messages stay unchanged, because clients compare them. */
+export function refusalDetailFor(facts: ServingFacts & { readonly role: Role }, command: Command): string {
   const { role } = facts;
   if (role !== 'fenced' && role !== 'replaced') return '';
-  const serving = servingOf(facts);
+  const serving = servingClusterOf(facts);
   if (serving === undefined) return '';
-  return command === 'promote' ? summaryOf(outlookOf({ ...facts, serving })) : describePrimary(serving);
+  return command === 'promote'
+    ? outlookSummary(promotionOutlook({ ...facts, serving }))
+    : describePrimary(serving);
 }
 
-export function detailOf(dr: DrContext, command: Command): string {
-  return detailFor({ ...servingFacts(dr), role: dr.state.role() }, command);
+export function refusalDetailOf(dr: DrContext, command: Command): string {
+  return refusalDetailFor({ ...servingFacts(dr), role: dr.state.role() }, command);
 }

@@ -6,20 +6,20 @@ import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import { decide, isAllowed, type Refused, type Role } from '../role.ts';
 import type { SecondaryView } from '../secondary/view.ts';
 import { SOURCE_TEXT } from '../source/texts.ts';
-import { hearsPrimary, labelOf, type Serving } from './serving.ts';
+import { clusterLabel, isPrimaryReachable, type ServingCluster } from './serving.ts';
 
 export type Outlook = {
   readonly possible: 'yes' | 'force' | 'no';
   readonly reason: string | undefined;
   /** The cluster that stops serving as soon as it learns of the promotion. */
-  readonly stops: Serving | undefined;
+  readonly stops: ServingCluster | undefined;
   /** WAL entries that the primary announced and that are not on this disk. Undefined when unknown. */
   readonly missingRecords: number | undefined;
   /** The last contact with a primary that is unreachable now. `missingRecords` is then only a lower bound. */
   readonly unknownSince: string | undefined;
   /** Writes acknowledged in this period may be missing. Undefined when unknown. */
   readonly missingMs: number | undefined;
-  /** When the cluster that stops took over from this one: nothing that was written since is here. */
+  /** When the cluster in `stops` took over from this one. This cluster has none of the writes since then. */
   readonly tookOver: number | undefined;
   /** The primary was demoted, and everything it wrote is here. */
   readonly losesNothing: boolean;
@@ -31,14 +31,15 @@ export type OutlookFacts = {
   readonly role: Role;
   readonly ledger: Pick<Ledger, 'head' | 'inbox'>;
   readonly view: SecondaryView;
-  readonly serving: Serving | undefined;
+  readonly serving: ServingCluster | undefined;
   readonly now: number;
   readonly monotonic: number;
-  /** Why a cluster that may be promoted by its role would answer no request afterwards. */
+  /** Why this cluster would serve no request after a promotion, although its role allows one. */
   readonly blocked?: string | undefined;
 };
 
-export function outlookOf(facts: OutlookFacts): Outlook {
+/** Predicts the effect of promoting this cluster now. */
+export function promotionOutlook(facts: OutlookFacts): Outlook {
   const { role, serving } = facts;
   const decision = decide(role, 'promote');
   const refused = isAllowed(decision) ? undefined : decision;
@@ -64,7 +65,10 @@ function possibilityOf(refused: Refused | undefined, blocked: string | undefined
   return refused.forcible === undefined ? 'no' : 'force';
 }
 
-/** Undefined during a partial or initial sync, and on a replaced cluster: the WAL index then says nothing about what is missing. */
+/**
+ * Counts the announced WAL entries that this cluster lacks. Undefined during a partial or initial sync and on a replaced cluster,
+ * where the WAL index does not show what is missing.
+ */
 export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role' | 'ledger' | 'view'>) {
   if (role === 'syncing' || role === 'bootstrapping' || role === 'replaced') return undefined;
   const announced = announcedHead(view);
@@ -75,7 +79,7 @@ export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role'
   return lacksEpoch && (missing <= 0 || view.state !== 'stream-wals') ? undefined : Math.max(0, missing);
 }
 
-/** The source of a warm standby announces none. */
+/** Returns the head that the primary last announced. The source of a warm standby announces none. */
 export function announcedHead({ contact, source }: SecondaryView): Head | undefined {
   return source === undefined ? contact?.head : undefined;
 }
@@ -93,10 +97,13 @@ export function unappliedRecords({ ledger }: Pick<OutlookFacts, 'ledger'>): numb
   return durableIndex(ledger) - ledger.head().index;
 }
 
-/** The last contact with a primary that is unreachable now, ms since 1970. A demoted one has reported its last WAL entry. */
+/**
+ * Returns the time of the last contact with a primary that is now unreachable, in ms since 1970. This excludes a demoted primary,
+ * which has reported its last WAL entry.
+ */
 export function lagUnknownSince(facts: LagFacts): number | undefined {
   const { contact } = facts.view;
-  return contact?.sealed === true || hearsPrimary(facts) ? undefined : contact?.time;
+  return contact?.sealed === true || isPrimaryReachable(facts) ? undefined : contact?.time;
 }
 
 function missingMs({ role, serving, view, now, monotonic }: OutlookFacts): number | undefined {
@@ -116,14 +123,14 @@ function losesNothing({ role, ledger, view }: OutlookFacts): boolean {
   );
 }
 
-/** For the operator who decides on a promotion. */
-export function summaryOf(outlook: Outlook): string {
+/** Summarizes the outlook for the operator who decides on a promotion. */
+export function outlookSummary(outlook: Outlook): string {
   return [outlook.isWarmStandby ? SOURCE_TEXT.limits : stopsText(outlook.stops), lossText(outlook)].join(' ');
 }
 
-function stopsText(stops: Serving | undefined): string {
+function stopsText(stops: ServingCluster | undefined): string {
   if (stops === undefined) return 'This cluster knows of no active DR primary at the moment.';
-  const who = labelOf(stops);
+  const who = clusterLabel(stops);
   if (stops.silentMs === undefined) return `${who} stops serving as soon as it learns of the promotion.`;
   const heard = `was last seen ${durationText(stops.silentMs)} ago`;
   return stops.silent !== true

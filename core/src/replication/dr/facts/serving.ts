@@ -6,12 +6,13 @@ import { shownAddress } from '../../link/enroll/address.ts';
 import { primaryAddresses } from '../../link/primary-link.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import type { DrContext } from '../context.ts';
-import { isPast } from '../fencing/threat.ts';
+import { hasReachedEpoch } from '../fencing/threat.ts';
 import type { Link, Peer, RoleRow, Succession, Successor } from '../rows.ts';
 import type { SecondaryView } from '../secondary/view.ts';
 import type { SourceView } from '../source/follower.ts';
 
-export type Serving = Peer & {
+/** The cluster that serves as the primary. */
+export type ServingCluster = Peer & {
   readonly thisCluster: boolean;
   readonly epoch: number | undefined;
   /** Wall clock at which its epoch began, ms since 1970. */
@@ -49,8 +50,8 @@ export function servingFacts(dr: DrContext): ServingFacts {
   };
 }
 
-/** Undefined when there is no active primary, or this cluster knows of none. */
-export function servingOf(facts: ServingFacts): Serving | undefined {
+/** Returns the active primary, or undefined if there is none or this cluster knows of none. */
+export function servingClusterOf(facts: ServingFacts): ServingCluster | undefined {
   const { row, now } = facts;
   if (facts.view.source !== undefined) return sourceOf(facts, facts.view.source);
   switch (row.mode) {
@@ -75,13 +76,19 @@ export function servingOf(facts: ServingFacts): Serving | undefined {
   }
 }
 
-/** The promotion of another secondary, as long as this one does not have its epoch. */
+/** Returns the promotion of another secondary, until this one has its epoch. */
 export function successionOf({ row, ledger }: Pick<ServingFacts, 'row' | 'ledger'>): Succession | undefined {
   const succession = row.mode === 'secondary' ? row.succession : undefined;
-  return succession === undefined || isPast(ledger.epochs(), succession.epoch) ? undefined : succession;
+  return succession === undefined || hasReachedEpoch(ledger.epochs(), succession.epoch)
+    ? undefined
+    : succession;
 }
 
-function successor(epoch: Epoch | undefined, peer: Successor | undefined, now: number): Serving | undefined {
+function successor(
+  epoch: Epoch | undefined,
+  peer: Successor | undefined,
+  now: number,
+): ServingCluster | undefined {
   if (epoch === undefined) return undefined;
   return {
     ...(peer ?? { clusterId: epoch.clusterId, apiAddress: '', clusterAddresses: [] }),
@@ -94,7 +101,7 @@ function successor(epoch: Epoch | undefined, peer: Successor | undefined, now: n
   };
 }
 
-function sourceOf(facts: ServingFacts, { settings, heard, serves }: SourceView): Serving {
+function sourceOf(facts: ServingFacts, { settings, heard, serves }: SourceView): ServingCluster {
   return {
     thisCluster: false,
     clusterId: settings.clusterId,
@@ -109,7 +116,7 @@ function sourceOf(facts: ServingFacts, { settings, heard, serves }: SourceView):
   };
 }
 
-function primaryOf(facts: ServingFacts, link: Link): Serving {
+function primaryOf(facts: ServingFacts, link: Link): ServingCluster {
   const { view } = facts;
   const clusterId = view.primaryClusterId ?? link.primaryClusterId;
   const announced = view.contact?.head.epoch;
@@ -124,7 +131,7 @@ function primaryOf(facts: ServingFacts, link: Link): Serving {
     since: epoch?.time,
     heard: view.contact?.time,
     silentMs: silentMs(facts),
-    silent: facts.row.mode === 'secondary' && !hearsPrimary(facts),
+    silent: facts.row.mode === 'secondary' && !isPrimaryReachable(facts),
   };
 }
 
@@ -136,14 +143,14 @@ export function silentMs(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>
 }
 
 /** Whether the link is up and heartbeats arrive. A dead host leaves its connection open for a while. */
-export function hearsPrimary(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>): boolean {
+export function isPrimaryReachable(facts: Pick<ServingFacts, 'view' | 'now' | 'monotonic'>): boolean {
   const { connection, contact, source } = facts.view;
   if (source !== undefined) return source.serves === true;
   return connection === 'ready' && contact?.sealed === false && (silentMs(facts) ?? 0) <= SILENT_MS_MAX;
 }
 
-/** How messages name it: `"site-b" (https://b:8200)`. */
-export function labelOf(cluster: Peer): string {
+/** Formats a cluster for messages: `"site-b" (https://b:8200)`. */
+export function clusterLabel(cluster: Peer): string {
   const { clusterName, clusterId, apiAddress, clusterAddresses } = cluster;
   const [first] = clusterAddresses;
   const address = apiAddress || (first === undefined ? '' : shownAddress(first));
@@ -152,10 +159,10 @@ export function labelOf(cluster: Peer): string {
   return address === '' ? name : `${name} (${address})`;
 }
 
-/** For a refusal: which cluster is the primary, where, since when, and when it was last seen. */
-export function describePrimary(serving: Serving): string {
+/** Describes the primary for a refusal: its name and address, since when it serves, and when it was last seen. */
+export function describePrimary(serving: ServingCluster): string {
   const since = serving.since === undefined ? '' : ` since ${utc(serving.since)}`;
   const epoch = serving.epoch === undefined ? '' : `, in epoch ${serving.epoch}`;
   const heard = serving.silentMs === undefined ? '' : `; last seen ${durationText(serving.silentMs)} ago`;
-  return `${labelOf(serving)} is the primary${since}${epoch}${heard}`;
+  return `${clusterLabel(serving)} is the primary${since}${epoch}${heard}`;
 }

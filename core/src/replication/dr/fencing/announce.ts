@@ -1,4 +1,4 @@
-/** What a promoted DR cluster says to its former primary (R8), which fences itself before it answers. */
+/** Announces a promoted DR cluster's epoch to its former primary (R8), which fences itself before it responds. */
 
 import type { Env, Signal } from '../../../base/env.ts';
 import { ANNOUNCE_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
@@ -23,13 +23,13 @@ export type AnnounceDeps = {
   readonly barrier: BarrierControl;
   readonly identity: Identity;
   readonly link: Link;
-  /** The threat that any answer of the other side implies. Undefined when its history decides. */
+  /** The threat that any response of the peer implies. Undefined when the peer's history decides. */
   readonly threat?: () => Threat | undefined;
   /** Called when the other side has the newer epoch. */
   readonly fence: (threat: Threat, from: Peer) => Promise<void>;
 };
 
-/** It ends when this side turns out to be the older one. */
+/** Creates the announcement. It ends if this cluster turns out to have the older epoch. */
 export function announcementOf(deps: AnnounceDeps): Announcement {
   const { env, network, link } = deps;
   const log = env.log.named('replication');
@@ -44,7 +44,7 @@ export function announcementOf(deps: AnnounceDeps): Announcement {
           (one) => dialPrimary(env, network, one, helloFrom(deps), signal, [address]),
           isUnknownLink,
         );
-        const outcome = await checkAnswer(deps, dialled);
+        const outcome = await checkResponse(deps, dialled);
         if (outcome === 'fenced') isOutranked = true;
         return { isConfirmed: false, intervalMs: outcome === 'ignored' ? RECONNECT_REFUSED_MS : ANNOUNCE_MS };
       } catch (error) {
@@ -64,7 +64,7 @@ export async function answerCall(deps: AnnounceDeps, connection: Connection, sig
   const { env, link } = deps;
   const { remoteAddress } = connection;
   try {
-    await checkAnswer(deps, await greetOver(env, link, helloFrom(deps), connection, remoteAddress, signal));
+    await checkResponse(deps, await greetOver(env, link, helloFrom(deps), connection, remoteAddress, signal));
   } catch (error) {
     // A refusal is how it reports that it is fenced.
     if (!(error instanceof DrRefusal)) throw error;
@@ -75,7 +75,7 @@ function helloFrom({ env, barrier, identity, link }: AnnounceDeps): Hello {
   return proven(barrier, helloOf(env, identity, link.secondaryId, 'announce', barrier.ledger));
 }
 
-async function checkAnswer(
+async function checkResponse(
   deps: AnnounceDeps,
   { channel, welcome }: Dialled,
 ): Promise<'fenced' | 'ignored' | undefined> {

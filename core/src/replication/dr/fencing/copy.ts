@@ -1,8 +1,8 @@
 /**
  * A copy is a cluster that was restored on a new server from a primary's snapshot. Its original may return, or may be serving
- * behind a network partition, and both are in the same epoch. So a copy first asks the original, then opens an epoch of its own
- * before it acknowledges anything, and announces that epoch as a promoted cluster does. It has no secondary's certificate, so
- * it presents the primary's, which is in the snapshot.
+ * behind a network partition, and both are in the same epoch. So a copy first checks whether the original runs, then opens an
+ * epoch of its own before it acknowledges anything, and announces that epoch as a promoted cluster does. It has no secondary's
+ * certificate, so it presents the primary's, which is in the snapshot.
  */
 import type { Crypto } from '../../../base/crypto.ts';
 import type { CertificatePair } from '../../link/enroll/certificates.ts';
@@ -41,17 +41,17 @@ export function linkToOriginal(
     ...asCaller(row),
     rotation: row.rotation,
     retired: row.retired?.map(asCaller),
-    // It has the root key, and asks for none.
+    // The copy already has the root key, and does not request it.
     packageKey: { publicKey: '', privateKey: '' },
   };
 }
 
-/** How a primary sees a copy that calls it: it may report an epoch, with a lineage proof, and nothing else. */
+/** Returns the registry row under which a primary admits a copy: it may only report an epoch, with a lineage proof. */
 export function rowOfCopy(pin: string, hello: Hello): KnownSecondary {
   return { id: COPY_ID, pin, created: 0, expires: 0, usedBy: hello.clusterId, proves: true };
 }
 
-/** What any answer of the original means to a copy that has not opened an epoch yet. */
+/** Returns the threat that any response of the original implies for a copy that has not yet opened an epoch. */
 export function threatOfOriginal({ deps, store }: DrParts): Threat | undefined {
   const row = store.row();
   return row.mode === 'primary' && row.copyOf !== undefined
@@ -59,7 +59,7 @@ export function threatOfOriginal({ deps, store }: DrParts): Threat | undefined {
     : undefined;
 }
 
-/** A copy must not serve beside its original. This runs before its role starts, and stores the fence if the original answers. */
+/** Stores the fence if the original responds, because a copy must not serve beside it. Runs before the role starts. */
 export async function fenceIfOriginalRuns({ deps, log, self, state, store }: DrParts): Promise<void> {
   const { env, barrier, network } = deps;
   const row = store.row();

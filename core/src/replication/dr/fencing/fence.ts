@@ -1,4 +1,4 @@
-/** The state of a fenced primary, and what it tells clients. Pure; fencer.ts raises the fence. */
+/** The state of a fenced primary, and its messages to clients. Pure; fencer.ts raises the fence. */
 import { Refusal } from '../../../base/refusal.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import type { FencedState, Peer, Successor } from '../rows.ts';
@@ -46,7 +46,7 @@ export function fencedText(fence: FencedState | undefined): string {
   return TEXTS[fence?.reason ?? 'epoch'];
 }
 
-/** What every commit of a fenced cluster fails with. */
+/** The error with which every commit of a fenced cluster fails. */
 export function fencedRefusal(fence: FencedState): Refusal {
   return new Refusal(503, fencedText(fence));
 }

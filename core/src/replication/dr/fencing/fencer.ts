@@ -2,7 +2,7 @@
  * Fences a running primary that has learned of another writer in its replication set.
  *
  * Invariants
- *   R8  First the ledger is frozen, then the fence is stored, and only then does status show it and the peer get its answer.
+ *   R8  First the ledger is frozen, then the fence is stored, and only then does status show it and the peer get its response.
  *       So no write is acknowledged after a status that says fenced.
  */
 import { assert } from '../../../base/assert.ts';

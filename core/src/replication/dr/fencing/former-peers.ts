@@ -1,6 +1,6 @@
 /**
- * What a promoted or restored primary owes the peers that it had before (R8). It announces its epoch to its former primary
- * until that one follows it. It answers that primary's other secondaries, and asks them whether one of them was promoted too.
+ * A promoted or restored primary's duties toward its former peers (R8). It announces its epoch to its former primary until that
+ * one follows it. It answers that primary's other secondaries, and asks them whether one of them was promoted too.
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -87,8 +87,8 @@ export class FormerPeers {
     );
   }
 
-  /** How the listener answers calls for the successor of the former primary. Undefined when there is none. */
-  sought(): AlternateIdentity | undefined {
+  /** The identity under which the listener accepts calls for the former primary's successor. Undefined when there is none. */
+  successorIdentity(): AlternateIdentity | undefined {
     const { fence, formerly, successorCertificates = [] } = this.#row;
     const former = this.#announcements()[0] ?? (formerly && this.#over(formerly));
     if (fence !== undefined || former === undefined) return undefined;
@@ -124,7 +124,7 @@ export class FormerPeers {
     );
   }
 
-  /** To the original of a restored copy first, then to the primary that this cluster was promoted away from. */
+  /** The announcements to make: first to the original of a restored copy, then to this cluster's former primary. */
   #announcements(): readonly AnnounceDeps[] {
     const row = this.#row;
     if (row.fence !== undefined) return [];

@@ -21,7 +21,7 @@ export type SeekDeps = {
   readonly addresses: () => readonly string[];
   /** Whether a secondary could have been promoted without this cluster knowing. */
   readonly open: () => Promise<boolean>;
-  /** Takes the connection like one of a secondary: the other side speaks first. */
+  /** Handles the connection like a secondary's: the peer sends the first frame. */
   readonly accept: (connection: Connection) => void;
 };
 
@@ -51,10 +51,10 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   };
   try {
     for (;;) {
-      // While the storage cannot tell, asking is the safe side.
+      // If storage cannot be read, calling is the safe choice.
       const asked = (await deps.open().catch(() => true)) ? deps.addresses() : [];
       for (const address of asked) {
-        // Nearly every call fails: nobody has taken the place of this cluster.
+        // Nearly every call fails, because no cluster has replaced this one.
         if (!underWay.has(address))
           scope.run(
             (signal) => call(address, signal),

@@ -33,7 +33,10 @@ export type SiblingDeps = {
   readonly link: Link;
 };
 
-/** Asks at all `addresses` at once, for STARTUP_CHECK_MS_MAX at most. `heard` gets the welcome of each that is a primary. */
+/**
+ * Calls all `addresses` in parallel, for at most STARTUP_CHECK_MS_MAX. `heard` receives the welcome of each one that is a
+ * primary.
+ */
 export async function askSiblings(
   deps: SiblingDeps,
   addresses: readonly string[],
@@ -43,8 +46,8 @@ export async function askSiblings(
   const scope = createScope(parent);
   const bound = deps.env.timers.sleep(STARTUP_CHECK_MS_MAX, scope.signal).catch(() => undefined);
   const asked = addresses.map(async (address) => {
-    // Nearly every call fails: nobody was promoted there.
-    const welcome = await ask(deps, address, scope.signal).catch(() => undefined);
+    // Nearly every call fails, because no cluster was promoted there.
+    const welcome = await callSibling(deps, address, scope.signal).catch(() => undefined);
     if (welcome !== undefined && !scope.signal.aborted) await heard(welcome);
   });
   try {
@@ -54,7 +57,7 @@ export async function askSiblings(
   }
 }
 
-async function ask(deps: SiblingDeps, address: string, signal: Signal): Promise<Welcome | undefined> {
+async function callSibling(deps: SiblingDeps, address: string, signal: Signal): Promise<Welcome | undefined> {
   const { env, network, barrier, identity, link } = deps;
   const options = { alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
   const connection = await withAnyCredentials(link, async (one) =>
@@ -95,14 +98,14 @@ export async function answerSibling(
   }
 }
 
-/** The epoch of a sibling that was promoted, as far as `mine` does not know it; undefined when it tells nothing new. */
+/** Returns the epoch of a promoted sibling, or undefined if `mine` already knows of it. */
 export function promotionOf(mine: History, sibling: Welcome): Epoch | undefined {
   const { shared, onlyTheirs } = relate(mine, sibling);
   const last = currentEpoch(sibling);
   return shared > 0 && onlyTheirs !== undefined && last?.clusterId === sibling.clusterId ? last : undefined;
 }
 
-/** What a primary must conclude from the welcome of a sibling that is a primary too. */
+/** Returns the threat that follows from the welcome of a sibling that is also a primary. */
 export function threatOfSibling(mine: History, sibling: Welcome): Threat | undefined {
   const epoch = promotionOf(mine, sibling);
   const own = currentEpoch(mine);
@@ -111,7 +114,7 @@ export function threatOfSibling(mine: History, sibling: Welcome): Threat | undef
     : undefined;
 }
 
-/** Both sides decide alike, also when they were promoted from one epoch. */
+/** Orders two epochs. Both sides reach the same result, even if they were promoted from the same epoch. */
 function outranks(one: Epoch, other: Epoch): boolean {
   return one.counter === other.counter ? one.id > other.id : one.counter > other.counter;
 }

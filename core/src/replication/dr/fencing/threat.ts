@@ -3,14 +3,15 @@ import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { currentEpoch, type History, relate } from '../../sync/lineage.ts';
 
 /** Whether a history has reached `epoch`, or a later one. */
-export function isPast(epochs: readonly Epoch[], { id, counter }: Epoch): boolean {
+export function hasReachedEpoch(epochs: readonly Epoch[], { id, counter }: Epoch): boolean {
   return epochs.some((epoch) => epoch.id === id || epoch.counter > counter);
 }
 
+/** Evidence of another writer in the replication set. */
 export type Threat =
   /** Another cluster was promoted after this primary's last epoch, or concurrently with it. */
   | { readonly kind: 'epoch'; readonly epoch: Epoch }
-  /** A peer holds a record of this primary's own epoch that the primary lacks: it was rolled back or cloned. */
+  /** A peer holds a WAL entry of this primary's own epoch that the primary lacks: it was rolled back or cloned. */
   | { readonly kind: 'log'; readonly index: number }
   /** This cluster is a copy that has no epoch of its own yet, and its original is still running. */
   | { readonly kind: 'original'; readonly epoch: Epoch | undefined };
@@ -18,11 +19,11 @@ export type Threat =
 /**
  * What a primary with history `mine` must conclude from a peer's history (R8); undefined when it may keep writing.
  *
- * A peer that wants to follow, and opened its extra epochs itself, was demoted by its operator and is abandoning that
- * history, so it proves no other writer. Any other peer with an unknown epoch has it from a promoted cluster.
+ * A peer that wants to follow, and opened its extra epochs itself, was demoted by its operator and is abandoning that history, so
+ * it proves no other writer. Any other peer with an unknown epoch has it from a promoted cluster.
  *
- * `mineAtPeersHead` is the hash of this primary's own record at the index of the peer's head, undefined when it
- * does not retain that record.
+ * `mineAtPeersHead` is the hash of this primary's own WAL entry at the index of the peer's head, undefined when it does not
+ * retain that entry.
  */
 export function threatOf(
   mine: History,

@@ -1,6 +1,6 @@
 /**
- * Brings a lost rekey to the new primary. That gets the public key of the shares, and seals a fresh root key to it, so the rekey
- * retires the old root key a second time. Neither a share nor the lost root key travels.
+ * Transfers a lost rekey to the new primary. The primary receives the public key of the shares and seals a fresh root key to it,
+ * so the rekey retires the old root key a second time. Neither a share nor the lost root key is sent.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -31,7 +31,7 @@ import { rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
 import { requestRootKey } from '../../skeleton/root-key/exchange.ts';
 import { listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
-import { type CarriedRekey, Declined } from '../peer-rpc.ts';
+import { type CarriedRekey, PeerDeclined } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { proven } from '../protocol/lineage-proof.ts';
@@ -52,6 +52,7 @@ type Rekey = {
 
 const LABEL = 'holdfast carried rekey v1\n';
 
+/** Builds the request that transfers this cluster's rekey to the primary. */
 export async function packRekey(dr: DrParts, conflict: ShareConflict): Promise<CarriedRekey> {
   const { barrier, seal } = dr.deps;
   assert(seal !== undefined, 'a cluster with a lost rekey has a seal');
@@ -66,14 +67,14 @@ export async function packRekey(dr: DrParts, conflict: ShareConflict): Promise<C
   return { rekey, proof: toHex(proofOf(dr, rekey, await rotatedKeyOfPrimary(dr, conflict))) };
 }
 
-/** Makes the carried shares those of this primary. Gives the clusters that lack them still. */
-export async function takeRekey(dr: DrParts, { rekey, proof }: CarriedRekey): Promise<readonly string[]> {
+/** Installs the transferred key shares on this primary. Returns the clusters that still lack them. */
+export async function installRekey(dr: DrParts, { rekey, proof }: CarriedRekey): Promise<readonly string[]> {
   const { barrier, seal } = dr.deps;
   if (dr.state.role() !== 'primary' || seal === undefined) throw badRequest(TEXT.notPrimary);
   const rotated = barrier.rootKeyInfo().generation > 1 ? barrier.rootKey() : undefined;
   if (!equalConstantTime(proofOf(dr, rekey, rotated), fromHex(proof) ?? EMPTY))
     throw badRequest(KEY_TEXT.notOfThisSet);
-  // Only `packRekey` of a cluster with these keys makes what passes the MAC.
+  // Only `packRekey` on a cluster with these keys can produce a valid MAC.
   const {
     config,
     sealedRootKey,
@@ -99,7 +100,7 @@ export async function takeRekey(dr: DrParts, { rekey, proof }: CarriedRekey): Pr
   return (await dr.keys.lackedBy(SHARES_ID)) ?? [];
 }
 
-/** Keeps with the secondary of `pin` that it has stopped at a rekey which this primary lacks, or that it has no longer. */
+/** Records in the registry whether the secondary with `pin` has stopped at a rekey that this primary lacks. */
 export async function noteLostRekey(
   { deps }: DrParts,
   pin: string,
@@ -113,7 +114,10 @@ export async function noteLostRekey(
   });
 }
 
-/** Wipes `rotated`, the primary's root key. A retired key yields the lineage key, and must not suffice to install shares. */
+/**
+ * Computes the MAC of `rekey`, and wipes `rotated`, the primary's root key. A retired key yields the lineage key, so that alone
+ * must not suffice to install shares.
+ */
 function proofOf({ deps: { barrier, env } }: DrParts, rekey: string, rotated: Bytes | undefined): Bytes {
   const mac = barrier.lineageMac(utf8(LABEL + rekey));
   if (rotated === undefined) return mac;
@@ -122,7 +126,7 @@ function proofOf({ deps: { barrier, env } }: DrParts, rekey: string, rotated: By
   return proof;
 }
 
-/** Undefined while the primary has its first root key. This cluster is enrolled there, so it gets a later one as any secondary. */
+/** Fetches the primary's rotated root key, as any enrolled secondary may. Undefined while the primary has its first root key. */
 async function rotatedKeyOfPrimary(
   dr: DrParts,
   { link, activation }: ShareConflict,
@@ -136,7 +140,7 @@ async function rotatedKeyOfPrimary(
     const [id, ...retired] = welcome.rootKeyIds ?? [];
     // It would store the sealed root key as it is, and no shares would unseal it.
     if (id === undefined && barrier.rootKeyInfo().generation > 1)
-      throw new Declined(KEY_TEXT.carryNeedsUpgrade);
+      throw new PeerDeclined(KEY_TEXT.carryNeedsUpgrade);
     if (id === undefined || retired.length === 0) return undefined;
     return await requestRootKey(env.crypto, link.packageKey, id, async (request) => {
       await channel.sendWithin(request, CONNECT_MS_MAX);

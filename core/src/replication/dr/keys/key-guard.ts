@@ -1,10 +1,10 @@
 /**
- * Key material on a DR primary, from its commit until the secondaries have it. Every commit of the barrier passes here,
- * whether a request, a job or a ceremony makes it.
+ * Tracks key material on a DR primary from its commit until the secondaries have it. Every commit of the barrier passes through
+ * here, whether from a request, a job or a key ceremony.
  *
  * Invariants
- *   R34  A key counts as unconfirmed from before its commit, so whoever has read it finds it here. In synchronous mode
- *        `beforeUse` lets no answer pass that rests on such a key. Nor does it while an automatic failover could lose the key.
+ *   R34  A key counts as unconfirmed from before its commit, so any reader of the key finds it here. In synchronous mode
+ *        `beforeUse` holds back every response that depends on such a key. It also does while an automatic failover could lose the key.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -31,12 +31,12 @@ import {
   deleteNote,
   getNote,
   NOTES_MAX,
-  type Note,
   noteIds,
   OVERFLOW_ID,
   putNote,
   ROOT_KEY_ID,
   SHARES_ID,
+  type UnconfirmedKeyNote,
 } from './notes.ts';
 import { KEY_TEXT } from './texts.ts';
 
@@ -50,8 +50,8 @@ const NAMES_PER_NOTE_MAX = 16;
 const OF_EVERY_CLUSTER: readonly string[] = [SHARES_ID, ROOT_KEY_ID];
 
 type Unconfirmed = {
-  readonly note: Note;
-  /** A secondary that holds this record has the keys. Undefined until a commit has stored them. */
+  readonly note: UnconfirmedKeyNote;
+  /** A secondary that has this WAL entry has the keys. Undefined until a commit has stored them. */
   index: number | undefined;
   /** Transactions that are about to commit keys of this note. */
   writers: number;
@@ -64,7 +64,7 @@ type Unconfirmed = {
 type Noted = Pick<Unconfirmed, 'note'>;
 
 export type Coverage = {
-  /** The request passes the loss gate by itself. */
+  /** The request passes the loss gate separately. */
   readonly isCovered?: boolean | undefined;
   /** An external system may have been changed already, so no write is refused for a lack of secondaries. */
   readonly hasActed?: () => boolean;
@@ -83,9 +83,9 @@ export class KeyGuard {
   readonly #deps: KeyGuardDeps;
   readonly #waiters: Wakeup;
   readonly #open = new Map<string, Unconfirmed>();
-  /** Confirmed, while their notes are still stored. */
+  /** IDs of confirmed notes that are still stored. */
   readonly #spent = new Set<string>();
-  /** Transactions that store the result of a change outside, which a refusal would lose (R59). */
+  /** Transactions that store the result of a change in an external system, which a refusal would lose (R59). */
   readonly #admitted = new WeakSet<Tx>();
   #made = 0;
   #sweeping = false;
@@ -101,7 +101,7 @@ export class KeyGuard {
     });
   }
 
-  /** True nearly always: then a request has nothing to ask here. */
+  /** Whether no key is unconfirmed. This is nearly always true, and lets a request skip the guard. */
   get isIdle(): boolean {
     return this.#open.size === 0;
   }
@@ -131,7 +131,7 @@ export class KeyGuard {
     this.#spent.clear();
   }
 
-  /** A secondary has confirmed records. */
+  /** Call it when a secondary has confirmed WAL entries. */
   wake(): void {
     if (this.isIdle) return;
     const sessions = this.#deps.sessions();
@@ -145,7 +145,10 @@ export class KeyGuard {
     if (grown) this.#sweepSoon();
   }
 
-  /** After the commit of `written`: waits for the secondaries. Gives a warning, or Uncovered 504 in synchronous mode. */
+  /**
+   * After the commit of `written`: waits for the secondaries. Returns a warning, or throws UnconfirmedWrite 504 in synchronous
+   * mode.
+   */
   async afterWrite(written: readonly string[]): Promise<string | undefined> {
     const { guard, env } = this.#deps;
     const entries = this.#among(written);
@@ -161,7 +164,10 @@ export class KeyGuard {
     throw new Uncovered(504, KEY_TEXT.storedUnconfirmed(namesOf(lacking), required));
   }
 
-  /** Before an answer that was computed from `read`. Uncovered 503 when synchronous mode lacks a confirmation. */
+  /**
+   * Call it before sending a response that was computed from `read`. Throws UnconfirmedWrite 503 if synchronous mode lacks a
+   * confirmation.
+   */
   async beforeUse(read: readonly string[], demand: Demand): Promise<void> {
     const entries = this.#among(read);
     if (entries.length === 0) return;
@@ -173,7 +179,7 @@ export class KeyGuard {
     throw new Uncovered(503, KEY_TEXT.notForUse(namesOf(await this.#shownTo(read, lacking)), required));
   }
 
-  /** Waits as `beforeUse` does. Whether each mount's key material among `keys`, or all of it, may be used then. */
+  /** Waits as `beforeUse` does. Returns whether each mount's key material among `keys`, or all of it, may then be used. */
   async mayBeUsed(keys?: readonly string[]): Promise<boolean> {
     for (const entry of keys === undefined ? [...this.#open.values()] : this.#among(keys)) {
       const required = await this.#deps.guard.required(await this.#demandsOf(entry.note));
@@ -183,13 +189,16 @@ export class KeyGuard {
     return true;
   }
 
-  /** Waits as asynchronous mode does. Whether a secondary has every key, or there is none that could be promoted. */
+  /** Waits as asynchronous mode does. Returns whether a secondary has every key, or there is none that could be promoted. */
   async areReplicated(): Promise<boolean> {
     if (this.isIdle || !(await this.members()).some(({ isSecondary }) => isSecondary)) return true;
     return (await this.#cover([...this.#open.values()], 0, this.#deps.env.clock.monotonic()))?.length === 0;
   }
 
-  /** API paths of the keys among `keys`, or among all, that no secondary has confirmed. The unseal key and the root key have `lackedBy`. */
+  /**
+   * API paths of the keys among `keys`, or among all, that no secondary has confirmed. The unseal key and the root key are
+   * covered by `lackedBy`.
+   */
   unprotected(keys?: readonly string[]): readonly string[] {
     const entries = keys === undefined ? [...this.#open.values()] : this.#among(keys);
     const apart = OF_EVERY_CLUSTER.map((id) => this.#open.get(id));
@@ -226,7 +235,10 @@ export class KeyGuard {
     return row.mode === 'primary' ? membersOf(row, await this.#deps.barrier.read(listSecondaries)) : [];
   }
 
-  /** `store` for work that acts outside on what it has stored, such as a new password: the secondaries have it first. */
+  /**
+   * Wraps `store` for work that applies stored data, such as a new password, to an external system: the secondaries get the data
+   * first.
+   */
   awaiting(store: Store, { isCovered = false, hasActed }: Coverage = {}): Store {
     return {
       read: (work) => store.read(work),
@@ -276,7 +288,7 @@ export class KeyGuard {
     }
   }
 
-  /** No other cluster could take over, and a new secondary will copy everything. */
+  /** Whether no other cluster could take over. A new secondary will copy everything anyway. */
   async #isAlone(row: RoleRow): Promise<boolean> {
     return row.mode === 'primary' && row.fence === undefined && (await this.members()).length === 0;
   }
@@ -296,7 +308,7 @@ export class KeyGuard {
     opensEpoch: boolean,
   ): Promise<(() => void) | undefined> {
     const { guard, backends } = this.#deps;
-    // The transaction of a promotion has the role that the memory has not yet.
+    // A promotion's transaction has the new role before memory does.
     const row = await readRole(tx);
     if (row.mode !== 'primary') return undefined;
     const found: StoredKey[] = [];
@@ -321,7 +333,7 @@ export class KeyGuard {
         keys: ROOT_KEY_ENTRIES,
       });
     if (this.#open.size >= NOTES_MAX) return this.#note(tx, OVERFLOW_ID, { names: [KEY_TEXT.further] });
-    // The head grows with each note, so no id of an earlier process comes back.
+    // The head grows with each note, so no ID from an earlier process is reused.
     return this.#note(tx, `${this.#deps.barrier.ledger.head().index}-${this.#made++}`, note);
   }
 
@@ -335,8 +347,8 @@ export class KeyGuard {
     return before?.nonce === after?.nonce ? ROOT_KEY_ID : SHARES_ID;
   }
 
-  /** Stores the note and makes it count at once. Gives what ends the attempt, committed or not. */
-  #note(tx: Tx, id: string, note: Note): () => void {
+  /** Stores the note and tracks it at once. Returns a function that ends the attempt, committed or not. */
+  #note(tx: Tx, id: string, note: UnconfirmedKeyNote): () => void {
     const { clock } = this.#deps.env;
     const entry = this.#open.get(id) ?? { note, index: undefined, writers: 0, since: 0, holders: new Set() };
     this.#open.set(id, entry);
@@ -355,7 +367,10 @@ export class KeyGuard {
     };
   }
 
-  /** As `#await`, and undefined if the loss gate stays closed. What synchronous mode refuses never waits there, so it does not disarm the pair. */
+  /**
+   * Like `#await`, but returns undefined if the loss gate stays closed. A write that synchronous mode refuses never waits at the
+   * gate, so it does not disarm the pair.
+   */
   async #cover(
     entries: readonly Unconfirmed[],
     required: number,
@@ -373,7 +388,7 @@ export class KeyGuard {
     return this.#deps.guard.awaitLossGate(Math.max(0, ...indexes));
   }
 
-  /** Gives the entries that still lack secondaries. `from` is when the patience began. */
+  /** Waits for confirmations, and returns the entries that still lack secondaries. `from` is when the wait began. */
   async #await(entries: readonly Unconfirmed[], required: number, from: number): Promise<Unconfirmed[]> {
     const { guard, env } = this.#deps;
     const wanted = Math.max(required, 1);
@@ -418,11 +433,12 @@ export class KeyGuard {
     return mayBeKeyMaterial(this.#deps.backends(), key);
   }
 
-  async #demandsOf({ demands }: Note): Promise<readonly Demand[]> {
+  async #demandsOf({ demands }: UnconfirmedKeyNote): Promise<readonly Demand[]> {
     return demands ?? this.#deps.guard.strictest();
   }
 }
 
+/** Another cluster that holds this primary's data. */
 export type Member = {
   readonly clusterId: string;
   readonly name: string;
@@ -446,7 +462,7 @@ function membersOf({ announceTo }: PrimaryRow, known: readonly KnownSecondary[])
   return [...members.values()];
 }
 
-function noteOf(found: readonly StoredKey[]): Note {
+function noteOf(found: readonly StoredKey[]): UnconfirmedKeyNote {
   const demands = new Map(found.map(({ demand }) => [demand?.path, demand]));
   return {
     names: [...new Set(found.map(({ name }) => name))].slice(0, NAMES_PER_NOTE_MAX),

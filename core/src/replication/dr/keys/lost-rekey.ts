@@ -1,6 +1,6 @@
 /**
- * A rekey that this cluster has and its new primary lacks. Following that primary would put its key shares in the place of the
- * ones that the holders were told to keep, so every way of rejoining stops here until an operator has chosen.
+ * A rekey that this cluster has and its new primary lacks. Following that primary would replace the key shares that the holders
+ * were told to keep, so every way of rejoining stops here until an operator has chosen.
  *
  * Invariants
  *   R35  A cluster gives up its key shares only for their successors, or after a quorum of the other shares was shown.
@@ -17,7 +17,7 @@ import { expectFrame } from '../../link/frames/channel.ts';
 import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import type { DrContext } from '../context.ts';
-import { askOver } from '../peer-rpc.ts';
+import { callPrimary } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { Link } from '../rows.ts';
@@ -40,26 +40,26 @@ export function saveConflict({ deps }: DrContext, conflict: ShareConflict): Prom
   return deps.barrier.transact(async (tx) => putJson(tx, LOST_REKEY_KEY, { ...conflict, time }));
 }
 
-/** The conflict, while this cluster still has the shares that it is about and has not become a primary again. */
-export async function presentConflict(dr: DrContext): Promise<ShareConflict | undefined> {
+/** Returns the stored conflict, if this cluster still has the shares concerned and has not become a primary again. */
+export async function currentConflict(dr: DrContext): Promise<ShareConflict | undefined> {
   const conflict = dr.state.role() === 'primary' ? undefined : await loadConflict(dr);
   if (conflict === undefined) return undefined;
   const mine = await readSealConfig(dr.deps.barrier.ledger);
   return mine?.nonce === conflict.mine.nonce ? conflict : undefined;
 }
 
-/** What `token` was unwrapped to before a stop. */
+/** Returns what `token` was unwrapped to before the command stopped at a lost rekey. */
 export async function spentActivation(
   dr: DrContext,
   token: string,
 ): Promise<{ readonly setId: string; readonly link: Link } | undefined> {
-  const { activation, link } = (await presentConflict(dr)) ?? {};
+  const { activation, link } = (await currentConflict(dr)) ?? {};
   if (activation === undefined || link === undefined) return undefined;
   const { setId, sha256 } = activation;
   return activationOf(dr, setId, token).sha256 === sha256 ? { setId, link } : undefined;
 }
 
-/** Whether `mine` may replace `theirs`: a rekey that the primary made since is never undone, nor a migration to Shamir. */
+/** Whether `mine` may replace `theirs`. A later rekey on the primary is never undone, nor is a migration to Shamir. */
 export function canCarryOver({ mine, theirs }: Pick<ShareConflict, 'mine' | 'theirs'>): boolean {
   if (mine.strict && !theirs.strict) return false;
   return mine.replaces?.includes(theirs.nonce) ?? theirs.replaces === undefined;
@@ -69,7 +69,10 @@ export function haveSameShares(one: SealConfig, other: SealConfig): boolean {
   return one.fingerprints.join() === other.fingerprints.join() && one.keyFingerprint === other.keyFingerprint;
 }
 
-/** Before a command makes this cluster follow `link`, which it greets with `hello`. Refusal 400 for a lost rekey. */
+/**
+ * Compares key shares before a command makes this cluster follow `link`, which it greets with `hello`. Refusal 400 for a lost
+ * rekey.
+ */
 export async function checkSharesAt(
   dr: DrContext,
   link: Link,
@@ -88,17 +91,23 @@ export async function checkSharesAt(
   });
 }
 
-/** The same for a secondary whose own primary has lost records, before it repairs its data. */
-export function checkSharesOver(dr: DrContext, link: Link, questions: SyncClient): Promise<void> {
+/** Like `checkSharesAt`, for a secondary whose own primary has lost WAL entries, before it repairs its data. */
+export function checkSharesOver(dr: DrContext, link: Link, syncClient: SyncClient): Promise<void> {
   return check(dr, link, undefined, async (keys) => {
-    return (await questions.ask({ kind: 'fetch-request', class: 'shared', keys })).entries;
+    return (await syncClient.ask({ kind: 'fetch-request', class: 'shared', keys })).entries;
   });
 }
 
-/** Readiness and report of the primary name the rekey, too. One that cannot be told learns it when this cluster follows. */
-export async function tellPrimary(dr: DrContext, { link, state, mine }: ShareConflict): Promise<void> {
+/**
+ * Reports the conflict to the primary, for its readiness and report. An unreachable primary learns of it when this cluster
+ * follows.
+ */
+export async function reportConflictToPrimary(
+  dr: DrContext,
+  { link, state, mine }: ShareConflict,
+): Promise<void> {
   const request = { kind: 'lost-rekey', isOpen: state === 'open', time: mine.time } as const;
-  await askOver(dr.deps, link, request, dr.state.signal()).catch((error: unknown) =>
+  await callPrimary(dr.deps, link, request, dr.state.signal()).catch((error: unknown) =>
     dr.log.write('warn', 'could not tell the primary of the lost rekey', { error: String(error) }),
   );
 }
@@ -117,7 +126,7 @@ async function check(
   const theirs = parseJsonEntry<SealConfig>(entry.value);
   // The primary lacks the migration that ended the strict mode.
   if (theirs.strict && !mayBecomeStrict(dr.deps.seal)) throw badRequest(TEXT.strictNeedsAutoSeal);
-  const before = await presentConflict(dr);
+  const before = await currentConflict(dr);
   if (haveSameShares(mine, theirs)) {
     if (before?.state === 'open') await saveConflict(dr, { ...before, state: 'carried-over' });
     return;
@@ -133,7 +142,7 @@ async function check(
   if (isNews) {
     dr.log.write('error', reason);
     dr.observer.event('rekey-lost', 'error', reason);
-    await tellPrimary(dr, conflict);
+    await reportConflictToPrimary(dr, conflict);
   }
   throw badRequest(`${reason} The data of this cluster is unchanged. ${remedy}`);
 }

@@ -23,11 +23,11 @@ export type StoredKey = {
   readonly key: string;
   /** The API path by which operators know it. */
   readonly name: string;
-  /** Of its mount. Undefined for the keyring and the unseal key, on which every mount depends. */
+  /** The durability of its mount. Undefined for the keyring and the unseal key, on which every mount depends. */
   readonly demand: Demand | undefined;
 };
 
-const OF_THE_BARRIER: ReadonlyMap<string, string> = new Map([
+const BARRIER_KEYS: ReadonlyMap<string, string> = new Map([
   [KEYRING_KEY, 'sys/rotate'],
   [SET_KEYRING_KEY, 'sys/rotate'],
   [ROOT_KEYS_KEY, 'sys/rotate/root'],
@@ -37,10 +37,10 @@ const OF_THE_BARRIER: ReadonlyMap<string, string> = new Map([
 /** Identity stores its entries beside the mounts. */
 const IN_A_MOUNT = /^(shared|local)\/(?:(logical|auth)\/([^/]+)|identity)\/(.+)$/s;
 
-/** Without a look at the mount table: true for all key material, and for little else. */
+/** A cheap test that does not read the mount table: true for all key material, and for little else. */
 export function mayBeKeyMaterial(backends: readonly Backend[], key: string): boolean {
   const rest = IN_A_MOUNT.exec(key)?.[4];
-  if (rest === undefined) return OF_THE_BARRIER.has(key);
+  if (rest === undefined) return BARRIER_KEYS.has(key);
   return backends.some((backend) => pathIn(backend, rest) !== undefined);
 }
 
@@ -49,7 +49,7 @@ export async function keyMaterialAt(
   backends: readonly Backend[],
   key: string,
 ): Promise<StoredKey | undefined> {
-  const ofBarrier = OF_THE_BARRIER.get(key);
+  const ofBarrier = BARRIER_KEYS.get(key);
   if (ofBarrier !== undefined) return { key, name: ofBarrier, demand: undefined };
   const [, keyClass, folder, uuid, rest = ''] = IN_A_MOUNT.exec(key) ?? [];
   const table = folder === 'auth' ? 'auth' : 'mounts';

@@ -1,6 +1,6 @@
 /**
- * Notes of key material that the secondaries have not confirmed. A note is stored in the commit of its keys, so it outlasts
- * a crash, and it is deleted after the confirmation.
+ * Notes of key material that the secondaries have not confirmed. A note is stored in the commit of its keys, so it survives a
+ * crash, and it is deleted after the confirmation.
  *
  *   own/replication/dr/unconfirmed/<id>
  */
@@ -11,20 +11,20 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Entry } from '../../../storage/engine/engine.ts';
 import type { Demand } from '../safety/write-guard.ts';
 
-export type Note = {
+export type UnconfirmedKeyNote = {
   /** API paths. */
   readonly names: readonly string[];
-  /** Storage keys. Absent where they are too many or unknown: then the note stands for all key material. */
+  /** Storage keys. Absent if they are too many or unknown; the note then covers all key material. */
   readonly keys?: readonly string[];
-  /** Absent: those of the most demanding mounts. */
+  /** If absent, the demands of the strictest mounts apply. */
   readonly demands?: readonly Demand[];
 };
 
-/** Beyond so many, writes share one note. The unseal key, the root key and a restore have one each. */
+/** Beyond this many notes, writes share one. The unseal key, the root key and a restore have one each. */
 export const NOTES_MAX = 1000;
 export const OVERFLOW_ID = 'overflow';
 export const SHARES_ID = 'shares';
-/** Of a rotation of the root key that keeps the shares. */
+/** The note of a root key rotation that keeps the shares. */
 export const ROOT_KEY_ID = 'root-key';
 
 const PREFIX = 'own/replication/dr/unconfirmed/';
@@ -37,7 +37,7 @@ export const RESTORED_KEYS: Entry = { key: PREFIX + RESTORE_ID, value: EMPTY };
 /** The name under which the keys of a restore are listed. */
 export const RESTORED_NAME = 'sys/storage/raft/snapshot';
 
-export function putNote(tx: Tx, id: string, note: Note): void {
+export function putNote(tx: Tx, id: string, note: UnconfirmedKeyNote): void {
   putJson(tx, PREFIX + id, note);
 }
 
@@ -49,6 +49,6 @@ export async function noteIds(tx: ReadTx): Promise<readonly string[]> {
   return (await tx.scan(PREFIX, SCANNED_MAX)).map((key) => key.slice(PREFIX.length));
 }
 
-export async function getNote(tx: ReadTx, id: string): Promise<Note | undefined> {
-  return id === RESTORE_ID ? { names: [RESTORED_NAME] } : getJson<Note>(tx, PREFIX + id);
+export async function getNote(tx: ReadTx, id: string): Promise<UnconfirmedKeyNote | undefined> {
+  return id === RESTORE_ID ? { names: [RESTORED_NAME] } : getJson<UnconfirmedKeyNote>(tx, PREFIX + id);
 }

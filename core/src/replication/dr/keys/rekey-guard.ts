@@ -1,4 +1,7 @@
-/** What a rekey or a root key rotation needs of the other clusters. Each keeps the old keys until it has the change. */
+/**
+ * Checks the other clusters before and after a rekey or root key rotation. Each keeps the old keys until it has received the
+ * change.
+ */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';
 import { ROTATION_WAIT_MS } from '../../skeleton/root-key/exchange.ts';
@@ -13,7 +16,7 @@ import { KEY_TEXT } from './texts.ts';
 
 /** A link that drops packets looks connected for ten seconds. One that works carries a heartbeat within this time. */
 const PROBE_MS: number = 2.5 * HEARTBEAT_MS;
-const LOOK_MS = 25;
+const POLL_MS = 25;
 /** Such a secondary would stop before a new root key, and confirm no later write. */
 const CANNOT_WRAP: readonly SealCondition[] = [
   'recovery-keys',
@@ -32,22 +35,22 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
   async function unreachable(probes: boolean): Promise<readonly Member[]> {
     const after = probes ? clock.monotonic() : Number.NEGATIVE_INFINITY;
     const heard = () => guard.following().filter(({ lastHeardMonotonic }) => lastHeardMonotonic > after);
-    for (let waited = 0; waited < PROBE_MS && heard().length < guard.following().length; waited += LOOK_MS) {
-      await timers.sleep(LOOK_MS);
+    for (let waited = 0; waited < PROBE_MS && heard().length < guard.following().length; waited += POLL_MS) {
+      await timers.sleep(POLL_MS);
     }
     return (await keys.members()).filter(
       (member) => !heard().some(({ clusterId }) => clusterId === member.clusterId),
     );
   }
 
-  /** Until the secondary that may promote itself is heard, or may no longer, or the write lease has lapsed. */
+  /** Waits until the designated secondary is reachable or can no longer promote itself, or the write lease has lapsed. */
   async function awaitDesignated(): Promise<void> {
     const isDesignated = ({ clusterId }: Member) =>
       clusterId === failoverIn(dr.state.row())?.secondaryClusterId;
     const mayTakeOver = () => guard.mayWrite() && !guard.isWithinLoss(Number.POSITIVE_INFINITY);
     while (mayTakeOver() && (await unreachable(true)).some(isDesignated)) {
       dr.witness.disarm();
-      await timers.sleep(LOOK_MS);
+      await timers.sleep(POLL_MS);
     }
   }
 

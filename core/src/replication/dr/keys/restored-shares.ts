@@ -27,7 +27,7 @@ export async function noteRestoredShares(env: Env, present: Reading, restored: S
   });
 }
 
-/** The stored copies of the shares must be of those that stay valid. */
+/** Keeps the current rekey backup: the stored copies must be of the shares that stay valid. */
 export async function keepRekeyBackup(present: Store, restored: Store): Promise<void> {
   const backup = await present.read(readRekeyBackup);
   await restored.transact(async (tx) => {

@@ -1,6 +1,6 @@
 /**
- * The two ways on from a lost rekey. Each brings its own authority: a carry-over a sudo token of the primary, and a
- * confirmation a quorum of the primary's key shares.
+ * The two ways to resolve a lost rekey. Each has its own authorization: a carry-over needs a sudo token of the primary, and a
+ * confirmation needs a quorum of the primary's key shares.
  */
 import type { LostRekey } from '@holdfast/api/lost-rekey';
 import { type Bytes, wipe } from '../../../base/bytes.ts';
@@ -10,15 +10,15 @@ import { createShareCollection } from '../../../storage/seal/share-collection.ts
 import { checkShareLength } from '../../../storage/seal/share-text.ts';
 import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
 import type { DrParts } from '../parts.ts';
-import { askOver, type CarriedRekey, Declined } from '../peer-rpc.ts';
-import { packRekey, takeRekey } from './carry-over.ts';
-import { canCarryOver, presentConflict, saveConflict, tellPrimary } from './lost-rekey.ts';
+import { type CarriedRekey, callPrimary, PeerDeclined } from '../peer-rpc.ts';
+import { installRekey, packRekey } from './carry-over.ts';
+import { canCarryOver, currentConflict, reportConflictToPrimary, saveConflict } from './lost-rekey.ts';
 import type { ShareConflict } from './share-conflict.ts';
-import { KEY_TEXT, lostRekeyText, primaryOf, settledText } from './texts.ts';
+import { KEY_TEXT, lostRekeyText, primaryNameOf, settledText } from './texts.ts';
 
 export interface LostRekeyControl {
   status(): Promise<LostRekey>;
-  /** Makes the shares of this cluster those of its new primary. */
+  /** Installs this cluster's key shares on its new primary. */
   carryOver(primaryToken: string): Promise<LostRekey>;
   /** Takes one of the primary's shares. With a quorum of them this cluster may give up its own. */
   confirm(share: Bytes, remoteAddress: string): Promise<LostRekey>;
@@ -38,7 +38,7 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
     return {
       state: conflict?.state ?? 'none',
       summary: `${summary ?? KEY_TEXT.noLostRekey} ${more}`.trim(),
-      primary: conflict === undefined ? null : primaryOf(conflict),
+      primary: conflict === undefined ? null : primaryNameOf(conflict),
       rekey_time: timeOrNull(conflict?.mine.time),
       can_carry_over: isOpen && canCarryOver(conflict),
       progress: isOpen ? collection.progress() : 0,
@@ -47,7 +47,7 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
   }
 
   async function unsettled(repeated: ShareConflict['state']): Promise<ShareConflict> {
-    const conflict = await presentConflict(dr);
+    const conflict = await currentConflict(dr);
     if (conflict?.state === 'open' || conflict?.state === repeated) return conflict;
     throw badRequest(conflict === undefined ? KEY_TEXT.noLostRekey : settledText(conflict));
   }
@@ -57,23 +57,23 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
     await saveConflict(dr, conflict);
     dr.log.write('warn', settledText(conflict));
     dr.observer.event(`rekey-${conflict.state}`, 'warn', settledText(conflict));
-    await tellPrimary(dr, conflict);
+    await reportConflictToPrimary(dr, conflict);
   }
 
   return {
-    status: async () => shown(await presentConflict(dr)),
-    take: (carried) => takeRekey(dr, carried),
+    status: async () => shown(await currentConflict(dr)),
+    take: (carried) => installRekey(dr, carried),
     async carryOver(token) {
       const conflict = await unsettled('carried-over');
       if (conflict.state !== 'open') return shown(conflict, KEY_TEXT.repeatCommand);
       if (!canCarryOver(conflict)) throw badRequest(KEY_TEXT.rekeyedSince);
       const { lacking } = await packRekey(dr, conflict)
         .then((carried) =>
-          askOver(dr.deps, conflict.link, { kind: 'carry-rekey', token, carried }, dr.state.signal()),
+          callPrimary(dr.deps, conflict.link, { kind: 'carry-rekey', token, carried }, dr.state.signal()),
         )
         .catch((error: unknown) => {
-          const text = `${primaryOf(conflict)} did not confirm the carry-over: ${reasonOf(error)}`;
-          throw new Refusal(error instanceof Declined ? 400 : 503, text);
+          const text = `${primaryNameOf(conflict)} did not confirm the carry-over: ${reasonOf(error)}`;
+          throw new Refusal(error instanceof PeerDeclined ? 400 : 503, text);
         });
       const settled = { ...conflict, state: 'carried-over' } as const;
       await settle(settled);
@@ -89,7 +89,7 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
       if (conflict.state !== 'open') return shown(conflict, KEY_TEXT.repeatCommand);
       if (!collection.recognises(share, conflict.theirs)) {
         limit(remoteAddress);
-        throw badRequest(KEY_TEXT.notTheirShare(primaryOf(conflict)));
+        throw badRequest(KEY_TEXT.notTheirShare(primaryNameOf(conflict)));
       }
       const offer = collection.offer(share, conflict.theirs);
       if (offer.kind !== 'complete') return shown(conflict);

@@ -2,9 +2,9 @@
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { Link } from '../rows.ts';
 
-/** The last time that this cluster met a primary with other key shares. */
+/** This cluster's latest encounter with a primary that has other key shares. */
 export type ShareConflict = {
-  /** `superseded`: the primary's shares are the newer ones, and nobody has to choose. */
+  /** `superseded`: the primary's shares are the newer ones, and no operator decision is needed. */
   readonly state: 'open' | 'carried-over' | 'confirmed' | 'superseded';
   /** When the state began, ms since 1970. */
   readonly time: number;

@@ -62,12 +62,12 @@ export const KEY_TEXT = {
     `Keep both sets of shares, and run "${LOST_REKEY}" on ${secondary}: it shows both options.`,
 } as const;
 
-export function primaryOf({ link }: ShareConflict): string {
+export function primaryNameOf({ link }: ShareConflict): string {
   return link.primaryClusterName || 'the primary';
 }
 
 export function lostRekeyText(conflict: ShareConflict, canCarryOver: boolean) {
-  const primary = primaryOf(conflict);
+  const primary = primaryNameOf(conflict);
   const { mine, theirs } = conflict;
   const confirm = `To keep the shares of ${primary} (${theirs.threshold} of ${theirs.shares}), let their holders run "${LOST_REKEY} -confirm" here.`;
   const carry = canCarryOver
@@ -86,7 +86,7 @@ export function lostRekeyText(conflict: ShareConflict, canCarryOver: boolean) {
 
 /** Which shares apply, once the conflict is resolved. */
 export function settledText(conflict: ShareConflict): string {
-  const primary = primaryOf(conflict);
+  const primary = primaryNameOf(conflict);
   const { state, mine, theirs } = conflict;
   if (state === 'carried-over')
     return `The rekey${ofTime(mine.time)} was carried over to ${primary}: keep its key shares, which open both clusters.`;

@@ -21,7 +21,7 @@ export type AdmissionFacts = {
   readonly setId: string;
   readonly clusterId: string;
   readonly history: History;
-  /** Hash of the local record at the index of the sender's head; undefined when it is not retained. */
+  /** Hash of the local WAL entry at the index of the sender's head; undefined when it is not retained. */
   readonly mineAtTheirHead: string | undefined;
   readonly fenced: boolean;
   /** The secondary that the certificate belongs to, by its pin; undefined when it is unknown. */
@@ -32,7 +32,10 @@ export type AdmissionFacts = {
   readonly copy: boolean;
   /** The hello has a valid lineage proof (`protocol/lineage-proof.ts`). */
   readonly proven: boolean;
-  /** The sender is not enrolled, and has only keys from before the last root key rotation. It may ask, but not fence. */
+  /**
+   * The sender is not enrolled, and has only keys from before the last root key rotation. It may query this primary, but not
+   * fence it.
+   */
   readonly outdated?: boolean;
   /** `rotationOf` now. */
   readonly rotation?: string | undefined;
@@ -40,7 +43,7 @@ export type AdmissionFacts = {
   readonly elsewhere: boolean;
   /** Recovery keys cannot open the data, so a secondary needs an auto seal. */
   readonly strict: boolean;
-  /** Those in use. */
+  /** The features in use. */
   readonly features: Features;
   readonly now: number;
 };

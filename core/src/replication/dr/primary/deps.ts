@@ -50,7 +50,7 @@ export type PrimaryDeps = {
   readonly connected: () => void;
   readonly recordEvent: LostRotationDeps['recordEvent'];
   readonly rpc: RpcHandler;
-  /** The identity under which a former primary finds this one; undefined when there is none to tell. */
+  /** The identity under which a former primary finds this one; undefined when there is none to notify. */
   readonly alternate: AlternateIdentity | undefined;
   /** This cluster is fenced, and a promoted cluster has announced itself again with a valid lineage proof. */
   readonly successorSpoke: (hello: Hello) => void;

@@ -36,7 +36,7 @@ export function secondaryByPin(store: Store, pin: string): Promise<KnownSecondar
  */
 export function claimActivation(store: Store, { secondary, hello, proven }: Admitted): Promise<boolean> {
   const { clusterId } = hello;
-  // Only the hello of a running follower has the package key. Any other comes before the link is stored there.
+  // Only the hello of a running follower has the package key. Any other hello is sent before the secondary has stored the link.
   if (secondary.inherited && hello.packageKey === undefined) return Promise.resolve(true);
   // Bound now, before the keys that prove the lineage can become those of a revoked cluster.
   const binds = proven && secondary.packageKey === undefined && hello.packageKey !== undefined;
@@ -80,7 +80,7 @@ export async function encryptedRootKey(
   return box;
 }
 
-/** A rotated root key goes only to a secondary that has the data, and is still enrolled with `packageKey`. */
+/** Whether the secondary may receive a rotated root key: it must have the data, and still be enrolled with `packageKey`. */
 export async function mayFollowRootKey(deps: Deps, admitted: Admitted, packageKey: Bytes): Promise<boolean> {
   return admitted.proven && bindPackageKey(deps, admitted, toBase64(packageKey));
 }

@@ -33,7 +33,10 @@ export class Handshake {
     this.#log = deps.env.log.named('replication');
   }
 
-  /** Undefined when no session follows: the peer was refused, made a peer RPC, or is a restored copy of this cluster. */
+  /**
+   * Runs the handshake. Undefined when no session follows: the peer was refused, made a peer RPC, or is a restored copy of this
+   * cluster.
+   */
   async run(signal: Signal): Promise<Admitted | undefined> {
     const { env, barrier, instanceId, rpc } = this.#deps;
     const { channel, first, pin } = this.#incoming;
@@ -140,7 +143,7 @@ export class Handshake {
       await this.#send({ kind: 'refuse', code: 'used', text: 'the activation token was already used' });
       return undefined;
     }
-    // A hello on a connection that was hung up meanwhile predates the current startup check, and does not answer it.
+    // A hello on a connection that was closed meanwhile predates the current startup check, and does not answer it.
     if (proven && this.#incoming.isCurrent()) deps.answered(secondary.id);
     deps.joined(hello.clusterId);
     await reportLostRotation(deps, deps.barrier.rootKeyInfo().id, hello.rootKeyIds);

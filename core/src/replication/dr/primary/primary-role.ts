@@ -230,7 +230,7 @@ export class DrPrimaryRole {
       successor: () => fencer.successor(),
       answered: (id) => this.#check.answered(id),
       joined: (clusterId) => this.#formerPeers.joined(clusterId),
-      alternate: this.#formerPeers.sought(),
+      alternate: this.#formerPeers.successorIdentity(),
       connected: () => observer.secondaryConnected(),
       // A full disk must not keep the old primary out. The failover report then keeps its lower bound.
       greeted: (hello) => observer.secondaryGreeted(hello).catch(() => undefined),

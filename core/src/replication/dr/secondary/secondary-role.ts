@@ -15,7 +15,7 @@ import { withRenewalOf } from '../../link/primary-link.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
 import { askSiblings, promotionOf } from '../fencing/siblings.ts';
-import { isPast } from '../fencing/threat.ts';
+import { hasReachedEpoch } from '../fencing/threat.ts';
 import { checkSharesOver } from '../keys/lost-rekey.ts';
 import type { DrParts } from '../parts.ts';
 import type { SaidSuccessor } from '../protocol/handshake.ts';
@@ -125,7 +125,7 @@ export class DrSecondaryRole {
     const { deps, log, store } = this.#parts;
     const row = store.row();
     // A fenced copy names its original, whose epoch this secondary has already.
-    if (row.mode !== 'secondary' || isPast(deps.barrier.ledger.epochs(), epoch)) return;
+    if (row.mode !== 'secondary' || hasReachedEpoch(deps.barrier.ledger.epochs(), epoch)) return;
     const before = row.succession;
     if (before !== undefined && before.epoch.counter > epoch.counter) return;
     const isNew = before?.epoch.id !== epoch.id || before.peer.apiAddress !== peer.apiAddress;

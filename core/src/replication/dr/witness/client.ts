@@ -6,7 +6,7 @@ import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { unrenewed } from '../../link/enroll/registry.ts';
 import { keyProofsOf, provesKey, rotationOf } from '../../link/rotation.ts';
 import { reasonOf } from '../../skeleton/words.ts';
-import { isPast } from '../fencing/threat.ts';
+import { hasReachedEpoch } from '../fencing/threat.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
 import { probeWitness } from './probe.ts';
@@ -162,7 +162,7 @@ export class WitnessClient {
     const row = store.row();
     if (row.mode !== 'primary') return true;
     const { epoch, claims, settings } = record;
-    const fences = !isPast(barrier.ledger.epochs(), epoch);
+    const fences = !hasReachedEpoch(barrier.ledger.epochs(), epoch);
     const steers =
       claims.some((claim) => claim.clusterId !== clusterId()) ||
       (epoch.counter >= barrier.ledger.head().epoch.counter &&

@@ -9,7 +9,7 @@ import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { askOver } from '../../dr/peer-rpc.ts';
+import { callPrimary } from '../../dr/peer-rpc.ts';
 import { failoverIn, type Link } from '../../dr/rows.ts';
 import { loadAgreement, saveAgreement } from '../../dr/switchover-agreement.ts';
 import { REASON } from '../../dr/witness/texts.ts';
@@ -160,7 +160,12 @@ export class Candidate {
     if (subject === known.agreed) return;
     if ((await loadAgreement(dr, 'failover'))?.former.pin !== agreement.former.pin)
       await saveAgreement(dr, { ...agreement, agreed: undefined }, 'failover');
-    await askOver(dr.deps, link, { kind: 'agree-failover', heir, activation: agreement.activation }, signal);
+    await callPrimary(
+      dr.deps,
+      link,
+      { kind: 'agree-failover', heir, activation: agreement.activation },
+      signal,
+    );
     known.agreed = subject;
   }
 
@@ -168,7 +173,7 @@ export class Candidate {
     const { observations } = await readRecords(this.#dr);
     const subject = `${this.#dr.state.view().streamStarted} ${observations[0]?.time}`;
     if (observations.length === 0 || subject === known.observed) return;
-    await askOver(this.#dr.deps, link, { kind: 'observations', observations }, signal);
+    await callPrimary(this.#dr.deps, link, { kind: 'observations', observations }, signal);
     known.observed = subject;
   }
 }

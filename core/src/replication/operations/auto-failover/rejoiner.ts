@@ -16,10 +16,10 @@ import { HEARTBEAT_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { isPast } from '../../dr/fencing/threat.ts';
-import { canCarryOver, presentConflict } from '../../dr/keys/lost-rekey.ts';
+import { hasReachedEpoch } from '../../dr/fencing/threat.ts';
+import { canCarryOver, currentConflict } from '../../dr/keys/lost-rekey.ts';
 import { lostRekeyText } from '../../dr/keys/texts.ts';
-import { askOver } from '../../dr/peer-rpc.ts';
+import { callPrimary } from '../../dr/peer-rpc.ts';
 import { failoverIn, type Link, type SecondaryRow } from '../../dr/rows.ts';
 import { agreedLink } from '../../dr/switchover-agreement.ts';
 import { addressesOf } from '../../link/primary-link.ts';
@@ -139,7 +139,7 @@ export class Rejoiner {
   }
 
   async #askSuccessor(link: Link, signal: Signal): Promise<Readmission> {
-    const response = await askOver(this.#dr.deps, link, { kind: 'rejoin' }, signal);
+    const response = await callPrimary(this.#dr.deps, link, { kind: 'rejoin' }, signal);
     return { ...response, link, primary: primaryIn(link) };
   }
 
@@ -173,7 +173,7 @@ export class Rejoiner {
 
   /** Once an operator has chosen the key shares, the rejoin continues. */
   async #lostRekey(): Promise<RejoinStatus | undefined> {
-    const conflict = await presentConflict(this.#dr);
+    const conflict = await currentConflict(this.#dr);
     if (conflict?.state !== 'open') return undefined;
     const { reason, remedy } = lostRekeyText(conflict, canCarryOver(conflict));
     return stopped(`${reason} ${remedy}`);
@@ -211,7 +211,7 @@ export class Rejoiner {
     const { state, deps } = this.#dr;
     if (state.role() === 'fenced') return deps.witness !== undefined;
     const epoch = this.#secondaryRow()?.succession?.epoch;
-    return epoch !== undefined && !isPast(deps.barrier.ledger.epochs(), epoch) && !follows(this.#dr);
+    return epoch !== undefined && !hasReachedEpoch(deps.barrier.ledger.epochs(), epoch) && !follows(this.#dr);
   }
 
   #isBehindWitness(): boolean {

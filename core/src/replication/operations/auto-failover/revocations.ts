@@ -13,7 +13,7 @@ import { revokeSecondary } from '../../dr/commands/revoke-secondary.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
-import { askOver } from '../../dr/peer-rpc.ts';
+import { callPrimary } from '../../dr/peer-rpc.ts';
 import { forgetRevocations, readRevocations } from '../../dr/roster.ts';
 import type { Link } from '../../dr/rows.ts';
 import { peerPin } from '../../link/dial.ts';
@@ -26,7 +26,7 @@ const PATH = 'sys/replication/dr/primary/revoke-secondary';
 export async function deliverRevocations({ deps }: DrContext, link: Link, signal: Signal): Promise<void> {
   const pins = await deps.barrier.read(readRevocations);
   if (pins.length === 0) return;
-  await askOver(deps, link, { kind: 'revocations', pins }, signal);
+  await callPrimary(deps, link, { kind: 'revocations', pins }, signal);
   await deps.barrier.transact((tx) => forgetRevocations(tx, pins));
 }
 

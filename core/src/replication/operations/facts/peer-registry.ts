@@ -9,8 +9,8 @@ import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { PEERS_KEY } from '../../../storage/barrier/barrier.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
-import { servingOf } from '../../dr/facts/serving.ts';
-import { askOver } from '../../dr/peer-rpc.ts';
+import { servingClusterOf } from '../../dr/facts/serving.ts';
+import { callPrimary } from '../../dr/peer-rpc.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { peerOf, primaryIn, selfOf } from './peers.ts';
 import { type Snapshot, type SnapshotSource, snapshotOf } from './snapshot.ts';
@@ -111,7 +111,7 @@ export class PeerRegistry {
     if (subject === this.#askedFor) return;
     this.#askedFor = subject;
     // A primary of an earlier release does not respond.
-    const response = await askOver(deps, row.link, { kind: 'introduce' }, signal).catch(() => undefined);
+    const response = await callPrimary(deps, row.link, { kind: 'introduce' }, signal).catch(() => undefined);
     if (response !== undefined && this.#list !== undefined)
       this.#list = { ...this.#list, peers: [response.self, ...response.peers] };
   }
@@ -132,7 +132,7 @@ export async function storedPeerList(ledger: Reading): Promise<PeerList | undefi
 function peersOfRole(snapshot: Snapshot): readonly Peer[] {
   const { row, sessions } = snapshot;
   const link = row.mode === 'primary' ? row.announceTo : row.mode === 'secondary' ? row.link : undefined;
-  return [servingOf(snapshot), ...sessions, link && primaryIn(link)]
+  return [servingClusterOf(snapshot), ...sessions, link && primaryIn(link)]
     .filter((peer) => peer !== undefined)
     .filter((peer) => peer.clusterId !== '' && peer.clusterAddresses.length > 0);
 }

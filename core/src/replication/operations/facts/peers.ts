@@ -1,7 +1,7 @@
 /** The names and addresses of clusters. Pure. */
 import type { Cluster } from '@holdfast/api/failover';
 import type { DrContext } from '../../dr/context.ts';
-import { servingOf } from '../../dr/facts/serving.ts';
+import { servingClusterOf } from '../../dr/facts/serving.ts';
 import type { Link, Peer } from '../../dr/rows.ts';
 import { primaryAddresses } from '../../link/primary-link.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -31,7 +31,7 @@ export function primaryIn(link: Link): Peer {
 
 /** The primary that this cluster would replace or follow. */
 export function otherOf(snapshot: Snapshot): Peer | undefined {
-  const serving = servingOf(snapshot);
+  const serving = servingClusterOf(snapshot);
   if (serving !== undefined) return serving.thisCluster ? undefined : peerOf(serving);
   const { row } = snapshot;
   return row.mode === 'secondary' && row.link !== undefined ? peerOf(primaryIn(row.link)) : undefined;

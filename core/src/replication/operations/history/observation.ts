@@ -2,7 +2,7 @@
 
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
 import { lagRecords } from '../../dr/facts/outlook.ts';
-import { labelOf, servingOf, silentMs } from '../../dr/facts/serving.ts';
+import { clusterLabel, servingClusterOf, silentMs } from '../../dr/facts/serving.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { Role } from '../../dr/role.ts';
 import type { SourceView } from '../../dr/source/follower.ts';
@@ -23,13 +23,13 @@ export type Observation = Sample & {
 };
 
 export function observationOf(facts: Snapshot): Observation {
-  const serving = servingOf(facts);
+  const serving = servingClusterOf(facts);
   const primary = primaryOf(facts);
   const lags = facts.role === 'primary' ? facts.sessions.map((session) => lagOf(session, facts)) : [];
   return {
     role: facts.role,
     epoch: facts.ledger.head().epoch.counter,
-    serving: serving && labelOf(serving),
+    serving: serving && clusterLabel(serving),
     primary,
     strandedSets: facts.stranded.sets,
     source: facts.view.source,

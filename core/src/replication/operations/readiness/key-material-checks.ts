@@ -5,7 +5,7 @@ import { publicPath } from '../../../model/mounts/public-path.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { canCarryOver, loadConflict, presentConflict } from '../../dr/keys/lost-rekey.ts';
+import { canCarryOver, currentConflict, loadConflict } from '../../dr/keys/lost-rekey.ts';
 import { RESTORED_NAME, ROOT_KEY_ID, SHARES_ID } from '../../dr/keys/notes.ts';
 import { KEY_TEXT, lostRekeyText, settledText } from '../../dr/keys/texts.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
@@ -48,7 +48,7 @@ export async function sharesNoticeOf(
 async function lostRekeyChecks(dr: Source): Promise<readonly Check[]> {
   const { barrier } = dr.deps;
   if (dr.state.role() !== 'primary') {
-    const conflict = await presentConflict(dr);
+    const conflict = await currentConflict(dr);
     if (conflict?.state !== 'open') return [];
     const { reason, remedy } = lostRekeyText(conflict, canCarryOver(conflict));
     return [warn('keys', 'sys/rekey', reason, remedy)];
@@ -92,7 +92,7 @@ async function sharesChecks(dr: Source): Promise<readonly Check[]> {
   const lost = await lostRekeyChecks(dr);
   const lacking = await dr.keys.lackedBy(SHARES_ID);
   if (lacking === undefined || lost.length > 0) return lost;
-  if (dr.state.role() !== 'primary' && (await presentConflict(dr)) !== undefined) return [];
+  if (dr.state.role() !== 'primary' && (await currentConflict(dr)) !== undefined) return [];
   const reason = `The last rekey is not confirmed by ${KEY_TEXT.listed(lacking) || 'any secondary'}.`;
   const remedy =
     dr.state.role() === 'primary'

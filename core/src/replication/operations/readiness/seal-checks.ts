@@ -3,7 +3,7 @@
  * unsealed can take over without its key service. Pure.
  */
 import type { Check } from '@holdfast/api/failover';
-import { hearsPrimary, SILENT_MS_MAX } from '../../dr/facts/serving.ts';
+import { isPrimaryReachable, SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import type { SealCondition, SealReport } from '../../dr/protocol/seal-report.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { go, warn } from './check.ts';
@@ -64,7 +64,7 @@ export function peerSealChecks(snapshot: Snapshot): readonly Check[] {
     isHeard: connected && monotonic - lastHeardMonotonic <= SILENT_MS_MAX,
   }));
   const primary = { subject: 'primary', owner: 'the primary', seal: view.primarySeal };
-  return [...secondaries, { ...primary, isHeard: hearsPrimary(snapshot) }].flatMap(
+  return [...secondaries, { ...primary, isHeard: isPrimaryReachable(snapshot) }].flatMap(
     ({ subject, owner, seal, isHeard }) => {
       if (seal === undefined) return [];
       const check = sealCheck(subject, owner, seal);

@@ -2,7 +2,7 @@
 
 import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
-import { hearsPrimary, servingOf, silentMs } from '../../dr/facts/serving.ts';
+import { isPrimaryReachable, servingClusterOf, silentMs } from '../../dr/facts/serving.ts';
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import type { Snapshot } from '../facts/snapshot.ts';
 import { nameAndAddressOf, nameOf } from '../facts/words.ts';
@@ -37,7 +37,7 @@ function linkCheck(facts: Snapshot): Check {
   if (link === undefined || role === 'replaced')
     return warn('link', '', 'This cluster does not follow an active primary.', FOLLOW);
   const primary = link.primaryClusterName || 'the primary';
-  if (hearsPrimary(facts)) return go('link', '', `Connected to ${primary}.`);
+  if (isPrimaryReachable(facts)) return go('link', '', `Connected to ${primary}.`);
   const { contact, error } = view;
   if (contact?.sealed)
     return warn(
@@ -58,7 +58,7 @@ function epochCheck(facts: Snapshot): Check {
   const { role, ledger, view } = facts;
   const mine = ledger.head().epoch.counter;
   if (role === 'fenced' || role === 'replaced') {
-    const serving = servingOf(facts);
+    const serving = servingClusterOf(facts);
     const reason =
       serving === undefined
         ? 'Another cluster holds WAL entries that this one has lost.'
@@ -67,7 +67,7 @@ function epochCheck(facts: Snapshot): Check {
   }
   const theirs = view.contact?.head.epoch.counter ?? mine;
   if (theirs <= mine) return go('epoch', '', `Epoch ${mine} is the latest known to this cluster.`);
-  const reason = `The data is of epoch ${mine}, and ${nameOf(servingOf(facts))} writes in epoch ${theirs}.`;
+  const reason = `The data is of epoch ${mine}, and ${nameOf(servingClusterOf(facts))} writes in epoch ${theirs}.`;
   return warn('epoch', '', reason, 'Wait until this cluster has caught up.');
 }
 
@@ -100,7 +100,9 @@ function lagCheck(facts: Snapshot): Check {
   const behind = `This cluster is ${walEntries(records)} behind`;
   const current = view.contact?.sealed ? records === 0 : ageMs !== undefined && ageMs <= LAG_MS_MAX;
   if (current) return go('lag', '', `${behind}.`);
-  const remedy = hearsPrimary(facts) ? 'Check the network bandwidth and the disk of this host.' : choose;
+  const remedy = isPrimaryReachable(facts)
+    ? 'Check the network bandwidth and the disk of this host.'
+    : choose;
   return warn('lag', '', `${behind} the last known WAL index. ${later}`, remedy);
 }
 

@@ -9,7 +9,7 @@ import { itemsBehind, smallTable } from '../../../model/mounts/stored-table.ts';
 import { type MountTable, mountByUuid } from '../../../model/mounts/table.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
-import { hearsPrimary, SILENT_MS_MAX, servingFacts } from '../../dr/facts/serving.ts';
+import { isPrimaryReachable, SILENT_MS_MAX, servingFacts } from '../../dr/facts/serving.ts';
 import { ABILITIES, type Abilities, buildOf } from '../../link/program.ts';
 import type { ReplicationConfig } from '../../skeleton/deps.ts';
 import { utc } from '../../skeleton/words.ts';
@@ -77,7 +77,7 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
     return stop('version', '', reason, 'Upgrade this cluster. It has all the data.');
   }
   if (contact?.software === undefined) return go('version', '', `This cluster runs ${mine}.`);
-  const unreachableSince = hearsPrimary(facts) ? undefined : utc(contact.time, facts.now);
+  const unreachableSince = isPrimaryReachable(facts) ? undefined : utc(contact.time, facts.now);
   const check = comparison(config, {
     role: 'primary',
     id: '',

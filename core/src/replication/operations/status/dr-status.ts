@@ -25,7 +25,7 @@ import type { Readiness } from '@holdfast/api/failover';
 import { rfc3339 } from '../../../base/time.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
-import { detailFor } from '../../dr/facts/detail.ts';
+import { refusalDetailFor } from '../../dr/facts/detail.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import {
   announcedHead,
@@ -33,11 +33,17 @@ import {
   lagUnknownSince,
   missingRecords,
   type Outlook,
-  outlookOf,
-  summaryOf,
+  outlookSummary,
+  promotionOutlook,
   unappliedRecords,
 } from '../../dr/facts/outlook.ts';
-import { labelOf, type Serving, SILENT_MS_MAX, servingOf, silentMs } from '../../dr/facts/serving.ts';
+import {
+  clusterLabel,
+  type ServingCluster,
+  SILENT_MS_MAX,
+  servingClusterOf,
+  silentMs,
+} from '../../dr/facts/serving.ts';
 import { fencedText } from '../../dr/fencing/fence.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PROTOCOL_VERSION } from '../../dr/protocol/frames.ts';
@@ -119,7 +125,7 @@ function ownFields(facts: StatusFacts) {
     version: versionOf(facts.software),
     build: facts.software,
     peers: facts.peers.map(clusterView),
-    serving: facts.isExported ? null : servingView(servingOf(facts)),
+    serving: facts.isExported ? null : servingView(servingClusterOf(facts)),
     epoch: epochView(facts.ledger.epochs().at(-1)),
     role: facts.role === 'warm-standby' ? 'secondary' : facts.role,
     last_promotion: promotionView(facts.promotion),
@@ -127,9 +133,9 @@ function ownFields(facts: StatusFacts) {
     ...(facts.unverified && { initial_copy: initialCopyView(facts.unverified) }),
     commands: commandViews(
       facts.role,
-      (command) => detailFor(facts, command),
+      (command) => refusalDetailFor(facts, command),
       fencedText(fenceIn(facts.row)),
-      facts.view.source?.serves ? servingOf(facts)?.apiAddress : undefined,
+      facts.view.source?.serves ? servingClusterOf(facts)?.apiAddress : undefined,
       facts.view.source?.applied?.unenforced,
     ),
     verdict: facts.readiness,
@@ -266,7 +272,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     seconds_since_contact: shownSeconds(silentMs(facts)),
     contact_address: shownOrEmpty(view.contact?.address),
     if_promoted: outlookView(
-      outlookOf({ ...facts, serving: servingOf(facts), blocked: blockedBy(facts.probe) }),
+      promotionOutlook({ ...facts, serving: servingClusterOf(facts), blocked: blockedBy(facts.probe) }),
     ),
     checks: hostChecks(facts, facts.probe) ?? [],
     synchronizations: view.syncs,
@@ -299,7 +305,7 @@ function primaryLink(facts: StatusFacts, link: Link | undefined): LinkStatus {
   const { view } = facts;
   const contact = view.contact?.time;
   return {
-    api_address: link?.primaryApiAddress ?? servingOf(facts)?.apiAddress ?? '',
+    api_address: link?.primaryApiAddress ?? servingClusterOf(facts)?.apiAddress ?? '',
     // The node's own address comes after that of a load balancer.
     cluster_address: shownOrEmpty(link && primaryAddresses(link).at(-1)),
     connection_status: view.connection === 'ready' ? 'connected' : 'disconnected',
@@ -327,7 +333,7 @@ function progressOf(facts: StatusFacts): SyncStatus {
   };
 }
 
-function servingView(serving: Serving | undefined): ServingStatus | null {
+function servingView(serving: ServingCluster | undefined): ServingStatus | null {
   if (serving === undefined) return null;
   const [address] = serving.clusterAddresses;
   return {
@@ -348,11 +354,11 @@ function outlookView(outlook: Outlook): PromotionOutlook {
   return {
     possible: outlook.possible,
     reason: outlook.reason ?? null,
-    stops: outlook.stops === undefined ? null : labelOf(outlook.stops),
+    stops: outlook.stops === undefined ? null : clusterLabel(outlook.stops),
     missing_records: outlook.unknownSince === undefined ? (outlook.missingRecords ?? null) : null,
     missing_records_at_least: outlook.missingRecords ?? null,
     missing_seconds: shownSeconds(outlook.missingMs),
     loses_nothing: outlook.losesNothing,
-    summary: summaryOf(outlook),
+    summary: outlookSummary(outlook),
   };
 }

@@ -8,7 +8,7 @@ import type { Signal } from '../../../base/env.ts';
 import { sealedRefusal } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { hearsPrimary, servingOf } from '../../dr/facts/serving.ts';
+import { isPrimaryReachable, servingClusterOf } from '../../dr/facts/serving.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { isRefusedByPrimary } from '../../dr/secondary/view.ts';
 import { isUnsealed } from '../../dr/source/follower.ts';
@@ -57,7 +57,7 @@ export class PrimaryLocator {
       const stored = await storedPeerList(dr.deps.barrier.ledger);
       return whoServes([self, ...(await this.#queryAll(stored?.peers ?? [], stored?.setId ?? ''))]);
     }
-    const source = dr.state.view().source && servingOf(snapshotOf(dr));
+    const source = dr.state.view().source && servingClusterOf(snapshotOf(dr));
     if (source !== undefined) return whoServes([self, await sightSource(dr, source)]);
     const row = dr.state.row();
     const others = await this.#queryAll(this.#peers.known(), row.mode === 'disabled' ? '' : row.setId);
@@ -124,8 +124,10 @@ async function sightSource(dr: Source, source: Peer): Promise<Sighting> {
 function withLinkedPrimary(sightings: readonly Sighting[], snapshot: Snapshot): readonly Sighting[] {
   const { row, role, view } = snapshot;
   const responds =
-    row.mode === 'secondary' && role !== 'replaced' && (hearsPrimary(snapshot) || isRefusedByPrimary(view));
-  const primary = responds ? servingOf(snapshot) : undefined;
+    row.mode === 'secondary' &&
+    role !== 'replaced' &&
+    (isPrimaryReachable(snapshot) || isRefusedByPrimary(view));
+  const primary = responds ? servingClusterOf(snapshot) : undefined;
   return sightings.map((seen) =>
     seen.state === 'unreachable' && seen.cluster_id === primary?.clusterId
       ? { ...seen, state: 'serving', serves: true, epoch: primary.epoch ?? null }

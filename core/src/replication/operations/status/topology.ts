@@ -2,7 +2,7 @@
 
 import type { Sighting } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
-import { servingOf } from '../../dr/facts/serving.ts';
+import { servingClusterOf } from '../../dr/facts/serving.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { shownAddress } from '../../link/enroll/address.ts';
 import type { LinkedCluster } from '../../performance/deps.ts';
@@ -36,7 +36,7 @@ export function topologyOf(
 ): readonly TopologyCluster[] {
   const peers = [snapshot.self, ...known];
   const primaryId =
-    servingOf(snapshot)?.clusterId ?? sightings.find(({ state }) => state === 'serving')?.cluster_id;
+    servingClusterOf(snapshot)?.clusterId ?? sightings.find(({ state }) => state === 'serving')?.cluster_id;
   const { lags } = observationOf(snapshot);
 
   const linkOf = ({ this_cluster, cluster_id }: Sighting): LinkFacts | undefined => {

@@ -5,12 +5,12 @@ import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { badRequest, Fault } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import { resolveToken } from '../../dr/commands/resolve-token.ts';
-import { linkThatAnswers } from '../../dr/commands/update-primary.ts';
+import { verifyLink } from '../../dr/commands/update-primary.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { servingFacts, servingOf } from '../../dr/facts/serving.ts';
+import { servingClusterOf, servingFacts } from '../../dr/facts/serving.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
-import { ask, Declined, type PeerResponses } from '../../dr/peer-rpc.ts';
+import { callPeer, PeerDeclined, type PeerResponses } from '../../dr/peer-rpc.ts';
 import { ALPN_DR } from '../../dr/protocol/frames.ts';
 import { type Link, type Peer, PUBLIC_KEY_KEY, type RoleRow } from '../../dr/rows.ts';
 import { loadAgreement } from '../../dr/switchover-agreement.ts';
@@ -47,13 +47,13 @@ export async function enroll(
 ): Promise<Link> {
   const agreed = request.automatic?.link;
   const was = dr.state.row();
-  if (agreed !== undefined && was.mode !== 'disabled') return linkThatAnswers(dr, was, agreed, undefined);
+  if (agreed !== undefined && was.mode !== 'disabled') return verifyLink(dr, was, agreed, undefined);
   const token = request.connect.token || (await requestActivationToken(dr, peers, request, signal));
   const { setId, link } = await resolveToken(dr, { ...request.connect, token });
   const row = dr.state.row();
   if (row.mode === 'disabled' || row.setId !== setId)
     throw badRequest('the activation token belongs to another replication set');
-  return linkThatAnswers(dr, row, link, token);
+  return verifyLink(dr, row, link, token);
 }
 
 async function requestActivationToken(
@@ -75,9 +75,9 @@ async function requestActivationToken(
     publicKey: await publicKeyOf(deps.barrier, PUBLIC_KEY_KEY, deps.env.crypto),
   } as const;
   try {
-    return (await ask(deps, await primary.route(signal), message, signal)).activation;
+    return (await callPeer(deps, await primary.route(signal), message, signal)).activation;
   } catch (error) {
-    if (!(error instanceof Declined)) throw error;
+    if (!(error instanceof PeerDeclined)) throw error;
     throw badRequest(
       `${nameOf(primary.self)} did not create an activation token for "primary_token": ${error.message}`,
     );
@@ -89,11 +89,11 @@ export async function findPrimary(dr: DrContext, peers: readonly Peer[], parent:
   const { deps } = dr;
   const addresses = addressesToTry(dr.state.row(), peers);
   const routes = routesTo(dr, addresses, await credentials(dr));
-  const epochMin = servingOf(servingFacts(dr))?.epoch ?? 0;
+  const epochMin = servingClusterOf(servingFacts(dr))?.epoch ?? 0;
   const scope = createScope(parent);
   const found: Found[] = [];
   const calls = routes.map(async (route) => {
-    const response = await ask(deps, await route(scope.signal), { kind: 'introduce' }, scope.signal);
+    const response = await callPeer(deps, await route(scope.signal), { kind: 'introduce' }, scope.signal);
     if (response.epoch < epochMin) throw new Fault('it has not learned of the newer primary');
     found.push({ ...response, route });
   });

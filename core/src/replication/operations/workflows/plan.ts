@@ -4,9 +4,9 @@ import type { CheckName, Plan, Readiness, Sighting, Workflow } from '@holdfast/a
 import { placeOf, splitBrainText, writersIn } from '@holdfast/api/who-serves';
 import { sealedRefusal } from '../../../base/refusal.ts';
 import type { DrContext } from '../../dr/context.ts';
-import { lossText, outlookOf } from '../../dr/facts/outlook.ts';
-import { SILENT_MS_MAX, servingOf } from '../../dr/facts/serving.ts';
-import { canCarryOver, presentConflict } from '../../dr/keys/lost-rekey.ts';
+import { lossText, promotionOutlook } from '../../dr/facts/outlook.ts';
+import { SILENT_MS_MAX, servingClusterOf } from '../../dr/facts/serving.ts';
+import { canCarryOver, currentConflict } from '../../dr/keys/lost-rekey.ts';
 import { lostRekeyText } from '../../dr/keys/texts.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
@@ -207,7 +207,7 @@ function leaseWaitText({ workflow, view, there }: Situation, remainingMs: number
 
 /** Only the primary knows whether it still lacks the rekey, so the plan warns and the run decides. */
 async function lostRekeyWarning(dr: DrContext): Promise<string> {
-  const conflict = await presentConflict(dr);
+  const conflict = await currentConflict(dr);
   if (conflict?.state !== 'open') return '';
   const { reason, remedy } = lostRekeyText(conflict, canCarryOver(conflict));
   return ` The last attempt stopped at a lost rekey, and so will this one. ${reason} ${remedy}`;
@@ -230,5 +230,8 @@ function lossOf(situation: Situation, rejoins: boolean): string {
     situation.view.source?.unapplied === undefined
       ? ''
       : ' A newer snapshot is downloaded, and is lost unless it is applied first.';
-  return lossText(outlookOf({ ...situation, serving: servingOf(situation) }), situation.there) + dropped;
+  return (
+    lossText(promotionOutlook({ ...situation, serving: servingClusterOf(situation) }), situation.there) +
+    dropped
+  );
 }

@@ -14,12 +14,12 @@ import type { Dr } from '../../dr/dr.ts';
 import { noteLostRekey } from '../../dr/keys/carry-over.ts';
 import { findSecondary } from '../../dr/known-secondaries.ts';
 import {
-  askOver,
+  callPrimary,
   type PeerRequest,
   type PeerRequestOf,
   type PeerResponse,
   type RpcHandler,
-  reply,
+  servePeerRequest,
   UNKNOWN_REQUEST,
 } from '../../dr/peer-rpc.ts';
 import { secondaryByPin } from '../../dr/primary/enrolment.ts';
@@ -47,7 +47,7 @@ type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness' | 'roleChanges'>;
 export function createRpcHandler(parts: Parts): RpcHandler {
   // A role change waits for this connection to end, so the connection must not wait for the change.
   return (channel, frame, signal) =>
-    reply(parts.dr.deps, channel, frame, (request) =>
+    servePeerRequest(parts.dr.deps, channel, frame, (request) =>
       orAborted(dispatch(parts, request, channel.connection, signal), signal),
     );
 }
@@ -158,7 +158,7 @@ async function handOver(
   const announce = async () => {
     if (forwards) overlapMs = dr.forwarding.overlapMs();
     // This call verifies the route back, and that the target is still waiting for this request.
-    await askOver(deps, link, { kind: 'ready', overlapMs }, signal).catch((error: unknown) => {
+    await callPrimary(deps, link, { kind: 'ready', overlapMs }, signal).catch((error: unknown) => {
       throw badRequest(`it cannot reach the cluster port of ${nameOf(target)} (${reasonOf(error)})`);
     });
     await deps.relay?.record({

@@ -14,7 +14,7 @@ import { followLink } from '../../dr/commands/update-primary.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { missingRecords } from '../../dr/facts/outlook.ts';
-import { hearsPrimary, servingFacts } from '../../dr/facts/serving.ts';
+import { isPrimaryReachable, servingFacts } from '../../dr/facts/serving.ts';
 import { spendOperationToken } from '../../dr/operation-token.ts';
 import type { Link } from '../../dr/rows.ts';
 import { sourceEndOf } from '../../dr/source/end.ts';
@@ -107,7 +107,7 @@ export function stepsOf({ workflow, ofSource }: Pick<Run, 'workflow' | 'ofSource
 
 /** Whether this cluster is connected to a primary that has not been replaced. */
 export function follows(dr: DrContext): boolean {
-  return ['secondary', 'syncing'].includes(dr.state.role()) && hearsPrimary(servingFacts(dr));
+  return ['secondary', 'syncing'].includes(dr.state.role()) && isPrimaryReachable(servingFacts(dr));
 }
 
 /** Whether the primary may already have been demoted for this cluster. Then there is no link, and none is needed. */

@@ -19,7 +19,7 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
-import { askOver, Declined, reply } from '../../dr/peer-rpc.ts';
+import { callPrimary, PeerDeclined, servePeerRequest } from '../../dr/peer-rpc.ts';
 import { ALPN_DR, channelOver } from '../../dr/protocol/frames.ts';
 import type { Hello } from '../../dr/protocol/handshake.ts';
 import { isProven } from '../../dr/protocol/lineage-proof.ts';
@@ -87,7 +87,7 @@ export async function prepareAgreement(
 export async function demotePrimary(dr: Dr, prepared: SwitchoverAgreement, parent: Signal): Promise<Head> {
   const { link } = requireLink(dr);
   const name = nameOf(primaryIn(link));
-  dr.forwarding.takeOver();
+  dr.forwarding.beginTakeover();
   const scope = createScope(parent);
   const helloReceived = Promise.withResolvers<Hello>();
   const listener = await dr.deps.network.listen({
@@ -131,10 +131,10 @@ async function requestHandOver(
     takesRequests: true,
     awaitsCalls: true,
   } as const;
-  const failure = await askOver(dr.deps, link, request, signal).catch((error: unknown) => error);
+  const failure = await callPrimary(dr.deps, link, request, signal).catch((error: unknown) => error);
   if (signal.aborted) return;
   // A request of an earlier attempt may still be in flight, whatever the primary responds to this one.
-  if (failure instanceof Declined && prepared.agreed === undefined) {
+  if (failure instanceof PeerDeclined && prepared.agreed === undefined) {
     await saveAgreement(dr, undefined);
     throw badRequest(`${name} did not hand over: ${failure.message}`);
   }
@@ -144,7 +144,7 @@ async function requestHandOver(
     );
   }
   await dr.deps.env.timers.sleep(HELLO_MS_MAX, signal);
-  if (failure instanceof Declined) throw badRequest(`${name} did not hand over: ${failure.message}`);
+  if (failure instanceof PeerDeclined) throw badRequest(`${name} did not hand over: ${failure.message}`);
   throw new Fault(
     `${name} became unreachable during the switchover, so there may be no active primary. Start and unseal it, or run "failover" here if it is lost`,
   );
@@ -163,11 +163,11 @@ async function acceptPrimary(
     if (peerPin(deps.env, connection) !== prepared.former.pin) return;
     const frame = await orAborted(channel.receiveWithin(CONNECT_MS_MAX), signal);
     if (frame?.kind === 'rpc') {
-      await reply(deps, channel, frame, async (request) => {
+      await servePeerRequest(deps, channel, frame, async (request) => {
         if (request.kind !== 'ready') throw badRequest('it does not serve yet');
         const former = { ...prepared.former, handedOver: true };
         await saveAgreement(dr, { ...prepared, former, agreed: deps.env.clock.now() });
-        dr.forwarding.announced(request.overlapMs ?? 0);
+        dr.forwarding.setAnnouncedOverlap(request.overlapMs ?? 0);
         return null;
       });
       return;

@@ -163,10 +163,10 @@ export class Workflows {
         const finished = step === steps.at(-1) && { finished: clock.now() };
         progress = { ...progress, run: await this.#save({ ...run, ...finished }) };
       }
-      dr.forwarding.tookOver();
+      dr.forwarding.endTakeover();
       return progress;
     } catch (failure) {
-      dr.forwarding.tookOver();
+      dr.forwarding.endTakeover();
       const error = context.signal.aborted ? 'this node was sealed or stepped down' : reasonOf(failure);
       this.#announce(admitted, 'interrupted', `The ${workflow} stopped: ${error}.`);
       // If this write fails, the journal still shows the run as interrupted.
