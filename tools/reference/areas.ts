@@ -1,5 +1,6 @@
 /** Which page of the API reference describes an endpoint. */
 import type { Endpoint } from '@holdfast/api';
+import { BACKEND_TYPES, type BackendType, uniqueName } from '@holdfast/api/backend-types';
 
 export type Area = {
   readonly kind: 'Secrets engines' | 'Auth methods' | 'System';
@@ -12,30 +13,25 @@ export type Area = {
   readonly paths?: RegExp;
 };
 
+/** The pages of the types that need more than one, or another title. Every other type gets one page. */
+const PAGES_OF_TYPE: Readonly<Record<string, (area: Area) => readonly Area[]>> = {
+  identity: (area) => [
+    { ...area, title: 'Identity: entities and groups' },
+    { ...area, title: 'Identity: login MFA', name: 'identity-mfa', paths: /^mfa/ },
+    { ...area, title: 'Identity: tokens and OIDC provider', name: 'identity-oidc', paths: /^oidc/ },
+  ],
+  kv: (area) => [
+    { ...area, title: 'KV version 1', name: 'kv-v1', backend: 'kv-v1' },
+    { ...area, title: 'KV version 2', name: 'kv-v2', backend: 'kv-v2', mount: 'secret/' },
+  ],
+  pki: (area) => [area, { ...area, title: 'PKI: ACME', name: 'pki-acme', paths: /\b(?:acme|eab)\b/ }],
+  jwt: (area) => [{ ...area, title: 'JWT and OIDC auth method' }],
+};
+
 export const AREAS: readonly Area[] = [
-  engine('aws', 'AWS secrets engine'),
-  engine('cubbyhole', 'Cubbyhole'),
-  engine('database', 'Databases'),
-  engine('identity', 'Identity: entities and groups'),
-  { ...engine('identity', 'Identity: login MFA'), name: 'identity-mfa', paths: /^mfa/ },
-  { ...engine('identity', 'Identity: tokens and OIDC provider'), name: 'identity-oidc', paths: /^oidc/ },
-  { ...engine('kv-v1', 'KV version 1'), mount: 'kv/' },
-  { ...engine('kv-v2', 'KV version 2'), mount: 'secret/' },
-  engine('ldap', 'LDAP secrets engine'),
-  engine('pki', 'PKI'),
-  { ...engine('pki', 'PKI: ACME'), name: 'pki-acme', paths: /\b(?:acme|eab)\b/ },
-  engine('ssh', 'SSH'),
-  engine('totp', 'TOTP'),
-  engine('transit', 'Transit'),
-  auth('approle', 'AppRole'),
-  auth('aws-auth', 'AWS auth method'),
-  auth('github', 'GitHub'),
-  auth('jwt', 'JWT and OIDC'),
-  auth('kubernetes', 'Kubernetes'),
-  auth('ldap-auth', 'LDAP auth method'),
-  auth('cert', 'TLS certificates'),
-  auth('token', 'Tokens'),
-  auth('userpass', 'Username and password'),
+  ...BACKEND_TYPES.filter(({ aliasOf }) => aliasOf === undefined)
+    .map(areaOfType)
+    .flatMap((area) => PAGES_OF_TYPE[area.backend]?.(area) ?? [area]),
   system('audit', 'Audit devices', /^(?:audit|config\/auditing)/),
   system(
     'backups',
@@ -73,17 +69,22 @@ export const AREAS: readonly Area[] = [
 export function areaOf({ backend, path }: Endpoint): Area {
   const areas = AREAS.filter((area) => area.backend === backend);
   const area = areas.find(({ paths }) => paths?.test(path)) ?? areas.find(({ paths }) => paths === undefined);
-  if (area === undefined) throw new Error(`${backend} needs a row in tools/reference/areas.ts`);
+  if (area === undefined) throw new Error(`${backend} needs a line in api/src/backend-types.ts`);
   return area;
 }
 
-function engine(backend: string, title: string): Area {
-  return { kind: 'Secrets engines', name: backend, title, backend, mount: `${backend}/` };
-}
-
-function auth(backend: string, title: string): Area {
-  const type = backend.replace(/-auth$/, '');
-  return { kind: 'Auth methods', name: `auth-${type}`, title, backend, mount: `auth/${type}/` };
+function areaOfType(type: BackendType): Area {
+  const { name, title } = type;
+  const backend = uniqueName(type);
+  return type.kind === 'auth'
+    ? {
+        kind: 'Auth methods',
+        name: `auth-${name}`,
+        title: `${title} auth method`,
+        backend,
+        mount: `auth/${name}/`,
+      }
+    : { kind: 'Secrets engines', name, title: `${title} secrets engine`, backend, mount: `${name}/` };
 }
 
 function system(name: string, title: string, paths: RegExp): Area {

@@ -1,4 +1,4 @@
-/** Every type of auth method and secrets engine. A new one is a folder, its declarations in `api`, and a line here. */
+/** The implementation of each type in api/src/backend-types.ts, and the backends that run external plugins. */
 
 import type { Backend } from '../model/logical/backend.ts';
 import { approleBackend } from './auth/approle/backend.ts';

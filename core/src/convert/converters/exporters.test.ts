@@ -9,6 +9,7 @@ import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { keyTableOf } from '../../requests/system/storage-keys.ts';
 import { fieldsOf } from '../contract/fields.ts';
+import { converterOf } from './converters.ts';
 import { exporterOf } from './exporters.ts';
 
 function decidedKeys(entry: MountEntry): readonly string[] {
@@ -26,13 +27,12 @@ function undecided(tables: readonly (KeyTable | undefined)[], decided: readonly 
 const ADVICE =
   'give each of these storage keys a section in the exporter: export it, or say why it is skipped';
 
-for (const { kind, name: type, keys } of BACKENDS.filter((backend) => !SINGLETON_TYPES.has(backend.name))) {
+for (const { kind, name: type, keys, delegate } of BACKENDS) {
+  const table = kind === 'auth' ? 'auth' : 'mounts';
+  // A type that no snapshot of Vault or OpenBao can hold has no converter, and an export reports its mounts as a loss.
+  if (SINGLETON_TYPES.has(type) || (converterOf({ table, type }) ?? delegate) === undefined) continue;
   test(`the export has a decision for each storage key of the ${kind} backend ${type}`, () => {
-    const entry: MountEntry = {
-      ...newRootMount(testEnv(), 'identity'),
-      table: kind === 'auth' ? 'auth' : 'mounts',
-      type,
-    };
+    const entry: MountEntry = { ...newRootMount(testEnv(), 'identity'), table, type };
     const versions = [entry, { ...entry, options: { version: '2' } }];
     assert.deepEqual(undecided([keys], versions.flatMap(decidedKeys)), [], ADVICE);
   });

@@ -1,4 +1,5 @@
 /** Which build a cluster runs, and which data that build can serve. Both sides send this in the handshake. */
+import { BACKEND_TYPES } from '@holdfast/api/backend-types';
 import { FEATURES, type Features } from '../../storage/ledger/features.ts';
 
 export type Abilities = {
@@ -31,19 +32,12 @@ const FORMAT_2: Abilities = {
   features: [],
 };
 
-/** Of this program. The backends load after the start, so a test keeps the list equal to theirs. */
+/** The abilities of this build. */
 export const ABILITIES: Abilities = {
   format: 3,
   types: [
-    ...FORMAT_2.types,
-    'aws',
-    'ldap',
-    'openldap',
-    'auth/aws',
-    'auth/github',
-    'auth/ldap',
-    'external-plugin',
-    'auth/external-plugin',
+    ...BACKEND_TYPES.map(({ kind, name }) => (kind === 'auth' ? `auth/${name}` : name)),
+    ...['system', 'external-plugin', 'auth/external-plugin'],
   ],
   features: FEATURES,
 };

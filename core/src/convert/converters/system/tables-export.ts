@@ -112,7 +112,7 @@ function planMount(
 export async function exportMountRow(item: ExportItem): Promise<void> {
   const { mount, target } = item;
   const { table, type, path, plugin, namespace } = mount.entry;
-  if (mount.exporter === undefined) throw new Unconvertible('this version does not know its type');
+  if (mount.exporter === undefined) throw new Unconvertible('this version cannot export its type');
   mountRowOf(mount, undefined);
   if (SINGLETON_TYPES.has(type)) return;
   const external = pluginOfMount(mount.entry);

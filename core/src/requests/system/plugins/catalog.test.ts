@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { mountableTypes } from '@holdfast/api/backend-types';
 import { mountedWorld } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
@@ -7,26 +8,23 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
   const { ask } = await mountedWorld(systemRoutes);
   const { data } = await ask('read', 'sys/plugins/catalog');
   const { auth, secret, detailed } = data as Record<string, unknown[]>;
+  assert.deepEqual([auth, secret], [mountableTypes('auth'), mountableTypes('secret')]);
   assert.deepEqual(
-    [auth, secret],
-    [
-      ['approle', 'aws', 'cert', 'github', 'jwt', 'kubernetes', 'ldap', 'oidc', 'userpass'],
-      ['aws', 'database', 'kv', 'ldap', 'openldap', 'pki', 'ssh', 'totp', 'transit'],
-    ],
+    detailed?.find((plugin) => (plugin as { name: string }).name === 'transit'),
+    {
+      builtin: true,
+      deprecation_status: 'supported',
+      name: 'transit',
+      type: 'secret',
+      version: 'v1.18.3+builtin.vault',
+    },
   );
-  assert.deepEqual(detailed?.at(-1), {
-    builtin: true,
-    deprecation_status: 'supported',
-    name: 'transit',
-    type: 'secret',
-    version: 'v1.18.3+builtin.vault',
-  });
 });
 
 test('one kind and one backend can be asked for', async () => {
   const { ask } = await mountedWorld(systemRoutes);
   assert.deepEqual((await ask('list', 'sys/plugins/catalog/secret')).data, {
-    keys: ['aws', 'database', 'kv', 'ldap', 'openldap', 'pki', 'ssh', 'totp', 'transit'],
+    keys: mountableTypes('secret'),
   });
   const { data } = await ask('read', 'sys/plugins/catalog/auth/userpass');
   assert.equal((data as { name: string }).name, 'userpass');
