@@ -161,12 +161,11 @@ const scripts = {
   soak: [['tests/soak/main.ts', ...args]],
   bench: [['bench/main.ts', ...args]],
   'api-coverage': [['tools/coverage/main.ts']],
-  reference: [['tools/reference/main.ts']],
+  generate: [['tools/generate/main.ts']],
   stalls: [['bench/main.ts', 'stalls', 'dr-stalls', ...args]],
 };
 if (script === 'format') {
   run(join(bin, 'biome'), ['check', '--write', '.']);
-  run(pinnedNode(), ['tools/layers.ts', '--write']);
 } else if (script !== undefined && script in scripts) {
   for (const command of scripts[script]) run(pinnedNode(), command);
 } else {

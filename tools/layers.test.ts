@@ -66,13 +66,6 @@ test('link and sync do not mention the concepts of DR', () => {
   assert.deepEqual(mentions, []);
 });
 
-test('ARCHITECTURE.md shows the picture that the tool prints', () => {
-  assert.ok(
-    readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8').includes(picture('plain')),
-    'run `npm run format`: it puts the picture into ARCHITECTURE.md',
-  );
-});
-
 test('ARCHITECTURE.md links the design page of every group', () => {
   const map = readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8');
   assert.deepEqual(

@@ -1,9 +1,9 @@
 /**
  * The picture of the architecture, as a table that the build checks: a folder may import only from rows below
- * its own. `npm run picture` prints it with line counts, `npm run format` puts it without them into ARCHITECTURE.md, and
+ * its own. `npm run picture` prints it with line counts, `npm run generate` puts it without them into ARCHITECTURE.md, and
  * `layers.test.ts` fails on an import that points up.
  */
-import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -227,10 +227,5 @@ export function withPicture(page: string): string {
 }
 
 if (process.argv[1] !== undefined && relative(process.argv[1], fileURLToPath(import.meta.url)) === '') {
-  if (process.argv.includes('--write')) {
-    const path = join(ROOT, 'ARCHITECTURE.md');
-    writeFileSync(path, withPicture(readFileSync(path, 'utf8')));
-  } else {
-    console.log(picture('counts'));
-  }
+  console.log(picture('counts'));
 }

@@ -1,11 +1,9 @@
 /** `npm run sim`: pretended worlds, many or one. */
-import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { endsOf, wholeNumber, wrongArgument } from './arguments.ts';
 import { OUTAGES } from './checkers/r56-whoever-may-serve-does.ts';
 import { MUTANTS } from './mutants/all.ts';
-import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
 import { KILL_SEEDS_MAX, killAll, killAnywhere } from './mutants/kill.ts';
 import { PROFILES, scenarioOf } from './profiles.ts';
 import { type Result, runScenario } from './run.ts';
@@ -33,7 +31,6 @@ Runs the real core in pretended worlds and checks every promise in them. Ends wi
   --jobs N           processes at once; as many as there are processors by default
   --mutants [NAME…]  every seeded mutant of core, or those named, must be noticed
   --anywhere         mutants are looked for in all profiles, not only in their own
-  --document         brings the table of mutants in docs/internals/guarantees.md up to date
   --hash A..B        the hash of the trace of each of these worlds, to compare two releases of Node
   --help             this text`;
 
@@ -52,7 +49,6 @@ function parsedArguments() {
         'fail-fast': { type: 'boolean', default: false },
         mutants: { type: 'boolean', default: false },
         anywhere: { type: 'boolean', default: false },
-        document: { type: 'boolean', default: false },
         hash: { type: 'string' },
         help: { type: 'boolean', default: false },
         jobs: { type: 'string', default: String(PROCESSES) },
@@ -122,10 +118,6 @@ async function main(): Promise<void> {
   }
   if (!Object.hasOwn(PROFILES, values.profile))
     wrongArgument(`there is no profile ${values.profile}; "--profile list" shows all`);
-  if (values.document) {
-    writeFileSync(GUARANTEES, documentWithMutants(readFileSync(GUARANTEES, 'utf8')));
-    return;
-  }
   if (values.mutants) {
     const say = (line: string) => console.log(line);
     const last = values.seeds === undefined ? KILL_SEEDS_MAX : endsOf('seeds', values.seeds)[1];

@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
-import { documentWithMutants, GUARANTEES } from './mutants/document.ts';
 import { scenarioOf } from './profiles.ts';
 import { runScenario } from './run.ts';
 import { keptSeeds } from './seeds.ts';
@@ -112,8 +111,7 @@ test('arguments that are not understood end with status 2, and run nothing that 
   }
 });
 
-test('docs/internals/guarantees.md shows the mutants and invariants as they are', () => {
-  const text = readFileSync(GUARANTEES, 'utf8');
-  assert.equal(text, documentWithMutants(text), 'run npm run sim -- --document');
+test('docs/internals/guarantees.md states every invariant', () => {
+  const text = readFileSync(new URL('../../docs/internals/guarantees.md', import.meta.url), 'utf8');
   for (const { id, sentence } of ALL_INVARIANTS) assert.ok(text.includes(sentence), `${id}: ${sentence}`);
 });

@@ -1,22 +1,10 @@
-/** docs/coverage.md says what the declarations say; `UPDATE=1` writes it. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import type { BackendName } from '@holdfast/api';
 import { createRouter } from '@holdfast/core/requests/kernel/routing/path-router';
 import { declared } from '../endpoints.ts';
-import { ROOT } from '../layers.ts';
 import { DOCUMENTED_PATHS, knownPaths } from './known-paths.ts';
-import { coveragePage, coverageTable } from './page.ts';
-
-const PAGE = join(ROOT, 'docs', 'coverage.md');
-
-test('docs/coverage.md counts the paths that are documented or declared', async () => {
-  const page = await coveragePage();
-  if (process.env['UPDATE']) writeFileSync(PAGE, page);
-  assert.equal(readFileSync(PAGE, 'utf8'), page, 'UPDATE=1 npm test -- tools/coverage writes the page');
-});
+import { coverageTable } from './page.ts';
 
 test('no path that the router knows is called missing', async () => {
   const endpoints = new Set((await declared()).map(({ endpoint }) => endpoint));

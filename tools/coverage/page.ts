@@ -31,11 +31,11 @@ const UNTESTED: Tested = { inMemory: false, atServers: false };
 const INTRODUCTION = `# API coverage
 
 This generated page counts the paths in Vault's API documentation, and those that Holdfast implements. The reference is the
-[documentation of Vault 1.14, with additions from 1.18](../tools/coverage/documented-paths.txt). A path counts as tested when a
+[documentation of Vault 1.14, with additions from 1.18](../../tools/coverage/documented-paths.txt). A path counts as tested when a
 test names it literally. In a clone, \`npm run api-coverage\` prints every path with its operations and tests.
 `;
 
-/** docs/coverage.md: the counts, and the documented paths that are missing. */
+/** docs/reference/coverage.md: the counts, and the documented paths that are missing. */
 export async function coveragePage(): Promise<string> {
   const areas = implementedAreas(await allRows());
   const gaps = areas.flatMap(({ name, rows }) => {
@@ -47,7 +47,7 @@ export async function coveragePage(): Promise<string> {
     '| Area | Documented | Implemented | Additional | Tested |\n|---|---|---|---|---|',
     `${areas.map(summary).join('\n')}\n`,
     '## Missing paths\n',
-    '[Vault compatibility](clients.md#unsupported-features) lists alternatives, and the engines and auth methods that are missing entirely.\n',
+    '[Vault compatibility](../clients.md#unsupported-features) lists alternatives, and the engines and auth methods that are missing entirely.\n',
     `${gaps.join('\n')}\n`,
   ].join('\n');
 }

@@ -1,11 +1,8 @@
 /**
  * Every field of Vault and OpenBao at an endpoint that we serve is declared, refused when set, or listed as harmless.
- * `UPDATE=1` writes the table of docs/clients.md.
  */
 
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Endpoint } from '@holdfast/api';
 import {
@@ -17,7 +14,6 @@ import {
 import { UNSUPPORTED_FIELDS } from '@holdfast/api/unsupported-fields';
 import { HANDLERS } from '@holdfast/core/node/handlers';
 import { validateFields } from '@holdfast/core/requests/kernel/validation/fields';
-import { ROOT } from '../layers.ts';
 import { lackingFields } from './vault-fields.ts';
 
 const EVERYWHERE = [
@@ -65,20 +61,4 @@ test('no row names a field that is declared by now', () => {
     row.names.filter((name) => !LACKING.some((lacking) => lacking.row === row && lacking.name === name)),
   );
   assert.deepEqual(unused, []);
-});
-
-test('docs/clients.md shows every row', () => {
-  const file = join(ROOT, 'docs', 'clients.md');
-  const quoted = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(', ');
-  const rows = UNSUPPORTED_FIELDS.map(({ at, names, kind, reason }) => {
-    const paths = at === undefined ? 'all' : quoted(at.map((place) => place.replace(' ', '/')));
-    const outer = names.filter((name) => !name.includes('.'));
-    return `| ${paths} | ${quoted(outer)} | ${kind} | ${reason} |\n`;
-  });
-  const page = readFileSync(file, 'utf8');
-  const written = page.replace(/(?<=\| paths \| fields \| kind \| why \|\n[|-]+\n)(?:\|.*\n)*/, () =>
-    rows.join(''),
-  );
-  if (process.env['UPDATE']) writeFileSync(file, written);
-  assert.ok(readFileSync(file, 'utf8').includes(rows.join('')));
 });

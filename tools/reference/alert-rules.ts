@@ -42,7 +42,7 @@ const IN_ALERT = {
 const HEADER = `# Prometheus rules for Holdfast. Load this file with "rule_files:"; the thresholds are starting points.
 # Each alert has a section in alerts.md. Scrape every node, and give each cluster its own cluster_name.
 # Keep the rules in one group and in this order: a cause comes before the alerts that it hides.
-# "npm run reference" generates this file from api/src/conditions.
+# "npm run generate" generates this file from api/src/conditions.
 groups:
   - name: holdfast
     rules:

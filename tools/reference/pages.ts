@@ -1,16 +1,12 @@
-/** All of docs/reference is generated: a file that the sources do not produce is removed. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+/** The pages of the API and CLI reference, and the sources from which they are generated. */
 import type { Endpoint } from '@holdfast/api';
 import type { Command } from '@holdfast/cli/command';
 import { commandNames, load } from '@holdfast/cli/commands/registry';
 import type { Page } from '../documents.ts';
 import { declared } from '../endpoints.ts';
-import { ROOT } from '../layers.ts';
 import { apiPages } from './api.ts';
 import { cliPages } from './cli.ts';
 import { type Example, recordedExamples } from './examples.ts';
-import { FOLDER } from './markdown.ts';
 
 export type Sources = {
   readonly endpoints: readonly Endpoint[];
@@ -28,12 +24,4 @@ export async function loadSources(): Promise<Sources> {
 
 export function referencePages({ endpoints, commands, examples }: Sources): readonly Page[] {
   return [...apiPages(endpoints, examples), ...cliPages(commands)];
-}
-
-export function writePages(pages: readonly Page[]): void {
-  rmSync(join(ROOT, FOLDER), { recursive: true, force: true });
-  for (const { path, text } of pages) {
-    mkdirSync(dirname(join(ROOT, path)), { recursive: true });
-    writeFileSync(join(ROOT, path), text);
-  }
 }

@@ -9,21 +9,12 @@ import { areaOf } from './areas.ts';
 import { helpText } from './cli.ts';
 import { endpointAt, exampleText } from './examples.ts';
 import { FOLDER, prose, table } from './markdown.ts';
-import { loadSources, referencePages, writePages } from './pages.ts';
+import { loadSources, referencePages } from './pages.ts';
 
 const sources = await loadSources();
 const pages = referencePages(sources);
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const textOf = (name: string) => pages.find(({ path }) => path === `${FOLDER}/${name}.md`)?.text ?? '';
-
-test('docs/reference is current: "npm run reference" regenerates it', () => {
-  if (process.env['UPDATE']) writePages(pages);
-  assert.deepEqual(globSync(`${FOLDER}/**/*.md`, { cwd: ROOT }).sort(), pages.map(({ path }) => path).sort());
-  assert.deepEqual(
-    pages.filter(({ path, text }) => read(path) !== text).map(({ path }) => path),
-    [],
-  );
-});
 
 test('every endpoint, operation, field, command and flag has a description', () => {
   const missing: string[] = [];

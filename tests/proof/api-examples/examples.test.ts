@@ -1,4 +1,4 @@
-/** After an intended change, run this file with `UPDATE=1`, and then `npm run reference`. */
+/** After an intended change, run this file with `UPDATE=1`, and then `npm run generate`. */
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startSite, startUninitialized } from '../../acceptance/site.ts';

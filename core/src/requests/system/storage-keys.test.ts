@@ -1,54 +1,22 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { BACKENDS } from '../../backends/backends.ts';
 import { EMPTY } from '../../base/bytes.ts';
-import { familyOf, type KeyFamily } from '../../model/logical/key-table.ts';
+import { familyOf } from '../../model/logical/key-table.ts';
 import { asInSnapshot } from '../../model/logical/recovery.ts';
 import { mountPrefix } from '../../model/mounts/mount.ts';
 import { findMountInCluster } from '../../model/mounts/table.ts';
 import { RecoveryWorld } from '../../testing/recovery.ts';
-import { systemKeys } from './storage-keys.ts';
-import { declaredKeysOnly } from './testing/declared-keys.ts';
-
-const PAGE = new URL('../../../../docs/formats/storage-keys.md', import.meta.url);
-
-/** A second name of a type has no routes, and shares the table of the first. */
-const TABLES = [
-  ...BACKENDS.filter(({ routes, delegate }) => routes.length > 0 || delegate).map(({ kind, name, keys }) => ({
-    title: `${kind === 'auth' ? 'Auth method' : 'Secrets engine'} ${name}`,
-    keys,
-  })),
-  { title: 'System backend', keys: systemKeys },
-];
-
-function lineOf(family: KeyFamily): string {
-  const { keys, names, isLocal, carry, revokes } = family;
-  const pattern = names ? ` matching \`${names.source.replaceAll('\\/', '/').replaceAll('|', '\\|')}\`` : '';
-  const source = carry === asInSnapshot ? 'snapshot' : revokes ? 'later and stranded writes' : 'later writes';
-  return `| \`${keys}\`${pattern} | ${family.class}${isLocal ? ', local' : ''} | ${carry ? source : 'left out'} |\n`;
-}
-
-test('the key tables have exactly the rows of the storage format (UPDATE=1 rewrites its page)', () => {
-  const page = readFileSync(PAGE, 'utf8');
-  const sections = TABLES.map(
-    ({ title, keys }) =>
-      `\n## ${title}\n\n| Keys | Class | Recovery |\n|---|---|---|\n${keys.families.map(lineOf).join('')}`,
-  );
-  const expected = page.split('\n## ')[0] + sections.join('');
-  if (process.env['UPDATE']) writeFileSync(PAGE, expected);
-  else assert.equal(page, expected);
-});
+import { declaredKeysOnly, KEY_TABLES } from './testing/declared-keys.ts';
 
 test('no row is hidden by an earlier one', () => {
-  for (const { title, keys } of TABLES) {
+  for (const { title, keys } of KEY_TABLES) {
     for (const family of keys.families.filter(({ names }) => names === undefined))
       assert.equal(familyOf(keys, family.keys.replace(/\/$/, '/name')), family, `${title}: ${family.keys}`);
   }
 });
 
 test('no credential, key or revocation is recovered without regard to later writes', () => {
-  const unfollowed = TABLES.flatMap(({ keys }) => keys.families).filter(
+  const unfollowed = KEY_TABLES.flatMap(({ keys }) => keys.families).filter(
     (family) =>
       ['credential', 'key-material', 'revocation'].includes(family.class) && family.carry === asInSnapshot,
   );

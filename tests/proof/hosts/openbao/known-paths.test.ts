@@ -1,4 +1,4 @@
-/** The second list that docs/coverage.md compares with is that of OpenBao's real server; `UPDATE=1` writes it. */
+/** The second list that docs/reference/coverage.md compares with is that of OpenBao's real server; `UPDATE=1` writes it. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -68,3 +68,12 @@ function failTest(key: string): void {
 function builtinTableOf(key: string): KeyTable {
   return [identityKeys, tokenKeys].find((table) => familyOf(table, key) !== undefined) ?? systemKeys;
 }
+
+/** The key table of each backend. An alias of a type has no routes, and shares the table of that type. */
+export const KEY_TABLES: readonly { readonly title: string; readonly keys: KeyTable }[] = [
+  ...BACKENDS.filter(({ routes, delegate }) => routes.length > 0 || delegate).map(({ kind, name, keys }) => ({
+    title: `${kind === 'auth' ? 'Auth method' : 'Secrets engine'} ${name}`,
+    keys,
+  })),
+  { title: 'System backend', keys: systemKeys },
+];
