@@ -135,10 +135,19 @@ async function certificateOf(folder: string): Promise<readonly string[]> {
   return [basename(caFile)];
 }
 
-/** The blocks of another page that begins with the two servers of the tutorial. */
+/** The blocks of a page's tutorial: all of them if its title says "Tutorial", and otherwise those of the section that does. */
+export function tutorialOf(file: string): readonly Block[] {
+  const page = readFileSync(join(ROOT, file), 'utf8');
+  if (page.startsWith('# Tutorial')) return blocksOf(page, file);
+  const section = /^## Tutorial.*\n(?:(?!## ).*\n)*/m.exec(page) ?? assert.fail(`${file} has no tutorial`);
+  // Empty lines in place of the earlier sections keep the line numbers.
+  return blocksOf(page.slice(0, section.index).replace(/.+/g, '') + section[0], file);
+}
+
+/** The blocks of another tutorial, which begins with the two servers of this one. */
 export function afterSetUp(file: string): readonly Block[] {
   const setUp = blocksOf(PAGE.slice(0, PAGE.indexOf('## Enable replication')));
-  return [...setUp, ...blocksOf(readFileSync(join(ROOT, file), 'utf8'), file)];
+  return [...setUp, ...tutorialOf(file)];
 }
 
 /** Runs a whole page in one of its two ways and compares what each command prints. Gives the folder that it ran in. */

@@ -15,7 +15,7 @@ const PACKAGES = 'packaging/proof/packages.system.test.ts';
 const RELEASE = 'packaging/proof/release.system.test.ts';
 const FROM_GIT = 'packaging/proof/from-git.system.test.ts';
 
-/** Pages whose blocks start servers. Another test runs them in a real shell, and compares their output. */
+/** Pages with a tutorial, whose blocks start servers. Another test runs those blocks in a real shell, and compares their output. */
 export const TUTORIALS: Readonly<Record<string, string>> = {
   'docs/guide.md': 'tests/acceptance/docs-guide.test.ts',
   'docs/performance-replication.md': 'tests/acceptance/mount-filter.test.ts',
@@ -125,7 +125,8 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     pattern: /^systemctl ((enable --now|edit|reload|restart|start|status|stop) holdfast|daemon-reload)$/,
     why: 'needs systemd',
   },
-  { pattern: /^(journalctl -u holdfast |grep -v \^\{)/, why: 'needs the journal of systemd' },
+  { pattern: /^systemctl status haproxy$/, why: 'needs systemd' },
+  { pattern: /^(journalctl (-u holdfast |-k$)|grep -v \^\{)/, why: 'needs the journal of systemd' },
   { pattern: /^(for host in |ls nodes$|do$|done$|ssh root@|scp )/, why: 'needs the hosts of a deployment' },
   {
     pattern:

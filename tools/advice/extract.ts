@@ -40,7 +40,6 @@ export function allAdvice(): readonly Advice[] {
   const places = [
     '{README,SECURITY,CONTRIBUTING}.md',
     'docs/*.{md,yml}',
-    'docs/troubleshooting/*.md',
     'packaging/debian/{README.Debian,holdfast.1}',
     '{api,core,server,cli,web}/src/**/*.{ts,tsx}',
   ];

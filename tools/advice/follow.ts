@@ -159,7 +159,9 @@ async function runProgram(
     ? (await childToken(world)).client_token
     : site.token;
   // These pages put the on-call token in VAULT_TOKEN. A secondary accepts an operation token in its place.
-  const isOnCall = command === 'operator dr drill' && /^docs\/(runbook|drills)\.md$/.test(advice.file);
+  const isOnCall =
+    (command === 'operator dr drill' || (command === 'operator dr doctor' && onSecondary)) &&
+    /^docs\/(runbook|drills)\.md$/.test(advice.file);
   const host = pretendedHost({
     homeDirectory: world.folder,
     env: {

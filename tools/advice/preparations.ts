@@ -151,7 +151,7 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator performance (put-back|revived)/, clusters.newPerformancePrimary],
   [/^delete \S+performance\/stranded/, clusters.rejoinedPerformancePrimary],
   [/^ssh-helper|-method=cert/, clusters.overTls],
-  [/secondary\/enable| doctor (?!-dr-token)|^operator import/, clusters.spare],
+  [/secondary\/(enable|generate-public-key$)| doctor (?!-dr-token)|^operator import/, clusters.spare],
   [/performance\/secondary\/promote/, clusters.performancePrimaryLost],
   [/performance\/secondary|performance doctor/, clusters.performanceSecondary],
   [/-dr-token|dr\/secondary|^operator dr (switchover|token|drill(?! list| verify))/, clusters.secondary],

@@ -5,13 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
-import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { join } from 'node:path';
 import { mock, test } from 'node:test';
-import { blocksOf } from '../../../tests/acceptance/docs-guide.ts';
+import { tutorialOf } from '../../../tests/acceptance/docs-guide.ts';
 import { HELD_AT } from '../../cluster/ports.ts';
-import { ROOT } from '../../layers.ts';
 import { FINDINGS, TUTORIALS } from '../exceptions.ts';
 import { adviceIn, allAdvice } from '../extract.ts';
 import { followAll } from '../follow.ts';
@@ -40,8 +37,7 @@ test('every recommended command works', async (t) => {
   const advice = allAdvice().filter(({ file, script }) => new RegExp(only ?? '').test(`${file} ${script}`));
   const tutorials = advice.filter(
     ({ file, script }) =>
-      file in TUTORIALS &&
-      blocksOf(readFileSync(join(ROOT, file), 'utf8')).some((block) => `${block.script}\n` === script),
+      file in TUTORIALS && tutorialOf(file).some((block) => `${block.script}\n` === script),
   );
   const outcomes = await followAll(advice.filter((one) => !tutorials.includes(one)));
   t.diagnostic(
